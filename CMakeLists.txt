@@ -7,12 +7,14 @@ set(DDG_SANITIZE "" CACHE STRING "Sanitizers for everything, as -fsanitize= take
 
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-# The library is for projects of others, so it is compiled as theirs are, without our options.
+list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
+include(hardening)
+
+# The library is for projects of others, so it is compiled as theirs are, without our warnings.
 set(BUILD_SHARED_LIBS ON)
 add_subdirectory(library)
 unset(BUILD_SHARED_LIBS)
 
-list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(version)
 include(compile)
 include(testing)

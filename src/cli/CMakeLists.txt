@@ -15,9 +15,7 @@ add_executable(duckduckgoose main.cpp)
 target_link_libraries(duckduckgoose PRIVATE ddg_cli)
 
 if(NOT DDG_SANITIZE)
-  # The loader finds all functions at the start. Otherwise it would look for them when each of them
-  # is called for the first time, many of them in the first election.
-  target_link_options(duckduckgoose PRIVATE -static-libstdc++ -static-libgcc -Wl,-z,now)
+  target_link_options(duckduckgoose PRIVATE -static-libstdc++ -static-libgcc)
 
   # The same program for systems that have other libraries, or none.
   add_executable(duckduckgoose-static main.cpp static_names.cpp)

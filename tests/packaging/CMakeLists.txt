@@ -30,3 +30,7 @@ set_tests_properties(packaging.library PROPERTIES FIXTURES_REQUIRED packages)
 ddg_add_process_test(packaging.install install_test.py LABEL slow
   ARGS ${PROJECT_BINARY_DIR} ${folder})
 set_tests_properties(packaging.install PROPERTIES FIXTURES_REQUIRED packages)
+
+ddg_add_process_test(packaging.hardening hardening_test.py LABEL slow
+  ARGS $<TARGET_FILE:duckduckgoose-static> ${folder})
+set_tests_properties(packaging.hardening PROPERTIES FIXTURES_REQUIRED packages)

@@ -1,0 +1,56 @@
+"""The released programs and the released library are hardened, as readelf(1) shows it.
+
+usage: hardening_test.py STATIC-PROGRAM FOLDER-OF-THE-PACKAGES
+"""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+STATIC, PACKAGES = (pathlib.Path(sys.argv.pop(1)) for _ in range(2))
+
+
+def readelf(path):
+    words = "readelf", "--wide", "--program-headers", "--dynamic", "--symbols", "--file-header"
+    return subprocess.run([*words, path], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+class Hardening(unittest.TestCase):
+    def unpacked(self, package, file):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        package, = PACKAGES.rglob(package)
+        subprocess.run(["dpkg-deb", "--extract", package, folder], check=True)
+        return next(folder.glob(file))
+
+    def check(self, path):
+        found = readelf(path)
+        for what, pattern in {
+                "code at any address": r"Type: +DYN",
+                "read-only relocations": "GNU_RELRO",
+                "binding at the start": "BIND_NOW",
+                "a stack without code": r"GNU_STACK.* RW ",
+                "the stack protector": "__stack_chk_fail",
+                "_FORTIFY_SOURCE": r"__(v?snprintf|memcpy|read|poll)_chk"}.items():
+            with self.subTest(what):
+                self.assertRegex(found, pattern, f"{path.name} lacks {what}")
+
+    def check_program(self, path):
+        self.check(path)
+        # Only an assertion of std::optional has this text.
+        self.assertTrue(b"this->_M_is_engaged()" in path.read_bytes(), "no _GLIBCXX_ASSERTIONS")
+
+    def test_program_of_the_package(self):
+        self.check_program(self.unpacked("duckduckgoose_*.deb", "usr/bin/duckduckgoose"))
+
+    def test_static_program(self):
+        self.check_program(STATIC)
+
+    def test_library_of_the_package(self):
+        self.check(self.unpacked("libduckduckgoose0_*.deb", "usr/lib/*/libduckduckgoose.so.0"))
+
+
+if __name__ == "__main__":
+    unittest.TestCase.longMessage = False
+    unittest.main()
