@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <string_view>
 #include <system_error>
+#include <tuple>
 
 #include "os/command_line.hpp"
 #include "os/descriptor.hpp"
@@ -140,7 +141,7 @@ std::string last_error(const std::string& call) {
 
 void say(const std::string& sentence) {
   const std::string line = "duckduckgoose: " + sentence + "\n";
-  static_cast<void>(write(STDERR_FILENO, line.data(), line.size()));
+  std::ignore = write(STDERR_FILENO, line.data(), line.size());
 }
 
 int exit_code_of(int status) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <tuple>
 
 namespace duckduckgoose::store {
 namespace {
@@ -55,7 +56,7 @@ int flags_of(Mode mode) {
 void give_to_owner(int directory, int file) {
   struct stat found {};
   if (::geteuid() != 0 || ::fstat(directory, &found) != 0) return;
-  static_cast<void>(::fchown(file, found.st_uid, found.st_gid));
+  std::ignore = ::fchown(file, found.st_uid, found.st_gid);
 }
 
 /// Root must not follow a link that the owner of the directory has put there: the command of the

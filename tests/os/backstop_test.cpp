@@ -7,6 +7,7 @@
 #include <chrono>
 #include <csignal>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "os/clock.hpp"
@@ -95,7 +96,7 @@ struct Blocked {
     if (pids[0] == 0) {
       Backstop backstop{containment};
       backstop.arm(now() + 1h);
-      static_cast<void>(write(armed[1], "!", 1));
+      std::ignore = write(armed[1], "!", 1);
       while (true) pause();
     }
     char mark = 0;
@@ -109,7 +110,7 @@ struct Blocked {
     for (const pid_t it : children_of(getpid())) {
       if (it != pids[0]) pids[1] = it;
     }
-    static_cast<void>(write(tell, pids, sizeof pids));
+    std::ignore = write(tell, pids, sizeof pids);
     while (true) pause();
   }
 

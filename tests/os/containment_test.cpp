@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <tuple>
 #include <vector>
 
 namespace duckduckgoose::os {
@@ -256,7 +257,7 @@ TEST(Containment, is_dead_when_it_is_killed_while_its_chooser_ends) {
       constexpr std::size_t much = std::size_t{256} << 20U;
       mmap(nullptr, much, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1,
            0);
-      static_cast<void>(write(has_memory.tell(), "x", 1));
+      std::ignore = write(has_memory.tell(), "x", 1);
       while (true) pause();
     }
     has_started.wait();
@@ -265,7 +266,7 @@ TEST(Containment, is_dead_when_it_is_killed_while_its_chooser_ends) {
     const auto lives = [&chosen](pid_t it) { return is_of_run(it, chosen.run_id()); };
     const bool is_true = chosen.kill_all_as_child(patience);
     const bool is_any_alive = std::ranges::any_of(all_processes(), lives);
-    static_cast<void>(write(are_dead.tell(), is_true && !is_any_alive ? "y" : "n", 1));
+    std::ignore = write(are_dead.tell(), is_true && !is_any_alive ? "y" : "n", 1);
     _exit(0);
   }
   EXPECT_EQ(are_dead.wait(), 'y');

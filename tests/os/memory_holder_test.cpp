@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <tuple>
 #include <vector>
 
 #include "os/containment.hpp"
@@ -34,7 +35,7 @@ TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) 
   const pid_t process = fork();
   if (process == 0) {
     hold_memory_beyond_death();
-    static_cast<void>(write(ready[1], "x", 1));
+    std::ignore = write(ready[1], "x", 1);
     while (true) pause();
   }
   char byte = 0;

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <system_error>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "os/program.hpp"
@@ -61,7 +62,7 @@ TemporaryFolder::TemporaryFolder(TemporaryFolder&& other) noexcept
 
 TemporaryFolder::~TemporaryFolder() {
   if (janitor_ == 0) return;
-  static_cast<void>(write(lifeline_.get(), "", 1));  // says that all nodes have ended
+  std::ignore = write(lifeline_.get(), "", 1);  // says that all nodes have ended
   lifeline_.close();
   while (waitpid(janitor_, nullptr, 0) < 0 && errno == EINTR) continue;
 }
