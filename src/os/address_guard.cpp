@@ -1,8 +1,6 @@
 #include "os/address_guard.hpp"
 
 #include <linux/if_packet.h>
-#include <net/if.h>
-#include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
 #include <netinet/ip.h>
 #include <netinet/ip6.h>
@@ -12,66 +10,73 @@
 #include <chrono>
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "os/address_routes.hpp"
 #include "os/nftables.hpp"
 
-/// `nft list ruleset` shows for 10.0.0.5:
+/// `nft list ruleset` shows for 10.0.0.5, with the sets `guarded` and `open` in each table:
 ///
-///     table netdev duckduckgoose_10.0.0.5 {
-///       set guarded { type ipv4_addr; flags dynamic,timeout }
-///       set open { type ipv4_addr; flags dynamic,timeout }
-///       chain in {
-///         type filter hook ingress devices = { eth0, eth1 } priority 10
-///         ip daddr @guarded ip daddr != @open drop
-///         arp daddr ip @guarded arp daddr ip != @open drop
-///       }
-///       chain say {
-///         type filter hook ingress device "lo" priority 10
-///         ip daddr 10.0.0.5 ip protocol 253 update @guarded { ip daddr timeout 10s }
+///     table ip duckduckgoose_10.0.0.5 {
+///       chain in_500ms {
+///         type filter hook prerouting priority -500
+///         iif "lo" ip daddr 10.0.0.5 ip protocol 254 update @guarded { ip daddr timeout 10s }
 ///           update @open { ip daddr timeout 500ms } drop
+///         ip daddr @guarded ip daddr != @open fib daddr type local drop
+///       }
+///     }
+///     table arp duckduckgoose_10.0.0.5 {
+///       chain in_500ms {
+///         type filter hook input priority -500
+///         iif "lo" arp daddr ip 10.0.0.5 arp htype 256 update @guarded ... update @open ... drop
+///       }
+///       chain out {
+///         type filter hook output priority -500
+///         arp saddr ip @guarded arp saddr ip != @open drop
 ///       }
 ///     }
 ///
-/// So a frame on lo opens the address. If the table changed for that, a machine with auditing would
-/// write a line to its log each time. Only a process that may open packet sockets can send such a
-/// frame.
+/// IPv6 has no ARP, so there the chain `out` is in the table of ip6, and drops ICMPv6.
+///
+/// A frame on lo opens the address. If the table changed for that, a machine with auditing would
+/// write a line to its log each time. Only a process that may open raw sockets can send such a
+/// frame. No rule names another interface: there may be hundreds, new ones come, and a saved
+/// firewall must load at boot, before they exist.
 namespace duckduckgoose::os {
 namespace {
 
-/// For experiments on one's own machine (RFC 3692).
-constexpr char own_protocol = '\xfd';
 /// Longer than a dead address may stay, and not much longer: somebody else may set it then.
 constexpr Duration guarded_for = std::chrono::seconds{10};
-constexpr std::size_t interfaces_max = 256;  ///< Of a chain.
-const std::string loopback = "lo";
 
-/// Where the parts stand in a header.
+/// For experiments (RFC 3692, RFC 5494). The rules of an earlier release take the protocol 253 away.
+constexpr std::string_view own_protocol = "\xfe";
+constexpr std::string_view own_hardware{"\x01\x00", 2};
+
+/// The packets that one table sees.
 struct Layout {
-  std::uint16_t type;
-  std::size_t bytes;
-  char start;
-  std::size_t protocol;
-  std::size_t from;
+  nft::Family family;
+  std::uint16_t type;  ///< As in the header of Ethernet.
+  std::size_t from;    ///< The offset of the sender's address in the header.
   std::size_t to;
+  std::size_t mark;  ///< The offset of `own_mark` in a frame that opens the address.
+  std::string_view own_mark;
 };
-constexpr Layout four{ETH_P_IP,
-                      sizeof(iphdr),
-                      0x45,
-                      offsetof(iphdr, protocol),
-                      offsetof(iphdr, saddr),
-                      offsetof(iphdr, daddr)};
-constexpr Layout six{ETH_P_IPV6,
-                     sizeof(ip6_hdr),
-                     0x60,
-                     offsetof(ip6_hdr, ip6_nxt),
-                     offsetof(ip6_hdr, ip6_src),
-                     offsetof(ip6_hdr, ip6_dst)};
+constexpr Layout four{nft::Family::ip,           ETH_P_IP,
+                      offsetof(iphdr, saddr),    offsetof(iphdr, daddr),
+                      offsetof(iphdr, protocol), own_protocol};
+constexpr Layout six{nft::Family::ip6,           ETH_P_IPV6,
+                     offsetof(ip6_hdr, ip6_src), offsetof(ip6_hdr, ip6_dst),
+                     offsetof(ip6_hdr, ip6_nxt), own_protocol};
+constexpr Layout arp{nft::Family::arp,
+                     ETH_P_ARP,
+                     offsetof(ether_arp, arp_spa),
+                     offsetof(ether_arp, arp_tpa),
+                     offsetof(arphdr, ar_hrd),
+                     own_hardware};
 
-const Layout& layout_of(const VirtualAddress& address) {
-  return address.family == AF_INET ? four : six;
+std::vector<Layout> layouts_of(const VirtualAddress& address) {
+  return address.family == AF_INET ? std::vector{four, arp} : std::vector{six};
 }
 
 std::string name_of(const VirtualAddress& address) {
@@ -80,55 +85,79 @@ std::string name_of(const VirtualAddress& address) {
   return name;
 }
 
-/// All interfaces but lo, because a machine answers for each address on all of them.
-std::vector<std::string> interfaces_beside(const std::string& first) {
-  std::vector<std::string> all{first};
-  struct if_nameindex* const list = if_nameindex();
-  for (auto* it = list; it != nullptr && it->if_index != 0; ++it) {
-    const std::string name = it->if_name;
-    if (name != first && name != loopback && all.size() < interfaces_max) all.push_back(name);
-  }
-  if_freenameindex(list);
-  return all;
+/// The name has the time, so that is_set() notices rules that were saved under another promise.
+std::string chain_for(Duration opens_for) {
+  return "in_" + std::to_string(opens_for / std::chrono::milliseconds{1}) + "ms";
 }
 
-/// `address`: what loads it. nft(8) expects that before each use.
-std::string drop_unless_open(const std::string& address) {
-  return address + nft::is_in("guarded") + address + nft::is_not_in("open") + nft::drop();
-}
-std::string open_for(const std::string& address, Duration time) {
-  return address + nft::put_into("guarded", guarded_for) + address + nft::put_into("open", time);
+/// `address`: the part of a rule that loads it. nft(8) expects that before each use.
+std::string is_closed(const std::string& address) {
+  return address + nft::is_in("guarded") + address + nft::is_not_in("open");
 }
 
-nft::Table rules_for(const VirtualAddress& address, Duration opens_for, const std::string& name) {
+nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const std::string& name) {
   const std::size_t size = address.bytes.size();
-  const Layout& its = layout_of(address);
-  const std::string is_ip = nft::has_type(its.type);
-  const std::string to = nft::network_header(its.to, size);
-  nft::Table table{name};
-  table.add_set("guarded", size);
-  table.add_set("open", size);
-  table.put(address.bytes, "guarded", guarded_for);
-  table.add_chain("in", interfaces_beside(address.interface));
-  table.add_chain("say", {loopback});
-  std::string open = open_for(to, opens_for);
-  if (address.family == AF_INET) {
-    const std::string asked = nft::network_header(offsetof(ether_arp, arp_tpa), size);
-    table.add_rule("in", nft::has_type(ETH_P_ARP) + drop_unless_open(asked));
-  } else {
-    // Neighbours send their question to a group of addresses. So it is guarded like the address,
-    // but for questions about the others in the group.
-    const std::string asked =
-        nft::transport_header(offsetof(nd_neighbor_solicit, nd_ns_target), size);
-    table.put(group_of(address), "guarded", guarded_for);
-    table.add_rule("in", is_ip + to + nft::is(group_of(address)) + asked +
-                             nft::is_not(address.bytes) + nft::accept());
-    open += open_for(nft::network_header(its.from, size), opens_for);
+  const std::string in = chain_for(opens_for);
+  nft::Batch batch{name};
+  for (const Layout& its : layouts_of(address)) {
+    const std::string to = nft::network_header(its.to, size);
+    batch.add_table(its.family);
+    batch.add_set("guarded", size);
+    batch.add_set("open", size);
+    batch.put(address.bytes, "guarded", guarded_for);
+    batch.add_chain(in, nft::Hook::in);
+    batch.add_rule(in, nft::is_from_loopback() + to + nft::is(address.bytes) +
+                           nft::network_header(its.mark, its.own_mark.size()) +
+                           nft::is(its.own_mark) + to + nft::put_into("guarded", guarded_for) + to +
+                           nft::put_into("open", opens_for) + nft::drop());
+    if (its.family != nft::Family::arp) {
+      batch.add_rule(in, is_closed(to) + nft::is_for_this_machine() + nft::drop());
+    }
+    if (its.family == nft::Family::ip) continue;
+    // The kernel answers a neighbour from the address that was asked for, and only if it has that.
+    // The resets of an address that has left are no ICMPv6, so they pass.
+    const std::string is_answer =
+        its.family == nft::Family::ip6 ? nft::has_protocol(IPPROTO_ICMPV6) : "";
+    batch.add_chain("out", nft::Hook::out);
+    batch.add_rule("out", is_answer + is_closed(nft::network_header(its.from, size)) + nft::drop());
   }
-  table.add_rule("in", is_ip + drop_unless_open(to));
-  table.add_rule("say", is_ip + to + nft::is(address.bytes) + nft::network_header(its.protocol, 1) +
-                            nft::is({&own_protocol, 1}) + open + nft::drop());
-  return table;
+  return batch;
+}
+
+void remove_rules(const VirtualAddress& address, const std::string& name) {
+  nft::Batch batch{name};
+  for (const Layout& its : layouts_of(address)) batch.remove_table(its.family);
+  static_cast<void>(batch.commit());
+}
+
+/// Source: RFC 1071.
+void add_checksum(std::string& header) {
+  std::uint32_t sum = 0;
+  for (std::size_t i = 0; i < header.size(); ++i) {
+    sum +=
+        static_cast<std::uint32_t>(static_cast<unsigned char>(header[i]) << (i % 2 == 0 ? 8 : 0));
+  }
+  while (sum > 0xffff) sum = (sum & 0xffff) + (sum >> 16);
+  header.at(offsetof(iphdr, check)) = static_cast<char>(~sum >> 8);
+  header.at(offsetof(iphdr, check) + 1) = static_cast<char>(~sum);
+}
+
+/// A header without content. The kernel checks a few of its fields before any rule sees it.
+std::string frame_that_opens(const VirtualAddress& address, const Layout& its) {
+  std::string frame(its.to + address.bytes.size(), '\0');
+  frame.replace(its.to, address.bytes.size(), address.bytes);
+  frame.replace(its.mark, its.own_mark.size(), its.own_mark);
+  if (its.family == nft::Family::arp) {
+    frame.at(offsetof(arphdr, ar_hln)) = ETH_ALEN;
+    frame.at(offsetof(arphdr, ar_pln)) = sizeof(in_addr);
+  } else if (its.family == nft::Family::ip6) {
+    frame.front() = 0x60;  // the version
+  } else {
+    frame.front() = 0x45;  // the version, and the length in words
+    frame.at(offsetof(iphdr, tot_len) + 1) = sizeof(iphdr);
+    add_checksum(frame);
+  }
+  return frame;
 }
 
 }  // namespace
@@ -139,31 +168,40 @@ AddressGuard::AddressGuard(VirtualAddress address, Duration opens_for)
       frames_{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)} {}
 
 bool AddressGuard::works_for(const VirtualAddress& address) {
-  if (address.interface == loopback) return false;
+  if (address.interface == "lo") return false;
   const std::string trial = "duckduckgoose_trial";
-  const bool works = rules_for(address, guarded_for, trial).set();
-  nft::Table::remove(trial);
+  const bool works = rules_for(address, guarded_for, trial).commit();
+  remove_rules(address, trial);
   return works;
 }
 
-bool AddressGuard::set() const { return rules_for(address_, opens_for_, name_of(address_)).set(); }
-bool AddressGuard::is_set() const { return nft::Table::exists(name_of(address_)); }
-void AddressGuard::remove() const { nft::Table::remove(name_of(address_)); }
+bool AddressGuard::set() const {
+  const std::string name = name_of(address_);
+  nft::Batch batch = rules_for(address_, opens_for_, name);
+  // An earlier release had its rules there, and a saved firewall may have brought them back.
+  if (nft::has_table(nft::Family::netdev, name)) batch.remove_table(nft::Family::netdev);
+  return batch.commit();
+}
+
+bool AddressGuard::is_set() const {
+  return std::ranges::all_of(layouts_of(address_), [this](const Layout& its) {
+    return nft::has_chain(its.family, name_of(address_), chain_for(opens_for_));
+  });
+}
+
+void AddressGuard::remove() const { remove_rules(address_, name_of(address_)); }
 
 void AddressGuard::open() const {
-  const Layout& its = layout_of(address_);
-  std::string frame(its.bytes, '\0');
-  frame.front() = its.start;
-  frame.at(its.protocol) = own_protocol;
-  frame.replace(its.to, address_.bytes.size(), address_.bytes);
-  if (address_.family == AF_INET6) frame.replace(its.from, sizeof(in6_addr), group_of(address_));
-  sockaddr_ll place{};
-  place.sll_family = AF_PACKET;
-  place.sll_protocol = htons(its.type);
-  place.sll_ifindex = 1;  // that of lo in each network namespace
-  place.sll_halen = ETH_ALEN;
-  static_cast<void>(sendto(frames_.get(), frame.data(), frame.size(), MSG_DONTWAIT,
-                           reinterpret_cast<const sockaddr*>(&place), sizeof place));
+  for (const Layout& its : layouts_of(address_)) {
+    const std::string frame = frame_that_opens(address_, its);
+    sockaddr_ll place{};
+    place.sll_family = AF_PACKET;
+    place.sll_protocol = htons(its.type);
+    place.sll_ifindex = nft::loopback_index;
+    place.sll_halen = ETH_ALEN;
+    static_cast<void>(sendto(frames_.get(), frame.data(), frame.size(), MSG_DONTWAIT,
+                             reinterpret_cast<const sockaddr*>(&place), sizeof place));
+  }
 }
 
 }  // namespace duckduckgoose::os

@@ -51,23 +51,7 @@ ListState read_list(std::string_view messages, std::vector<std::string>& list) {
   return ListState::goes_on;
 }
 
-}  // namespace
-
-std::string NetlinkRequest::bytes() const {
-  std::string all = bytes_;
-  const auto length = static_cast<std::uint32_t>(all.size());
-  std::memcpy(all.data(), &length, sizeof length);  // the first member of nlmsghdr
-  return all;
-}
-
-/// The kernel has made the change and has answered before send(2) returns.
-KernelAnswer change(int protocol, const std::string& requests) {
-  const Descriptor kernel = open_and_send(protocol, requests);
-  if (!kernel.is_open()) return {.error = errno};
-  std::array<char, 1024> bytes{};
-  const ssize_t got = recv(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
-  if (got < 0) return {.error = errno};
-  const std::string_view answer{bytes.data(), static_cast<std::size_t>(got)};
+KernelAnswer read_answer(std::string_view answer) {
   nlmsghdr head{};
   nlmsgerr result{};
   if (!read_head(answer, head) || !read_head(answer.substr(sizeof head), result)) {
@@ -78,6 +62,29 @@ KernelAnswer change(int protocol, const std::string& requests) {
       has_text ? attribute(answer.substr(sizeof head), sizeof result, NLMSGERR_ATTR_MSG)
                : std::string_view{};
   return {.error = -result.error, .text = std::string{text.substr(0, text.find('\0'))}};
+}
+
+}  // namespace
+
+std::string NetlinkRequest::bytes() const {
+  std::string all = bytes_;
+  const auto length = static_cast<std::uint32_t>(all.size());
+  std::memcpy(all.data(), &length, sizeof length);  // the first member of nlmsghdr
+  return all;
+}
+
+/// The kernel has made the changes and has answered before send(2) returns. It answers each request
+/// on its own, and the first answers say "done" even if a later error has undone the whole batch.
+KernelAnswer change(int protocol, const std::string& requests) {
+  const Descriptor kernel = open_and_send(protocol, requests);
+  if (!kernel.is_open()) return {.error = errno};
+  std::array<char, 1024> bytes{};
+  for (bool is_first = true;; is_first = false) {
+    const ssize_t got = recv(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (got < 0) return {.error = errno == EAGAIN && !is_first ? 0 : errno};
+    KernelAnswer answer = read_answer({bytes.data(), static_cast<std::size_t>(got)});
+    if (answer.error != 0) return answer;
+  }
 }
 
 std::optional<std::vector<std::string>> ask(int protocol, const NetlinkRequest& request) {

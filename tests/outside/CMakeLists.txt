@@ -16,10 +16,12 @@ if(NOT DDG_SANITIZE)
   ddg_add_process_test(outside.sizes sizes.py LABEL slow ARGS ${program})
   ddg_add_process_test(outside.hosts hosts.py LABEL slow ARGS ${program})
   ddg_add_process_test(outside.addresses addresses.py LABEL slow ARGS ${program})
+  ddg_add_process_test(outside.guard guard.py LABEL slow ARGS ${program})
   ddg_add_process_test(outside.address_rounds address_rounds.py LABEL slow
     ARGS ${program} --rounds 16 --late 10)
   ddg_add_process_test(outside.flood flood.py LABEL slow ARGS ${program})
-  set_tests_properties(outside.addresses outside.address_rounds outside.hosts PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
+  set_tests_properties(outside.addresses outside.guard outside.address_rounds outside.hosts
+    PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   # After an outage of 8 s TCP alone would need some 5 s more.
   ddg_add_process_test(outside.outages outages.py LABEL slow ARGS ${program} --seconds 8 --cut all,goose,duck
     --late 3)

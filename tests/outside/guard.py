@@ -1,0 +1,145 @@
+"""The rules of nftables that close an address of --vip when nobody opens it any more.
+
+usage: guard.py PROGRAM; needs root
+"""
+
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
+import apart  # noqa: E402
+import pond  # noqa: E402
+from neighbours import PORT, SHARED, AddressTest, start_in, text_of  # noqa: E402
+
+NFT = "nsenter --net=/run/netns/duck1 nft"
+BOTH = ",".join(f"{it}@pond" for it in SHARED)
+
+
+def nft(text, program=NFT):
+    subprocess.run([*program.split(), "--file", "-"], input=text, text=True, check=True)
+
+
+def connects(ip, interface="pond"):
+    with contextlib.suppress(OSError), socket.socket(socket.getaddrinfo(ip, PORT)[0][0]) as line:
+        line.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, interface.encode())
+        line.settimeout(0.3)
+        line.connect((ip, PORT))
+        return True
+    return False
+
+
+class Guard(AddressTest):
+    def setUp(self):
+        super().setUp()
+        for host in self.nodes[:2]:
+            own = f"fd00::{host.number}/64 dev pond"
+            apart.do(f"ip -n {host.link} address add {own} nodad")
+            self.addCleanup(apart.do, f"ip -n {host.link} address del {own}")
+            apart.do(f"nsenter --net=/run/netns/{host.link} nft flush ruleset")
+
+    def holder(self, addresses=BOTH):
+        host = self.first_alone(DUCK_VIP=addresses, DUCK_PROMISE="2s")
+        pond.until("it has the addresses", lambda: host.status()["has_vip"])
+        self.assertTrue(host.status()["frees_vip"])
+        self.serve(host)
+        return host
+
+    def freeze(self, host):
+        """Node and keeper stand still, and the kernel is late: it keeps the addresses."""
+        for pid in host.pid(), host.process.pid:
+            os.kill(pid, signal.SIGSTOP)
+        for it in SHARED:
+            apart.do(f"ip -n duck1 address replace {it} dev pond" + " nodad" * (":" in it))
+            self.addCleanup(subprocess.run, f"ip -n duck1 address del {it} dev pond".split(),
+                            check=False, stderr=subprocess.DEVNULL)
+
+    def assert_closes(self, host, ways):
+        """`ways`: each an address, and the interface of this namespace that leads to it."""
+        for way in ways:
+            pond.until(f"{way} is open", lambda it=way: connects(*it))
+        self.freeze(host)
+        for way in ways:
+            pond.until(f"{way} is closed", lambda it=way: not connects(*it))
+        for ip, interface in ways:
+            apart.do(f"ip neighbour flush {ip} dev {interface}")
+            self.assertFalse(connects(ip, interface))
+            self.assertNotIn("lladdr", text_of(f"ip neighbour show {ip} dev {interface}"))
+
+    def test_closes_the_address_on_an_interface_that_came_later_and_then_lets_go(self):
+        host = self.holder()
+        apart.do("ip link add side type veth peer name side netns duck1")
+        self.addCleanup(apart.do, "ip link del side")
+        for where, own in ("", 9), ("-n duck1", 1):
+            apart.do(f"ip {where} address add 10.9.0.{own}/24 dev side")
+            apart.do(f"ip {where} link set side up")
+        self.assert_closes(host, [(SHARED[0], "pond"), (SHARED[1], "pond"), (SHARED[0], "side")])
+        for it in SHARED:
+            pond.until("another program may have it", lambda ip=it: connects(ip))
+
+    def test_works_beside_300_interfaces(self):
+        subprocess.run("ip -n duck1 -batch -".split(), text=True, check=True, input="".join(
+            f"link add v{i} group 7 type veth peer name w{i}\n" for i in range(150)))
+        self.addCleanup(apart.do, "ip -n duck1 link del group 7")
+        self.assert_closes(self.holder(), [(SHARED[0], "pond")])
+
+    def test_closes_a_port_that_leads_into_a_container(self):
+        nft(f"""table ip docker {{ chain in {{ type nat hook prerouting priority -100
+                ip daddr {SHARED[0]} dnat to 10.0.0.1; }}; }}""")
+        self.assert_closes(self.holder(), [(SHARED[0], "pond")])
+
+    def test_that_the_kernel_refuses_is_not_believed_in(self):
+        """A table that belongs to another process can be neither replaced nor removed. The rules
+        for ARP are the second half of their batch."""
+        owner = subprocess.Popen([*NFT.split(), "--interactive"], stdin=subprocess.PIPE,
+                                 stdout=subprocess.DEVNULL, text=True)
+        self.addCleanup(owner.communicate)
+        names = "trial", SHARED[0]
+        for name in names:
+            print(f"add table arp duckduckgoose_{name} {{ flags owner; }}", file=owner.stdin)
+        owner.stdin.flush()
+        pond.until("they are there", lambda: SHARED[0] in text_of(f"{NFT} list tables"))
+        host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@pond")
+        self.assertFalse(host.status()["frees_vip"])
+        self.assert_says(host, "its kernel does not take rules of nftables")
+
+    def test_of_a_duck_lets_it_reach_the_address_on_another_machine(self):
+        """For the first 10 s of a node the address counts as guarded and closed there."""
+        first = self.holder()
+        duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
+        pond.until("its rules are there", lambda: text_of(
+            "nsenter --net=/run/netns/duck2 nft list tables").count("duckduckgoose_") >= 2
+            and duck.status())
+        places = [f"{it} dev pond" for it in SHARED]
+        for place in places:
+            apart.do(f"ip -n duck2 neighbour replace {place} lladdr 02:00:00:00:00:09 nud reachable")
+        self.addCleanup(apart.do, "ip -n duck2 neighbour flush dev pond")
+        first.signal(signal.SIGTERM)
+        first.wait()
+        first.start(DUCK_LISTEN="0.0.0.0", DUCK_VIP=BOTH)
+        pond.until("it has the addresses again", lambda: (first.status() or {}).get("has_vip"))
+        for place, ip in zip(places, SHARED, strict=True):
+            pond.until("the duck has heard the announcement", lambda it=place: "0a:00:00:01" in
+                       text_of(f"ip -n duck2 neighbour show {it}"))
+            dial = f"import socket; socket.create_connection(('{ip}', {PORT}), {pond.LIMIT})"
+            self.assertEqual(start_in(duck, dial).wait(), 0)
+
+    def test_in_a_saved_firewall_loads_at_boot_and_is_replaced(self):
+        host = self.holder()
+        saved = text_of(f"{NFT} list ruleset")
+        self.assertNotIn('"pond"', saved)
+        nft(saved, "unshare --net nft")
+        old = f"""table netdev duckduckgoose_{SHARED[0]} {{ chain in {{
+                  type filter hook ingress device pond priority 10; ip daddr {SHARED[0]} drop; }}; }}"""
+        nft("flush ruleset\n" + saved.replace("in_", "in_9") + old)
+        pond.until("the rules are new", lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
+        self.assert_closes(host, [(it, "pond") for it in SHARED])
+
+
+if __name__ == "__main__":
+    apart.enter()
+    pond.main()
