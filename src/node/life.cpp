@@ -284,6 +284,11 @@ void Life::called(NodeId who, const wire::Call& call) {
     return peers_.reply(who,
                         {.id = call.id, .status = 200, .body = chronicle_.newest_tenure_seen()});
   }
+  if (call.method == "GET" && call.target.starts_with(Chronicle::tenures_after)) {
+    const std::string token = call.target.substr(Chronicle::tenures_after.size());
+    return peers_.reply(
+        who, {.id = call.id, .status = 200, .body = chronicle_.tenures_seen_after(token)});
+  }
   if (call.method == "POST" && call.target == Chronicle::history_told) {
     chronicle_.learn_turns(call.body);
     return peers_.reply(who, {.id = call.id, .status = 200, .body = {}});

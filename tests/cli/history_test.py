@@ -61,6 +61,23 @@ class History(SecretTest):
         self.assertEqual(code, 0, err)
         self.assertEqual(json.loads(out)["tenures"][0]["gap_ms"], tenure["gap_ms"])
 
+    def test_of_a_node_that_was_off_has_what_it_has_missed(self):
+        """Its page shows this history alone, and would say that there was no goose meanwhile."""
+        first, *rest = self.cluster(3, DUCK_PROMISE="2s")
+        first.signal(signal.SIGTERM)
+        first.wait()
+        goose = self.until_one_goose(rest)
+        pond.until("its night is long", lambda: goose.status()["since_ms"] > 2500)
+        self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
+        goose = self.until_one_goose(rest)
+
+        def seen_by(node):
+            return [(it["token"], it.get("gap_ms")) for it in self.ask(node, "/history")["tenures"]]
+        first.start()
+        self.until_one_goose([first, *rest])
+        pond.until("it knows all", lambda: seen_by(first)[:-1] == seen_by(goose)[:-1])
+        self.assertGreaterEqual(len(seen_by(first)), 3)
+
     def test_is_kept_when_all_nodes_restart(self):
         nodes = self.cluster(3)
         token = self.until_one_goose(nodes).status()["token"]

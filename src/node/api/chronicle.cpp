@@ -1,6 +1,7 @@
 #include "node/api/chronicle.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <span>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "node/names/exchange.hpp"
 #include "wire/duration.hpp"
 #include "wire/ids.hpp"
+#include "wire/limits.hpp"
 
 /// The part of Chronicle for the goose and the history. Nodes differ in what they know, because
 /// some were off or cut off. So they tell each other, and people see the words of a node that was
@@ -229,6 +231,32 @@ void Chronicle::keep_history(const Leadership& leadership) {
   const bool is_another = context_.history.began(engine_.raft().record().cluster.id,
                                                  std::move(tenure), has_elected(leadership));
   if (std::exchange(hook_knows_no_goose_, false) || is_another) run_change_hook();
+  if (is_another && goose != id()) ask_for_missed_tenures(goose);
+}
+
+/// Without this the page of a machine that was off for a night would say that there was no goose.
+void Chronicle::ask_for_missed_tenures(NodeId goose) {
+  const auto last = context_.history.away_after(gap_logged_min);
+  if (!last) return;
+  const auto take = [this](const std::optional<wire::Reply>& reply) {
+    if (!reply || reply->status != 200) return;  // an older release does not know the question
+    if (auto told = wire::parse_history(reply->body)) {
+      context_.history.catch_up(wire::by_clock_of_reader(*std::move(told), wall_now()).tenures);
+    }
+  };
+  const std::string target = std::string{tenures_after} + std::to_string(last->value);
+  static_cast<void>(peers_.call(goose, "GET", target, {}, take));
+}
+
+std::string Chronicle::tenures_seen_after(std::string_view token) const {
+  Token last{};
+  std::from_chars(token.data(), token.data() + token.size(), last.value);
+  wire::History history =
+      context_.history.of(engine_.raft().record().cluster.id, History::tenures_max);
+  history.now = wall_now();
+  std::erase_if(history.tenures, [last](const wire::PastTenure& it) { return it.token <= last; });
+  while (wire::to_json(history).size() > wire::body_bytes_max) history.tenures.pop_back();
+  return wire::to_json(history);
 }
 
 /// Without this an operator would read "no contact with the goose", and look for a fault in the

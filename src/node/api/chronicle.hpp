@@ -72,6 +72,9 @@ class Chronicle {
   /// A goose that has just started asks this of the nodes that have voted for it.
   static constexpr std::string_view newest_tenure = "/history?limit=1";
   [[nodiscard]] std::string newest_tenure_seen() const;
+  /// A node that was away asks this of the goose, with the last token that it has seen at the end.
+  static constexpr std::string_view tenures_after = "/history?after=";
+  [[nodiscard]] std::string tenures_seen_after(std::string_view token) const;
   static constexpr std::string_view history_told = "/history";
 
   /// The log does not mention a shorter time without a goose.
@@ -98,6 +101,7 @@ class Chronicle {
   void keep_history(const Leadership& leadership);
   void note_refusal(NodeId who, const LostLink& lost);
   void ask_electors();
+  void ask_for_missed_tenures(NodeId goose);
   void learn_cause(std::string_view history);
   void tell_turns(const std::vector<wire::NamedHistory>& turns, const std::vector<Member>& voters);
   void run_change_hook();

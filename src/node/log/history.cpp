@@ -1,6 +1,7 @@
 #include "node/log/history.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -136,6 +137,29 @@ void History::learn(const wire::PastTenure& told) {
     mine.mark_guess("gap_ms", told.is_guess("gap_ms"));
   }
   save_later();
+}
+
+std::optional<Token> History::away_after(Duration time) const {
+  if (seen_.size() < 2) return std::nullopt;
+  const wire::PastTenure& newest = seen_.front().told;
+  const bool was_away = newest.is_guess("gap_ms") && newest.gap_ms >= count_of(time);
+  return was_away ? std::optional{seen_[1].told.token} : std::nullopt;
+}
+
+void History::catch_up(const std::vector<wire::PastTenure>& told) {
+  if (seen_.size() < 2 || told.empty() || told.front().token != seen_.front().told.token) return;
+  learn(told.front());
+  Seen& newest = seen_.front();
+  if (newest.told.is_guess("from") && newest.began && told.front().from < newest.told.from) {
+    *newest.began -= newest.told.from - told.front().from;
+    newest.told.from = told.front().from;
+    newest.told.mark_guess("from", told.front().is_guess("from"));
+  }
+  for (const wire::PastTenure& it : told | std::views::drop(1) | std::views::reverse) {
+    const bool was_missed = seen_[1].told.token < it.token && it.token < seen_[0].told.token;
+    if (was_missed) seen_.insert(seen_.begin() + 1, {.told = it});
+  }
+  if (seen_.size() > tenures_max) seen_.resize(tenures_max);
 }
 
 std::optional<NameTurns::LastGoose> History::last_goose() const {

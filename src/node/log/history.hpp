@@ -41,6 +41,12 @@ class History {
   /// Another node knows more of the newest tenure than this one, which had just started when that
   /// tenure began.
   void learn(const wire::PastTenure& told);
+  /// The token of the last tenure that this node has seen before it was off or cut off for at least
+  /// `time`. None: it was not away before the newest tenure.
+  [[nodiscard]] std::optional<Token> away_after(Duration time) const;
+  /// Takes the tenures that this node has missed from the goose, and the true beginning of the
+  /// newest one. The times of `told` are by the clock of this node.
+  void catch_up(const std::vector<wire::PastTenure>& told);
   /// The reason that an operator has given for the next tenure. None: no reason was given.
   void explain(std::optional<std::string> because) { because_ = std::move(because); }
 
