@@ -13,6 +13,7 @@
 #include "cli/ask/ask.hpp"
 #include "cli/settings/lost_settings.hpp"
 #include "cli/words/terminal.hpp"
+#include "net/address.hpp"
 #include "wire/address.hpp"
 #include "wire/input.hpp"
 
@@ -66,15 +67,8 @@ bool only_looks(const Command& command) {
 
 std::string local(std::uint16_t port) { return "localhost:" + std::to_string(port); }
 
-}  // namespace
-
-std::optional<std::string> setting_of_service(std::string_view variable) {
-  return setting_in(settings_file, variable);
-}
-
-std::uint16_t port_of_service() { return port_in(settings_file).value_or(wire::port_default); }
-
-void find_service(ParsedCommand& call) {
+/// Gives the command the port of the service, if that is not the usual one.
+void find_port(ParsedCommand& call) {
   if (!needs_port(call)) return;
   const std::uint16_t port = port_of_service();
   if (port == wire::port_default) return;
@@ -92,6 +86,38 @@ void find_service(ParsedCommand& call) {
   if (only_looks(call.command) || call.values.has_flag(Opt::quiet)) return;
   print_error("asks " + local(port) + ", as " + std::string{settings_file} +
               " has DUCK_PORT=" + std::to_string(port));
+}
+
+/// A node with DUCK_LISTEN=10.0.0.1 does not answer at localhost. A node that does answer there is
+/// preferred, because it may be that of another cluster.
+void find_host(ParsedCommand& call) {
+  const auto port = call.values.port();
+  if (!call.command.takes(Opt::node) || call.values.find(Opt::node) || !port) return;
+  auto host = call.values.environment().find("DUCK_LISTEN");
+  if (!host && *port == port_of_service()) host = setting_of_service("DUCK_LISTEN");
+  const std::string address =
+      in_brackets(wire::plain(host.value_or(""))) + ":" + std::to_string(*port);
+  const auto place = wire::parse_address(address);
+  if (!place || place->host == "localhost" || net::is_everywhere(place->host)) return;
+  if (ask_status({.address = local(*port), .timeout = search_for_node_max})) return;
+  // If the node is down, `status --all` and `history` look for the others, unless one is named.
+  const auto there = asked_at(call.values, address, search_for_node_max);
+  const bool may_search = call.command.name == "status" || call.command.name == "history";
+  if (may_search && !(there && ask_status(*there))) return;
+  call.values = call.values.in(call.values.environment().changed({}, {{"DUCK_NODE", address}}));
+}
+
+}  // namespace
+
+std::optional<std::string> setting_of_service(std::string_view variable) {
+  return setting_in(settings_file, variable);
+}
+
+std::uint16_t port_of_service() { return port_in(settings_file).value_or(wire::port_default); }
+
+void find_service(ParsedCommand& call) {
+  find_port(call);
+  find_host(call);
 }
 
 std::string other_ports(const ParsedCommand& call) {
