@@ -51,9 +51,9 @@ Standby::Standby(const Containment& containment, Instant last, std::span<char* c
     : last_{make_shared_memory<std::atomic<Instant>>()} {
   if (!last_) return;
   put_off(last);
-  const pid_t process = fork();
-  if (process > 0) process_ = descriptor_of(process);
-  if (process != 0) return;
+  id_ = fork();
+  if (id_ > 0) process_ = descriptor_of(id_);
+  if (id_ != 0) return;
   setpgid(0, 0);  // a signal to the group of the parent is not for this process
   show_as("ddg-standby", main_words);
   close_all();

@@ -26,11 +26,15 @@ class Standby {
   Standby(const Standby&) = delete;
   Standby& operator=(const Standby&) = delete;
 
+  /// -1: the system gave no process.
+  [[nodiscard]] pid_t id() const { return id_; }
+
   /// Gives the caller more time.
   void put_off(Instant last) const;
 
  private:
   std::shared_ptr<std::atomic<Instant>> last_;
+  pid_t id_ = -1;
   Descriptor process_;
 };
 

@@ -128,8 +128,19 @@ class Only(OnlyTest):
 
     def test_leaves_no_daemon_behind(self):
         goose = self.first()
-        self.only(goose, cmd=self.script("setsid sh -c 'sleep 1000 & echo $! >'$BOOK"))
+        code, _, err = self.only(goose, cmd=self.script(
+            "setsid sh -c 'sleep 1000 & echo $! >'$BOOK"))
         self.assertFalse(pond.exists(int(self.book.read_text())))
+        self.assertEqual(code, 0)
+        self.assertIn("sh has left processes in the background, which were killed", err)
+        self.assertEqual(self.only(goose, cmd=self.script("true | true & wait")), (0, "", ""))
+
+    def test_refuses_a_goose_that_names_no_promise(self):
+        status = fake_node.STATUS | {"mode": "goose", "token": 1001, "held_for_ms": 1000,
+                                     "goose": {"id": fake_node.STATUS["id"]}}
+        status.pop("promise_ms", None)
+        node = fake_node.start(self, lambda *_: status)
+        self.assert_refused(self.only(node, cmd=["true"]), pond.PROTOCOL, "promise_ms")
 
     def test_passes_sigterm_on(self):
         goose = self.first()

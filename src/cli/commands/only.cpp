@@ -74,6 +74,9 @@ class Hold {
       warn_of_change();
       return false;
     }
+    if (status_.promise_ms.value_or(0) == 0) {
+      return std::unexpected(not_understood(asked_, "its status has no promise_ms"));
+    }
     const bool is_held = renew(asked_.timeout);
     if (refusal_) return std::unexpected(*refusal_);
     if (!is_held) {
@@ -178,6 +181,11 @@ class Run {
   void end() {
     is_told_to_end_ = true;
     os::Containment::signal(process_, SIGTERM);
+  }
+  /// The program has ended by itself, and processes that it has started still live.
+  [[nodiscard]] bool has_left_others() const {
+    return !is_told_to_end_ &&
+           (containment_.has_others({standby_.id()}) || containment_.left_others(process_));
   }
   /// Kills all processes of the program. They are dead when this returns, if the kernel can kill
   /// them.
@@ -333,7 +341,15 @@ Expected<int> run_only(const ParsedCommand& call) {
     return refuse(exit_code::try_again, os::last_error("to start " + call.program.front()));
   }
   const End end = run_while_held(run, hold);
+  const bool has_left_others = end == End::by_itself && run.has_left_others();
   run.kill_all();
+  if (has_left_others && !run.was_late(hold)) {
+    print_error(
+        call.program.front() +
+        " has left processes in the background, which were killed, because another machine "
+        "may run the command next. Let it wait for them: `wait` in a shell, `sendmail -odf` "
+        "for a mail");
+  }
   if (end == End::survived_signal) {
     const int number = *run.told_to_stop_by();
     return refuse(exit_code::signalled + number,

@@ -80,16 +80,21 @@ const std::vector<Command> command_table{
          "waits for CMD for one promise at most (1 s by default). Then CMD gets SIGTERM and soon\n"
          "after SIGKILL, and the exit code is 75. The exit code is also 75 if CMD was not run,\n"
          "because the node has no contact with a goose, or is the goose and hands over.\n\n"
+         "Processes that CMD leaves in the background are killed. Two runs on the goose may\n"
+         "overlap, unless CMD begins with `flock -n FILE`. The shell of a crontab also acts on\n"
+         "> and && behind CMD on a duck, so put them inside of `sh -c '...'`.\n\n"
          "With --name this runs CMD if this machine has that name, and no other machine gets the\n"
          "name before CMD has ended. `duckduckgoose run --name` must wait for the name on some\n"
          "machines. CMD also gets DUCK_NAME.",
      .options = {Opt::exit_code, Opt::name, Opt::node, Opt::secret_file, Opt::insecure,
                  Opt::contain},
-     .examples = {{"duckduckgoose only -- /usr/local/bin/nightly-report",
-                   "in the crontab of every node"},
-                  {"duckduckgoose only -E 75 --node localhost:4002 -- sh -c 'date >>log'", ""},
-                  {"duckduckgoose only --name report -- /usr/local/bin/nightly-report",
-                   "on the machine that has the name report"}},
+     .examples =
+         {{"duckduckgoose only -- /usr/local/bin/nightly-report", "in the crontab of every node"},
+          {"duckduckgoose only -- flock -n /run/lock/dump sh -c 'dump >FILE && ping-monitor'",
+           "one run at a time, and nothing on a duck"},
+          {"duckduckgoose only -E 75 --node localhost:4002 -- sh -c 'date >>log'", ""},
+          {"duckduckgoose only --name report -- /usr/local/bin/nightly-report",
+           "on the machine that has the name report"}},
      .run = run_only},
     {.name = "status",
      .arguments = {asked_node},
