@@ -27,7 +27,9 @@ std::vector<std::string> JobProcesses::words_of(guard::Part part) const {
 std::expected<void, std::string> JobProcesses::start(guard::Part part) {
   if (process(part) != 0) return {};
   const auto started = job_.containment.start(
-      {.words = words_of(part), .environment = os::environment_with(environment_)});
+      {.words = words_of(part),
+       .environment = os::environment_with(environment_),
+       .kill_mode = part == guard::Part::command ? job_.kill_mode : os::KillMode::group});
   if (!started) return std::unexpected{started.error()};
   process(part) = *started;
   if (part == guard::Part::command) last_command_ = *started;
@@ -42,8 +44,14 @@ std::expected<void, std::string> JobProcesses::start_standby(std::vector<std::st
   return started;
 }
 
+void JobProcesses::terminate(pid_t program) const {
+  const bool is_command = program == process(guard::Part::command);
+  if (is_command && job_.kill_mode == os::KillMode::mixed) return signal(SIGTERM);
+  os::Containment::signal(program, SIGTERM);
+}
+
 Duration JobProcesses::end_standby() const {
-  os::Containment::signal(process(guard::Part::command), SIGTERM);
+  terminate(process(guard::Part::command));
   return *job_.warm;
 }
 
@@ -54,7 +62,7 @@ void JobProcesses::halt(guard::Part part) const {
 
 void JobProcesses::end() {
   for (const pid_t it : processes_) {
-    if (it != 0 && it != spared()) os::Containment::signal(it, SIGTERM);
+    if (it != 0 && it != spared()) terminate(it);
   }
 }
 
@@ -77,6 +85,10 @@ bool JobProcesses::runs_any() const {
 bool JobProcesses::has_rest_of_command() const {
   return last_command_ != 0 && process(guard::Part::command) == 0 &&
          os::Containment::has_group(last_command_);
+}
+
+bool JobProcesses::has_stopping_rest() const {
+  return job_.kill_mode == os::KillMode::group && has_rest_of_command();
 }
 
 bool JobProcesses::has_others(pid_t node) const {

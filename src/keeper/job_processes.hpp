@@ -43,7 +43,7 @@ class JobProcesses {
   /// Sends SIGKILL to the program and its group.
   void halt(guard::Part part) const;
 
-  /// Sends SIGTERM to all programs that run, group by group.
+  /// Sends SIGTERM to all programs that run, as their os::KillMode says.
   void end();
   /// Sends a signal to the command alone.
   void signal(int number) const;
@@ -55,7 +55,7 @@ class JobProcesses {
   [[nodiscard]] bool runs_any() const;
   /// The command has ended, and processes that it has started are left in its group. They got the
   /// SIGTERM of end() too.
-  [[nodiscard]] bool has_rest_of_command() const;
+  [[nodiscard]] bool has_stopping_rest() const;
 
   /// The program that reaped() has returned last has left living processes behind. They are
   /// none of these programs, and not `node`.
@@ -72,6 +72,8 @@ class JobProcesses {
   void give_back() const { job_.containment.end(); }
 
  private:
+  void terminate(pid_t program) const;
+  [[nodiscard]] bool has_rest_of_command() const;
   [[nodiscard]] std::vector<std::string> words_of(guard::Part part) const;
   [[nodiscard]] pid_t& process(guard::Part part) { return processes_.at(std::size_t(part)); }
   [[nodiscard]] pid_t process(guard::Part part) const { return processes_.at(std::size_t(part)); }

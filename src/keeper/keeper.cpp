@@ -255,7 +255,7 @@ void Keeper::ended(guard::Part part, int exit_code) {
 /// A shell dies of SIGTERM at once. The programs that it has started got the signal as well, and
 /// need their time to finish. They have it until the guard has them killed.
 void Keeper::clear_up() {
-  is_clearing_ = is_clearing_ || (over_ && !job_processes_->has_rest_of_command());
+  is_clearing_ = is_clearing_ || (over_ && !job_processes_->has_stopping_rest());
   if (!is_clearing_) return;
   if (!clears_since_) clears_since_ = host_.now();
   if (!job_processes_->clear(node_) || (guard_.ends_work() && !addresses_->leave()))

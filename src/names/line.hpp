@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "names/messages.hpp"
 
@@ -70,6 +71,9 @@ struct Ask {
 /// News for people about the work on this machine. No decision depends on it.
 struct Report {
   std::string trouble{};  ///< Why the work may not be done here, as a sentence. Empty: it may.
+  /// How the on-duck hook has failed: "exit code 2". None: it has succeeded last.
+  std::optional<std::string> on_duck_failure{};
+  std::vector<std::string> notes{};  ///< The risks in the runner's settings, each as a sentence.
   bool operator==(const Report&) const = default;
 };
 

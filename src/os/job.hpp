@@ -25,6 +25,7 @@ struct Job {
   /// Set: the command is a standby (--warm). It runs all the time, and the hooks tell it when its
   /// machine is the goose. When its node ends, it has so long to end too.
   std::optional<Duration> warm{};
+  KillMode kill_mode = KillMode::group;  ///< Of the command. A hook gets SIGTERM as a group.
 };
 
 /// The machine has addresses, and none of them is there any more when its lease ends, whatever

@@ -60,22 +60,23 @@ Forked fork_into_namespace() {
 
 /// The loop of the first process in the namespace. It passes signals on, reaps dead processes, and
 /// ends with the program.
-[[noreturn]] void be_first(pid_t program, const sigset_t& awaited,
+[[noreturn]] void be_first(pid_t program, KillMode kill_mode, const sigset_t& awaited,
                            const std::function<void()>& left_others) {
   close_range(STDERR_FILENO + 1, ~0U, 0);  // open pipes here would never end for their readers
   prctl(PR_SET_NAME, "ddg-init");
+  const bool ends_group = kill_mode == KillMode::group;
   bool is_told_to_end = false;
   std::optional<int> exit_code;
   // When this process ends, the kernel kills all others. If they were told to end, they get the
   // time for it that the program itself may not have needed.
-  while (!exit_code || (is_told_to_end && kill(-program, 0) == 0)) {
+  while (!exit_code || (is_told_to_end && ends_group && kill(-program, 0) == 0)) {
     siginfo_t from{};
     const int signal = sigwaitinfo(&awaited, &from);
     if (signal < 0) continue;
     if (signal != SIGCHLD) {
       const bool is_of_keeper = from.si_pid == 0;  // from outside the namespace
       is_told_to_end = is_told_to_end || (signal == SIGTERM && is_of_keeper);
-      kill(signal == SIGTERM ? -program : program, signal);
+      kill(signal == SIGTERM && ends_group ? -program : program, signal);
       continue;
     }
     int status = 0;
@@ -129,7 +130,7 @@ std::expected<pid_t, std::string> start_in_pid_namespace(
   if (inner == 0) become(program, mask);
   if (inner < 0) _exit(exit_code::not_executable);
   setpgid(inner, inner);
-  be_first(inner, awaited, [&] { left_others(forked.outer_id); });
+  be_first(inner, program.kill_mode, awaited, [&] { left_others(forked.outer_id); });
 }
 
 }  // namespace duckduckgoose::os

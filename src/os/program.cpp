@@ -8,8 +8,11 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstdlib>
 #include <filesystem>
+#include <iterator>
+#include <sstream>
 #include <string_view>
 #include <system_error>
 #include <tuple>
@@ -114,10 +117,28 @@ std::vector<std::string> programs_in(const std::string& text) {
   return found;
 }
 
+/// The beginning of `text` if that is the path of a program with blanks in it, and no shell would
+/// find a program before the first blank. Otherwise empty.
+std::string split_path_in(const std::string& text) {
+  std::size_t end = text.find(' ');
+  if (!text.starts_with('/') || !executable(text.substr(0, end)).empty()) return {};
+  while (end != std::string::npos && end < PATH_MAX) {
+    end = text.find(' ', end + 1);
+    if (std::string path = executable(text.substr(0, end)); !path.empty()) return path;
+  }
+  return {};
+}
+
 /// Says why a shell will not run a script, because the shell itself only says "not found".
 void explain(const std::string& text) {
   if (text.contains('\r')) {
     say("a shell command has line ends of Windows, which the shell takes as parts of its words");
+  }
+  if (const std::string path = split_path_in(text); !path.empty()) {
+    say(sentence_of(path,
+                    "has a blank, where the shell splits it. Quotes around a whole setting are "
+                    "taken away, so write: exec \"" +
+                        path + "\"" + text.substr(path.size())));
   }
   for (const std::string& word : programs_in(text)) {
     const std::string path = executable(word);
@@ -254,6 +275,14 @@ void add_unless_ignored(int signal, sigset_t& set) {
   struct sigaction now {};
   const bool is_ignored = sigaction(signal, nullptr, &now) == 0 && now.sa_handler == SIG_IGN;
   if (!is_ignored) sigaddset(&set, signal);
+}
+
+bool stays_in_shell(const std::vector<std::string>& words) {
+  if (words.empty() || words != by_shell(words.back()) || simple_command(words.back()))
+    return false;
+  std::istringstream text{words.back()};
+  const std::istream_iterator<std::string> end;
+  return std::find(std::istream_iterator<std::string>{text}, end, "exec") == end;
 }
 
 void become(const Program& program, const sigset_t& mask) {

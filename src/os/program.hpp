@@ -4,6 +4,7 @@
 
 #include <array>
 #include <csignal>
+#include <cstdint>
 #include <expected>
 #include <string>
 #include <vector>
@@ -11,6 +12,12 @@
 #include "os/exit_code.hpp"
 
 namespace duckduckgoose::os {
+
+/// The processes of a program that get SIGTERM when it has to end. Source: systemd.kill(5).
+enum class KillMode : std::uint8_t {
+  group,  ///< All of its process group. They all have the time to finish.
+  mixed,  ///< Only the first one. When that has ended, the others are killed.
+};
 
 /// A program to start. Its words go to it as they are, without a shell.
 struct Program {
@@ -20,6 +27,7 @@ struct Program {
   /// It inherits the descriptors above 2 that are not close-on-exec.
   bool keeps_descriptors = true;
   bool keeps_input = false;  ///< Its standard input is that of this process. Else it is empty.
+  KillMode kill_mode = KillMode::group;
 };
 
 /// The exit code that a shell would report for this status of waitpid(2).
@@ -36,6 +44,10 @@ inline constexpr std::array for_services{SIGHUP, SIGUSR1};
 
 /// The words that run `text` in a shell.
 [[nodiscard]] std::vector<std::string> by_shell(const std::string& text);
+
+/// True if these words are those of by_shell(), and the shell stays the first process: its text is
+/// more than one program with plain arguments, and has no `exec`. A shell passes no signal on.
+[[nodiscard]] bool stays_in_shell(const std::vector<std::string>& words);
 
 /// Why `word` cannot be started: a sentence, and the exit code that a shell would give.
 struct CannotRun {

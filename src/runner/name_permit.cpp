@@ -68,7 +68,7 @@ void NamePermit::node_came(const names::NodeHello& hello) {
                                                       "start the runner again"});
   }
   node_hello_ = hello;
-  reported_.clear();  // this start of the node knows of no trouble
+  reported_ = {};  // this start of the node knows of no trouble
   refusal_ = hello.refused.value_or("");
   if (refusal_.empty()) {
     ask();
@@ -264,8 +264,8 @@ std::string NamePermit::trouble() const {
 }
 
 /// The node shows it to people, because they ask the cluster first.
-void NamePermit::report(const std::string& trouble) {
-  if (trouble != reported_ && node_.report({trouble})) reported_ = trouble;
+void NamePermit::report(const names::Report& report) {
+  if (report != reported_ && node_.report(report)) reported_ = report;
 }
 
 /// The token is that of the name, not of the goose.

@@ -42,7 +42,7 @@ class NamePermit final : public RunnerPermit {
   [[nodiscard]] guard::Proof last_words() const override;
   [[nodiscard]] std::string trouble() const override;
   [[nodiscard]] std::string waits_for() const override { return "waits for " + settings_.name; }
-  void report(const std::string& trouble) override;
+  void report(const names::Report& report) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
   // Permit
@@ -71,8 +71,8 @@ class NamePermit final : public RunnerPermit {
   names::RunnerHello hello_;
   LocalNode node_;
   std::optional<names::NodeHello> node_hello_;  ///< The last one.
-  std::string refusal_;   ///< Why the node gives this runner no name. Empty: it may have one.
-  std::string reported_;  ///< The last trouble of which the node knows.
+  std::string refusal_;     ///< Why the node gives this runner no name. Empty: it may have one.
+  names::Report reported_;  ///< The last one of which the node knows.
   names::Runner runner_;
   std::uint64_t asked_ = 0;  ///< The number of the last question.
   std::optional<ClusterId> cluster_;

@@ -130,7 +130,9 @@ node::WorkWords Process::words() const {
           .stays_away = "this machine does not take " + name,
           .nobody_else = "no other machine waits for " + name,
           .has_started = "its runner starts",
-          .was_late = "this machine could not keep " + name};
+          .was_late = "this machine could not keep " + name,
+          .last_hook = settings_.uses_library ? "the call to the library in the command"
+                                              : "the on-duck hook"};
 }
 
 std::vector<std::string> Process::environment() const {
@@ -157,7 +159,9 @@ void Process::tell_what_can_wait() {
 /// Says in one sentence where the name is and what this runner waits for: in the log, and to the
 /// service manager, for which the first one means that this service is ready.
 void Process::say_state() {
-  permit_->report(trouble());
+  permit_->report({.trouble = trouble(),
+                   .on_duck_failure = work_ ? work_->shift().hook_failure() : std::nullopt,
+                   .notes = settings_.job->warnings});
   std::string now = state();
   if (now == said_ || is_stopping_) return;
   said_ = std::move(now);
@@ -176,7 +180,7 @@ std::string Process::state() const {
     return name + " is on this machine" + (but.empty() ? "" : ", but " + but);
   }
   if (!nobody.empty()) return nobody;
-  if (work_) {
+  if (work_ && !waits_for_library()) {
     const node::Shift& shift = work_->shift();
     if (!shift.is_clean() && !shift.hook_failure()) return "this runner " + work_->cleanup_text();
   }
@@ -192,7 +196,10 @@ std::string Process::trouble() const {
     const auto* const vain = work_->shift().stayed_in_vain(now);
     return vain != nullptr ? vain->why : work_->address_trouble();
   }
-  if (program_ && !program_->has_program()) return "its command has not called ddg_join() yet";
+  if (waits_for_library()) {
+    return "its command has not called ddg_join() yet. If it does not use the library, give it "
+           "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
+  }
   if (const auto& hook = work_->shift().hook_failure()) {
     return "the on-duck hook fails (" + *hook + "), so this machine does not take " +
            settings_.name;

@@ -41,6 +41,7 @@ class Process {
   void say_state();
   [[nodiscard]] std::string state() const;
   [[nodiscard]] std::string trouble() const;
+  [[nodiscard]] bool waits_for_library() const { return program_ && !program_->has_program(); }
   [[nodiscard]] node::WorkWords words() const;
   [[nodiscard]] std::vector<std::string> environment() const;
   void keeper_is_silent();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "guard/messages.hpp"
+#include "names/line.hpp"
 #include "node/self/failure.hpp"
 #include "node/work/permit.hpp"
 
@@ -45,8 +46,8 @@ class RunnerPermit : public node::Permit {
   [[nodiscard]] virtual std::string trouble() const = 0;
   /// What this runner waits for if there is no trouble, in a sentence.
   [[nodiscard]] virtual std::string waits_for() const = 0;
-  /// Why the work may not be done on this machine, for the people who ask others. Empty: it may.
-  virtual void report(const std::string& trouble) = 0;
+  /// Passes on the state of the work on this machine, for the people who ask others.
+  virtual void report(const names::Report& report) = 0;
   /// The variables of the command about this turn: "DUCK_TOKEN=7".
   [[nodiscard]] virtual std::vector<std::string> variables() const = 0;
 };

@@ -33,7 +33,7 @@ class StorePermit final : public RunnerPermit {
   [[nodiscard]] guard::Proof last_words() const override;
   [[nodiscard]] std::string trouble() const override;
   [[nodiscard]] std::string waits_for() const override;
-  void report(const std::string& /*trouble*/) override {}
+  void report(const names::Report& /*report*/) override {}
   [[nodiscard]] std::vector<std::string> variables() const override;
 
   // Permit

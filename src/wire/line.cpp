@@ -11,7 +11,7 @@ namespace names {
 
 BOOST_DESCRIBE_STRUCT(RunnerHello, (), (versions, version, run, name, priority, hook, alone))
 BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused))
-BOOST_DESCRIBE_STRUCT(Report, (), (trouble))
+BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes))
 BOOST_DESCRIBE_STRUCT(Call, (), ())
 
 }  // namespace names
@@ -82,6 +82,8 @@ template <>
 inline constexpr bool mostly_usual<&names::RunnerHello::hook> = true;
 template <>
 inline constexpr bool mostly_usual<&names::RunnerHello::alone> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Report::notes> = true;
 template <>
 inline constexpr bool mostly_usual<&AskText::frees_vip> = true;
 template <>
@@ -167,7 +169,10 @@ std::expected<NodeLine, WireError> decode_node_line(std::string_view text) {
 
 std::string encode_line(const names::RunnerHello& it) { return runner_line(it); }
 std::string encode_line(const names::Ask& it) { return runner_line(it); }
-std::string encode_line(const names::Report& it) { return runner_line(it); }
+std::string encode_line(names::Report it) {
+  while (!it.notes.empty() && runner_line(it).size() > line_bytes_max) it.notes.pop_back();
+  return runner_line(it);
+}
 std::string encode_line(const names::NodeHello& it) { return node_line(it); }
 std::string encode_line(const names::Told& it) { return node_line(it); }
 std::string encode_line(const names::Call& it) { return node_line(it); }

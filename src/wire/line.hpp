@@ -32,7 +32,8 @@ using NodeLine = std::variant<names::NodeHello, names::Told, names::Call, Unknow
 /// Writes a line with its end.
 [[nodiscard]] std::string encode_line(const names::RunnerHello& hello);
 [[nodiscard]] std::string encode_line(const names::Ask& ask);
-[[nodiscard]] std::string encode_line(const names::Report& report);
+/// Leaves out the last notes if the line would be too long, because the node would cut it.
+[[nodiscard]] std::string encode_line(names::Report report);
 [[nodiscard]] std::string encode_line(const names::NodeHello& hello);
 [[nodiscard]] std::string encode_line(const names::Told& told);
 [[nodiscard]] std::string encode_line(const names::Call& call);

@@ -19,8 +19,8 @@ BOOST_DESCRIBE_STRUCT(SharedName, (),
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
-                       since, since_ms, longer, was_goose_ms, priority, healthy, insecure, secure,
-                       promise_ms, version, held_for_ms))
+                       since, since_ms, longer, was_goose_ms, priority, healthy, on_duck_failure,
+                       insecure, secure, promise_ms, version, held_for_ms))
 
 template <>
 inline constexpr bool json::informative<NamesPage> = true;

@@ -22,14 +22,16 @@ BOOST_DESCRIBE_STRUCT(MemberStatus, (),
 BOOST_DESCRIBE_STRUCT(FatalHost, (), (host, votes, better_voters))
 BOOST_DESCRIBE_STRUCT(Slowness, (), (all, slow))
 BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
-BOOST_DESCRIBE_STRUCT(Figures, (), (saves, timers, round_trips, names, ill_names))
+BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
+BOOST_DESCRIBE_STRUCT(Figures, (), (saves, timers, round_trips, names, ill_names, notes))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
                        lease_slack_ms, goose, members, voters, voters_connected, tolerates,
                        tolerates_hosts, fatal_host, observers, config, cause, cause_code, since,
-                       since_ms, was_goose_ms, sequence, healthy, draining, guarded, containment,
-                       job, has_vip, frees_vip, vip_trouble, undone, insecure, secure, promise_ms,
-                       protocol, version, started, starts, figures, held_for_ms, confirmed))
+                       since_ms, was_goose_ms, sequence, healthy, on_duck_failure, draining,
+                       guarded, containment, job, has_vip, frees_vip, vip_trouble, undone, insecure,
+                       secure, promise_ms, protocol, version, started, starts, figures, held_for_ms,
+                       confirmed))
 BOOST_DESCRIBE_STRUCT(MembersPage, (), (members, next))
 BOOST_DESCRIBE_STRUCT(Done, (), (in_force, detail))
 BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
@@ -40,6 +42,8 @@ template <>
 inline constexpr bool informative<Status> = true;
 template <>
 inline constexpr bool informative<MembersPage> = true;
+template <>
+inline constexpr bool mostly_usual<&Figures::notes> = true;
 
 }  // namespace json
 

@@ -91,6 +91,13 @@ struct RoundTrip {
   bool operator==(const RoundTrip&) const = default;
 };
 
+/// A risk in the settings of a machine. All works as long as nothing else goes wrong.
+struct Note {
+  std::optional<std::string> name{};  ///< Of the service. None: the settings are those of the node.
+  std::string what{};                 ///< One sentence, which says what to change.
+  bool operator==(const Note&) const = default;
+};
+
 /// The figures of a node from which `status --all` judges its machine.
 struct Figures {
   Slowness saves{};                      ///< Of its record.
@@ -98,6 +105,7 @@ struct Figures {
   std::vector<RoundTrip> round_trips{};  ///< Empty: the node is not the goose.
   std::vector<std::string> names{};      ///< Those for which a runner runs on its machine.
   std::vector<std::string> ill_names{};  ///< Their work may not be done there.
+  std::vector<Note> notes{};
   bool operator==(const Figures&) const = default;
 };
 /// The names become parts of commands that somebody types, so they must keep the rule for names.
@@ -135,6 +143,9 @@ struct Status {
   std::optional<std::uint64_t> was_goose_ms{};
   std::uint64_t sequence = 0;
   bool healthy = true;
+  /// How the on-duck hook has failed here: "exit code 2". None: it has succeeded last, or there is
+  /// none.
+  std::optional<std::string> on_duck_failure{};
   bool draining = false;
   bool guarded = false;
   std::optional<std::string> containment{};

@@ -38,6 +38,7 @@ std::string to_json(const Survey& survey) {
     out += "null";
   }
   json::write_member(out, "findings", survey.findings);
+  json::write_member(out, "notes", survey.notes);
   out += ",\"nodes\":[";
   for (const SurveyedNode& it : survey.nodes) {
     if (&it != &survey.nodes.front()) out += ',';

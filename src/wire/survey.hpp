@@ -31,6 +31,7 @@ struct SurveyedNode {
 struct Survey {
   std::optional<NamedGoose> goose{};  ///< None, which is null in the JSON: there is no goose.
   std::vector<Finding> findings{};    ///< The worst first.
+  std::vector<Finding> notes{};       ///< Risks in the settings. Nothing is wrong yet.
   std::vector<SurveyedNode> nodes{};
 };
 /// One line. The status of each node is there as the node has sent it.

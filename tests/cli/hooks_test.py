@@ -59,6 +59,14 @@ class Hooks(RunTest):
         self.assert_says(self.node().start("--on-goose", "true\r"),
                          "a shell command has line ends of Windows")
 
+    def test_with_a_blank_in_their_path_are_explained(self):
+        script = pathlib.Path(self.folder, "Media Server", "warm up")
+        script.parent.mkdir()
+        script.write_text("#!/bin/sh\n")
+        script.chmod(0o755)
+        node = self.node().start("--on-goose", f"{script} --now")
+        self.assert_says(node, f'are taken away, so write: exec "{script}" --now')
+
     def test_on_duck_runs_after_a_hold_and_before_a_handover(self):
         """No node becomes the goose before the hold is over."""
         first, *_ = self.pond_of_three("--on-duck", self.as_former_goose("date +%s.%N >$BOOK.down"))
@@ -111,7 +119,18 @@ class Hooks(RunTest):
                             self.hook('echo "check $(date +%s.%N)" >>$BOOK; sleep 1000'))
         pond.until("the next one begins when the last is killed",
                    lambda: any(1.5 < pause < 3.5 for pause in self.pauses()))
-        self.assert_says(node, "the health command failed: signal 9, 1 of 3 times")
+        self.assert_says(node, "failed: it was too slow, and was killed after 2.0 s "
+                               "(DUCK_HEALTH_TIMEOUT), 1 of 3 times")
+
+    def test_health_may_have_more_time_or_less(self):
+        patient = self.run_one("--health", self.hook("sleep 2.5; echo well >>$BOOK"),
+                               DUCK_HEALTH_TIMEOUT=pond.LONG)
+        hasty = self.node().start("--health", "sleep 1000", "--health-timeout", "300ms")
+        self.assert_says(hasty, "it was too slow, and was killed after 300 ms")
+        pond.until("two checks have ended", lambda: self.lines().count("well") >= 2)
+        self.assertNotIn("health command failed", patient.words())
+        self.assert_ends(self.node().start("--health", "true", "--health-timeout", "0s"),
+                         pond.USAGE, "--health-timeout")
 
     def pauses(self):
         """The seconds from the start of each check to the start of the next."""
@@ -272,6 +291,13 @@ class OnDuck(RunTest):
         pond.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
         self.until_one_goose(rest)
 
+    def test_that_hangs_without_the_keeper_has_failed(self):
+        node = self.run_one("--stop-timeout", "500ms",
+                            "--on-duck", self.as_former_goose("sleep 1000"))
+        self.started()
+        node.process.kill()
+        self.assert_says(node, "the on-duck hook failed (it was killed after 500 ms")
+
     def test_runs_at_the_start_after_keeper_and_node_were_killed(self):
         node = self.node().start(*self.hooks("echo down >>$BOOK"))
         self.until_line("up")
@@ -308,6 +334,16 @@ class Leftovers(RunTest):
                 self.assertNotIn("together", self.book.read_text())
                 self.assert_says(node, f"sleep ({daemon})")
                 self.end_all()
+
+    def test_of_a_run_that_has_cleaned_up_itself_are_killed_too(self):
+        node = self.run_one("--contain", "sweep")
+        for run in 1, 2:
+            _, daemon = self.started(run)
+            self.addCleanup(end, daemon)
+            node.kill()
+            node.start("run", "--contain", "sweep", "--", *self.stays())
+            self.started(run + 1)
+            self.assertFalse(alive(daemon), f"of run {run}")
 
     def test_are_killed_by_the_third_run_if_the_second_died_while_it_waited(self):
         node = self.run_one("--contain", "sweep")

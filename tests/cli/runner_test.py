@@ -328,6 +328,11 @@ class Warm(RunnerTest):
         self.until_asked(node, **{"is": "over", "token": 1001})
         self.assertFalse(any(map(alive, pids)))
 
+    def test_command_without_hooks_and_library_is_told_what_to_write(self):
+        runner = self.run_at(self.first().port, "--warm", cmd=["sleep", "1000"])
+        self.assert_says(runner, "even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true")
+        self.assertNotIn("on-duck hook", runner.words())
+
     def test_command_ends_with_its_runner(self):
         """It gets SIGTERM, and SIGKILL after --stop-timeout."""
         _, runner, pids = self.ready("--stop-timeout", "300ms",

@@ -167,8 +167,8 @@ TEST(SurveyText, is_one_line_of_json_with_the_answers_as_they_came) {
   EXPECT_EQ(survey_json(answers, findings_in(answers)),
             R"({"goose":{"id":"b1b2c3d4e5f60718","address":"b:4001"},"findings":[{"code":)"
             R"("unreachable","nodes":["c:4001"],"what":"c:4001 refused","on":["c"],"command":)"
-            R"("systemctl start duckduckgoose"}],"nodes":[{"address":"b:4001","status":{ }},)"
-            R"({"address":"c:4001","error":"refused"}]})");
+            R"("systemctl start duckduckgoose"}],"notes":[],"nodes":[{"address":"b:4001",)"
+            R"("status":{ }},{"address":"c:4001","error":"refused"}]})");
 }
 
 }  // namespace

@@ -45,9 +45,11 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
   if (words->size() > addresses_max) {
-    return std::unexpected(bad_value(*values.find(Opt::vip), std::to_string(words->size()) +
-                                                                 " addresses are more than " +
-                                                                 std::to_string(addresses_max)));
+    return std::unexpected(bad_value(
+        *values.find(Opt::vip),
+        std::to_string(words->size()) + " addresses are more than " +
+            std::to_string(addresses_max) +
+            ": give the others to a second service, or route their network to one of these"));
   }
   std::vector<os::VirtualAddress> addresses;
   for (const std::string& word : *words) {
@@ -71,6 +73,14 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
     addresses.push_back(*std::move(address));
   }
   return addresses;
+}
+
+void signal_only_first_process(node::JobSettings& settings) {
+  settings.job.kill_mode = os::KillMode::mixed;
+  if (!os::stays_in_shell(settings.job.command)) return;
+  settings.warnings.emplace_back(
+      "with DUCK_KILL_MODE=mixed only the shell of the command gets SIGTERM, and then its programs "
+      "are killed: write `exec` before the last program, as in CMD=cd /srv && exec celery worker");
 }
 
 /// Sets up a standby, or says why this command cannot be one.
@@ -139,8 +149,8 @@ bool wants_job(const ParsedCommand& call) {
 
 Expected<std::optional<node::JobSettings>> job_in(const ParsedCommand& call) {
   const Values& values = call.values;
-  std::optional<std::string> on_exit, contain;
-  std::optional<Duration> grace, stop_timeout, start_timeout;
+  std::optional<std::string> on_exit, contain, kill_mode;
+  std::optional<Duration> grace, stop_timeout, start_timeout, health_timeout;
   bool once = false;
   bool is_warm = false;
   for (const auto& done :
@@ -148,8 +158,12 @@ Expected<std::optional<node::JobSettings>> job_in(const ParsedCommand& call) {
         put(values.is_on(Opt::warm), is_warm), put(values.duration(Opt::grace), grace),
         put(values.duration(Opt::stop_timeout), stop_timeout),
         put(values.duration(Opt::start_timeout), start_timeout),
-        put(values.word(Opt::contain), contain)}) {
+        put(values.duration(Opt::health_timeout), health_timeout),
+        put(values.word(Opt::kill_mode), kill_mode), put(values.word(Opt::contain), contain)}) {
     if (!done) return std::unexpected(done.error());
+  }
+  if (health_timeout == Duration{0}) {
+    return refuse_value(*values.find(Opt::health_timeout), "is no time in which a check can end");
   }
   if (!wants_job(call)) return std::nullopt;
   if (!call.program.empty()) {
@@ -170,6 +184,8 @@ Expected<std::optional<node::JobSettings>> job_in(const ParsedCommand& call) {
                              .grace = grace};
   if (stop_timeout) settings.stop_timeout = *stop_timeout;
   if (start_timeout) settings.start_timeout = *start_timeout;
+  if (health_timeout) settings.health_timeout = *health_timeout;
+  if (kill_mode == "mixed") signal_only_first_process(settings);
   if (const auto can = is_warm ? make_warm(settings, values) : Expected<void>{}; !can) {
     return std::unexpected(can.error());
   }

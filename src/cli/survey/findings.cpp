@@ -415,4 +415,15 @@ std::vector<wire::Finding> findings_in(const Answers& answers) {
   return std::move(found).all();
 }
 
+std::vector<wire::Finding> notes_in(const Answers& answers) {
+  rules::Findings found;
+  for (const NodeAnswer* const member : members_in(answers)) {
+    for (const wire::Note& it : member->figures.notes) {
+      found.add("settings", member->address,
+                "says" + (it.name ? " about " + *it.name : "") + ": " + it.what, {});
+    }
+  }
+  return std::move(found).all();
+}
+
 }  // namespace duckduckgoose::cli

@@ -13,4 +13,8 @@ namespace duckduckgoose::cli {
 /// docs/operating.md lists the codes.
 [[nodiscard]] std::vector<wire::Finding> findings_in(const Answers& answers);
 
+/// The risks that the nodes and their runners see in their own settings. Nothing is wrong yet, so
+/// they do not change the exit code.
+[[nodiscard]] std::vector<wire::Finding> notes_in(const Answers& answers);
+
 }  // namespace duckduckgoose::cli

@@ -33,7 +33,7 @@ void find_slow(const Case& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     const Duration promise = std::chrono::milliseconds{
         static_cast<std::int64_t>(member->status->promise_ms.value_or(0))};
-    const auto& [saves, timers, round_trips, names, ill_names] = member->figures;
+    const auto& [saves, timers, round_trips, names, ill_names, notes] = member->figures;
     // The node keeps its vote, and is not the goose before somebody has looked after its machine.
     const bool is_next = may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};

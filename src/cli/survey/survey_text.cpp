@@ -6,6 +6,7 @@
 
 #include "cli/ask/status_text.hpp"
 #include "cli/survey/finding_rules.hpp"
+#include "cli/survey/findings.hpp"
 #include "os/exit_code.hpp"
 #include "wire/duration.hpp"
 
@@ -138,6 +139,20 @@ Lines lines_of(const std::vector<wire::Finding>& findings, const Page& page) {
   return lines;
 }
 
+/// A note is never cut, because its end says what to change.
+Lines lines_of_notes(const std::vector<wire::Finding>& notes, const Page& page) {
+  constexpr std::size_t notes_max = 4;
+  Lines lines;
+  for (std::size_t i = 0; i < std::min(notes.size(), notes_max); ++i) {
+    add(lines, folded("note: " + page.paint(Look::plain, notes[i].what), page.columns, 3));
+  }
+  if (notes.size() > notes_max) {
+    lines.push_back("and " + std::to_string(notes.size() - notes_max) +
+                    " more: " + std::string{all_of_it});
+  }
+  return lines;
+}
+
 /// The role for people, with the things that an operator has asked for.
 std::string role_text(const wire::Status& status) {
   std::string text{wire::word_of(status.mode)};
@@ -202,13 +217,14 @@ std::vector<std::string> survey_lines(const Answers& answers,
   lines.emplace_back();
   add(lines, findings.empty() ? Lines{page.paint(Look::green, "nothing is wrong")}
                               : lines_of(findings, page));
+  add(lines, lines_of_notes(notes_in(answers), page));
   lines.emplace_back();
   add(lines, lines_of_nodes(answers, page));
   return lines;
 }
 
 std::string survey_json(const Answers& answers, const std::vector<wire::Finding>& findings) {
-  wire::Survey survey{.findings = findings};
+  wire::Survey survey{.findings = findings, .notes = notes_in(answers)};
   if (const auto goose = goose_in(answers)) {
     survey.goose = wire::NamedGoose{goose->id, goose->witness->goose->address};
   }

@@ -66,6 +66,8 @@ constexpr auto table = std::to_array<OptionSpec>({
      "until it succeeds"},
     {Opt::health, "--health", "DUCK_HEALTH", "CMD",
      "a shell command to run every 2 s on the goose; after three failures it hands over"},
+    {Opt::health_timeout, "--health-timeout", "DUCK_HEALTH_TIMEOUT", "TIME",
+     "time for each run of --health; then it is killed, and has failed", "2s"},
     {Opt::on_change, "--on-change", "DUCK_ON_CHANGE", "CMD",
      "a shell command to run on every node when there is a new goose, or none for a while; "
      "DUCK_GOOSE names the goose"},
@@ -79,6 +81,10 @@ constexpr auto table = std::to_array<OptionSpec>({
      "time for CMD or --on-goose until --health succeeds; twice as long each time they start here "
      "again in vain, up to 90 s",
      "10s"},
+    {Opt::kill_mode, "--kill-mode", "DUCK_KILL_MODE", "MODE",
+     "control-group or mixed: all processes of CMD get SIGTERM, or only the first one, which ends "
+     "the others",
+     "control-group", "control-group mixed"},
     {Opt::contain, "--contain", "DUCK_CONTAIN", "HOW",
      "pidns, cgroup, pid1 or sweep: how to find and kill all processes that CMD has started",
      "the best of the last three", "pidns cgroup pid1 sweep"},
@@ -124,9 +130,9 @@ constexpr auto of_the_node = std::to_array<Opt>(
      Opt::cluster,   Opt::advertise,  Opt::data,      Opt::promise,       Opt::witness,
      Opt::host,      Opt::priority,   Opt::observer,  Opt::allowed_hosts, Opt::leave_on_stop,
      Opt::log_level, Opt::log_format, Opt::no_keeper, Opt::secret_file,   Opt::insecure});
-constexpr auto of_work =
-    std::to_array<Opt>({Opt::vip, Opt::on_goose, Opt::on_duck, Opt::health, Opt::on_change,
-                        Opt::grace, Opt::stop_timeout, Opt::start_timeout, Opt::contain});
+constexpr auto of_work = std::to_array<Opt>(
+    {Opt::vip, Opt::on_goose, Opt::on_duck, Opt::health, Opt::health_timeout, Opt::on_change,
+     Opt::grace, Opt::stop_timeout, Opt::start_timeout, Opt::kill_mode, Opt::contain});
 constexpr auto of_run =
     std::to_array<Opt>({Opt::on_exit, Opt::once, Opt::warm, Opt::elector, Opt::lease});
 constexpr auto hooks =

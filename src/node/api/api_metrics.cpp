@@ -140,7 +140,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   out.gauge("duckduckgoose_name_healthy", "0: this machine may not do the work of the name.");
   for (const auto& [name, entry] : desk.entries()) {
     if (entry.runners.empty()) continue;
-    out.add(exchange.trouble_with(name).empty(), {{"name", name}});
+    out.add(exchange.report_on(name).trouble.empty(), {{"name", name}});
   }
 }
 
@@ -177,7 +177,12 @@ wire::Figures Api::figures() const {
   for (const auto& [name, entry] : facts.name_exchange.desk().entries()) {
     if (entry.runners.empty()) continue;
     figures.names.push_back(name);
-    if (!facts.name_exchange.trouble_with(name).empty()) figures.ill_names.push_back(name);
+    const names::Report report = facts.name_exchange.report_on(name);
+    if (!report.trouble.empty()) figures.ill_names.push_back(name);
+    for (const std::string& it : report.notes) figures.notes.push_back({name, it});
+  }
+  if (const auto& job = facts.context.settings.job) {
+    for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});
   }
   return figures;
 }

@@ -27,7 +27,9 @@ wire::NameStatus of_this_node(const Facts& facts, const std::string& name, Insta
   if (last->second.is_over) status.was_goose_ms = ms_of(now - last->second.ended);
   if (last->second.runners.empty()) return status;
   status.priority = last->second.runners.front().priority;
-  status.cause = facts.name_exchange.trouble_with(name);
+  names::Report report = facts.name_exchange.report_on(name);
+  status.cause = std::move(report.trouble);
+  status.on_duck_failure = std::move(report.on_duck_failure);
   status.healthy = status.cause.empty();
   return status;
 }
@@ -117,7 +119,7 @@ std::optional<wire::SharedName> not_taken_here(const Facts& facts, const std::st
         "only " + me + " waits for it, and is cordoned: type `duckduckgoose uncordon " + me + "`";
     return shown;
   }
-  const std::string why = facts.name_exchange.trouble_with(name);
+  const std::string why = facts.name_exchange.report_on(name).trouble;
   if (why.empty()) return std::nullopt;
   shown.cause = me + ": " + why;
   return shown;

@@ -70,10 +70,10 @@ std::optional<std::vector<names::Ledger::View>> NameExchange::view(Instant now) 
   return ledger_->view(now);
 }
 
-std::string NameExchange::trouble_with(const std::string& name) const {
+names::Report NameExchange::report_on(const std::string& name) const {
   const auto entry = desk_.entries().find(name);
   const bool has_runner = entry != desk_.entries().end() && !entry->second.runners.empty();
-  return has_runner ? runners_.trouble_of(entry->second.runners.front().id) : "";
+  return has_runner ? runners_.report_of(entry->second.runners.front().id) : names::Report{};
 }
 
 std::optional<Instant> NameExchange::hold(const std::string& name, Duration wanted) {

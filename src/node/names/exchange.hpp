@@ -39,9 +39,8 @@ class NameExchange {
   [[nodiscard]] std::optional<std::vector<names::Ledger::View>> view(Instant now) const;
   /// The names of this machine.
   [[nodiscard]] const names::Desk& desk() const { return desk_; }
-  /// Why the work of a name may not be done on this machine, as its runner says. Empty: it may, or
-  /// there is no runner.
-  [[nodiscard]] std::string trouble_with(const std::string& name) const;
+  /// The last report of the runner of a name on this machine. Empty: there is no runner.
+  [[nodiscard]] names::Report report_on(const std::string& name) const;
   /// Until the returned time no other machine gets the name, and this one does not lose it. None:
   /// this machine does not have it.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);

@@ -119,12 +119,12 @@ void RunnerLines::read(names::RunnerId from, std::string_view text) {
     lines_.at(from).is_clean = ask->is == names::Is::waits;
     listener_.on_ask(from, *ask);
   }
-  if (report != nullptr) lines_.at(from).trouble = report->trouble;
+  if (report != nullptr) lines_.at(from).report = *report;
 }
 
-std::string RunnerLines::trouble_of(names::RunnerId runner) const {
+names::Report RunnerLines::report_of(names::RunnerId runner) const {
   const auto line = lines_.find(runner);
-  return line == lines_.end() ? "" : line->second.trouble;
+  return line == lines_.end() ? names::Report{} : line->second.report;
 }
 
 /// Both sides say hello even if they cannot go on. So the runner can tell people why.
@@ -234,7 +234,7 @@ bool RunnerLines::owes_hook(const Line& dead) const {
     return it.second.line && it.second.is_runner && it.second.name == dead.name;
   });
   if (!dead.has_hook || next == lines_.end()) return dead.has_hook && since < return_time;
-  return !next->second.is_clean && next->second.trouble.empty() && since < hook_time;
+  return !next->second.is_clean && next->second.report.trouble.empty() && since < hook_time;
 }
 
 /// Goes on until all processes of a dead runner are dead, and its on-duck hook has run.
@@ -252,9 +252,9 @@ void RunnerLines::look_at_rest(names::RunnerId which, Duration pause) {
       line.rest ? line.rest->found() : std::vector<std::string>{};
   if (!found.empty() && pause == look_max) {
     const std::string before =
-        std::exchange(line.trouble, killed + "still runs: " + membership::joined(found));
-    if (line.trouble != before) {
-      context_.log.repeat(LogLevel::warn, "names", "left by " + line.name, line.trouble);
+        std::exchange(line.report.trouble, killed + "still runs: " + membership::joined(found));
+    if (line.report.trouble != before) {
+      context_.log.repeat(LogLevel::warn, "names", "left by " + line.name, line.report.trouble);
     }
   }
   line.timer = context_.loop.timer_at(net::Loop::now() + pause, [this, which, pause] {

@@ -52,8 +52,8 @@ class RunnerLines {
   /// The name that this runner wants. Empty: it has gone.
   [[nodiscard]] std::string name_of(names::RunnerId runner) const;
 
-  /// Why the work of this runner may not be done, as it has said last. Empty: it has said nothing.
-  [[nodiscard]] std::string trouble_of(names::RunnerId runner) const;
+  /// The last report of this runner. Empty: it has said nothing.
+  [[nodiscard]] names::Report report_of(names::RunnerId runner) const;
 
   /// Runners with a name or without. One more is refused.
   static constexpr std::size_t runners_max = 2 * names::names_max;
@@ -72,7 +72,7 @@ class RunnerLines {
     std::unique_ptr<net::LocalLine> line;
     bool is_runner = false;  ///< It has said hello, and on_come has taken it.
     net::Timer timer{};      ///< Ends it if it says no hello.
-    std::string trouble{};   ///< Its last Report.
+    names::Report report{};  ///< The last one.
     std::string name{};
     os::RunNote run{};             ///< Without ids if this node cannot see its process.
     std::optional<Token> token{};  ///< Of the turn that it may have begun.

@@ -29,6 +29,10 @@ struct JobSettings {
   Duration stop_timeout = std::chrono::seconds{8};  ///< Like `grace` while the lease is renewed.
   /// How long health checks may fail after the first start: see Attempts.
   Duration start_timeout = std::chrono::seconds{10};
+  Duration health_timeout = std::chrono::seconds{2};  ///< A check that takes longer is killed.
+  /// The risks in these settings, each as a sentence that says what to change. They are logged at
+  /// the start, and are notes of `status --all`.
+  std::vector<std::string> warnings{};
 
   [[nodiscard]] bool has_command() const { return !job.command.empty(); }
 };

@@ -259,7 +259,8 @@ void Shift::start_checks() {
   if (!job_->job.health.empty()) check();
 }
 
-/// Starts a health check. If the one before still runs, it is killed, and that counts as a failure.
+/// Starts a health check. If the one before still runs, its time is over. It is killed, and that
+/// counts as a failure.
 /// One that waits for a dead disk cannot be killed. No other machine could take the work then,
 /// because this one has to wait until all its processes are dead. So the command goes on.
 void Shift::check() {
@@ -270,13 +271,14 @@ void Shift::check() {
     out_.halt = guard::Part::health;
   } else {
     out_.start = guard::Part::health;
+    next_check_at_ = at_.now + check_every;
   }
   if (survives) {
     failed_check_ = at_.now;
     say(LogLevel::warn, "health", "the health command failed: it cannot be killed",
         "health command");
   }
-  wake(Alarm::check, at_.now + check_every);
+  wake(Alarm::check, at_.now + (check_is_late_ ? check_every : job_->health_timeout));
 }
 
 void Shift::on(const AddressesTaken& taken) {
@@ -318,7 +320,7 @@ void Shift::on(const guard::PartEnded& part) {
       hook_failure_ = failure_of_hook(part.exit_code, part.killed_after);
       if (!is_warm() || !is_told_ || !hook_failure_) return;
       say(LogLevel::warn, "hook",
-          "the on-duck hook failed (" + *hook_failure_ + "), so the command has to end");
+          words_.last_hook + " failed (" + *hook_failure_ + "), so the command has to end");
   }
 }
 
@@ -391,16 +393,24 @@ void Shift::standby_ended(int exit_code) {
 void Shift::check_ended(int exit_code) {
   check_runs_ = false;
   if (stage_ != Stage::runs || (job_->has_command() && !command_runs_)) return;
-  if (check_is_late_) check();  // the next one is due
+  const bool was_too_slow = std::exchange(check_is_late_, false);
+  if (at_.now < next_check_at_) {
+    wake(Alarm::check, next_check_at_);
+  } else {
+    check();
+  }
   failed_check_ = exit_code == 0 ? std::nullopt : std::optional{at_.now};
   const bool must_move = attempts_.check_ended(at_.now, exit_code == 0);
   if (exit_code == 0) {
     if (in_vain_.why == check_fails) in_vain_ = {};
     return;
   }
+  const std::string how = was_too_slow ? "it was too slow, and was killed after " +
+                                             wire::rough_text(job_->health_timeout) +
+                                             " (DUCK_HEALTH_TIMEOUT)"
+                                       : os::how_ended(exit_code);
   say(LogLevel::warn, "health",
-      "the health command failed: " + os::how_ended(exit_code) + ", " +
-          attempts_.failed_checks_text(at_.now),
+      "the health command failed: " + how + ", " + attempts_.failed_checks_text(at_.now),
       "health command");
   if (must_move) give_up(ReleaseReason::unhealthy, check_fails);
 }

@@ -35,6 +35,8 @@ struct WorkWords {
   std::string has_started;  ///< Why the last hook runs first: "its node starts".
   std::string
       was_late;  ///< Why it runs when nothing else has: "its node could not stay the goose".
+  /// The last hook. If the command uses the library, that hook is ours, and the user knows of none.
+  std::string last_hook = "the on-duck hook";
 };
 
 /// The command with its hooks, checks and addresses on this machine, from the first start to the
@@ -214,7 +216,7 @@ class Shift {
   };
   [[nodiscard]] const Commands& commands() const { return commands_; }
 
-  /// The time from one health check to the next, and the time limit of each.
+  /// The time from the start of a health check to that of the next one, if it has ended by then.
   static constexpr Duration check_every = std::chrono::seconds{2};
   static constexpr Duration tell_every = std::chrono::milliseconds{20};
   /// How long a machine stands aside when its command has failed.
@@ -337,6 +339,7 @@ class Shift {
   Commands commands_;
   std::optional<int> done_;              ///< The exit code, if the process is to stop.
   std::optional<Instant> failed_check_;  ///< None: the last check has succeeded.
+  Instant next_check_at_;
   bool check_runs_ = false;
   bool check_is_late_ = false;  ///< The last check still runs, and is killed.
   bool is_undying_ = false;

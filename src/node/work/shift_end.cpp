@@ -224,7 +224,7 @@ void Shift::last_hook_cannot_begin() {
 /// starting new ones, and this hook is one.
 void Shift::on(const guard::LastHookBegan& /*began*/) {
   if (ending_ != Ending::by_keeper && ending_ != Ending::hook_by_node) return;
-  say(LogLevel::info, "hook", "the on-duck hook starts", "on-duck starts");
+  say(LogLevel::info, "hook", words_.last_hook + " starts", "on-duck starts");
   // The hook of a standby has to end before the lease does, so nothing is switched off.
   if (ending_ == Ending::hook_by_node || (is_warm() && is_told_)) return;
   is_hook_disturbed_ = at_.was_killed;
@@ -244,13 +244,13 @@ void Shift::last_hook_ended(const HookFailure& failure, bool was_disturbed) {
   owes_hook_ = failure.has_value();
   if (failure) {
     say(LogLevel::warn, "hook",
-        "the on-duck hook failed (" + *failure + "): " + words_.self + " does not " + words_.begin +
-            " until it succeeds",
+        words_.last_hook + " failed (" + *failure + "): " + words_.self + " does not " +
+            words_.begin + " until it succeeds",
         "on-duck");
     wake(Alarm::hook, at_.now + hook_pause_);
     hook_pause_ = std::min(2 * hook_pause_, hook_pause_max);
   } else {
-    say(LogLevel::info, "hook", "the on-duck hook has succeeded");
+    say(LogLevel::info, "hook", words_.last_hook + " has succeeded");
     for (const char* const topic : {"on-duck", "on-duck starts"}) {
       say(LogLevel::info, "hook", "", topic);
     }

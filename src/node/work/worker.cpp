@@ -36,6 +36,9 @@ void Worker::start() {
   } else if (context_.job) {
     note_this_run();
   }
+  if (context_.job) {
+    for (const std::string& it : context_.job->warnings) context_.log.warn("settings", it);
+  }
   if (addresses_) {
     if (!os::frees_addresses(context_.job->job)) {
       context_.log.warn(
