@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "cli/ask/ask.hpp"
 #include "cli/ask/names.hpp"
@@ -100,6 +102,24 @@ Expected<net::Reply> ask_until_cordoned(Asked asked, std::string_view target,
   return answer;
 }
 
+/// The goose or a name, and the address of the node that has it.
+struct Held {
+  std::string name;  ///< Empty: the goose.
+  std::string address;
+};
+std::vector<Held> held_by(Asked asked, NodeId node) {
+  asked.timeout = std::min(asked.timeout, goose_question_max);
+  std::vector<Held> held;
+  const auto add = [&](const std::string& name, const std::optional<wire::GooseStatus>& holder) {
+    if (holder && holder->id == node) held.push_back({name, place_of(*holder)});
+  };
+  const auto own = ask_status(asked);
+  if (!own || !own->status.goose) return held;
+  add({}, own->status.goose);
+  for (const wire::SharedName& it : ask_names(asked).value_or(NameList{})) add(it.name, it.goose);
+  return held;
+}
+
 }  // namespace
 
 Expected<int> run_cordon(const ParsedCommand& call) {
@@ -119,11 +139,18 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   const auto by_operator = as_operator(call.values, *asked);
   if (!by_operator) return std::unexpected(by_operator.error());
   const std::string body = wire::to_json(wire::CordonRequest{.node = wire::to_text(node)});
+  const bool is_cordon = call.command.name == "cordon";
+  const std::vector<Held> held = is_cordon ? held_by(*asked, node) : std::vector<Held>{};
   auto done = show_change(
       call, *by_operator,
       ask_until_cordoned(*by_operator, "/" + std::string{call.command.name}, body, end));
-  if (!done || call.command.name != "cordon") return done;
-  return await_names(call, *asked, node, end);
+  if (done && is_cordon) done = await_names(call, *asked, node, end);
+  if (!done) return done;
+  for (const Held& it : held) {
+    const auto undone = check_on_duck_hook(call.values, it.address, it.name);
+    if (!undone) return std::unexpected(undone.error());
+  }
+  return done;
 }
 
 }  // namespace duckduckgoose::cli

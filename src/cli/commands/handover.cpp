@@ -33,21 +33,34 @@ Expected<net::Reply> outcome(const std::string& name, const wire::HandoverReques
 
 }  // namespace
 
-Expected<net::Reply> hand_over(Asked asked, const std::string& name,
+Expected<net::Reply> hand_over(Asked asked, const wire::NameStatus& before,
                                const wire::HandoverRequest& request) {
   const Clock::time_point end = Clock::now() + asked.timeout;
-  const auto before = ask_status(asked, name);
-  if (!before) return std::unexpected(before.error());
+  const std::string& name = before.name;
   auto answer = ask(asked, "POST", only_for(asked, wire::target_of(name, "/handover")),
                     wire::to_json(request));
   if (!answer || answer->status != http_accepted) return answer;
   asked.timeout = std::min(asked.timeout, goose_question_max);
   for (; Clock::now() < end; std::this_thread::sleep_for(pause_of_looks)) {
     const auto now = ask_status(asked, name);
-    const bool is_over = now && now->status.goose && now->status.token > before->status.token;
-    if (is_over) return outcome(name, request, before->status, now->status);
+    const bool is_over = now && now->status.goose && now->status.token > before.token;
+    if (is_over) return outcome(name, request, before, now->status);
   }
   return answer;
+}
+
+Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
+                                  const std::string& name) {
+  const auto asked = asked_at(values, address, goose_question_max);
+  const auto there = asked ? ask_status(*asked, name) : std::unexpected(asked.error());
+  if (!there || !there->status.on_duck_failure) return {};
+  return refuse(
+      exit_code::no,
+      "the on-duck hook " + (name.empty() ? "" : "of " + name + " ") + "has failed on " + address +
+          " (" + *there->status.on_duck_failure +
+          "), and the next machine has begun all the same. What the hook undoes may be on "
+          "both machines now: look at " +
+          address + " at once");
 }
 
 Expected<int> run_handover(const ParsedCommand& call) {
@@ -74,7 +87,13 @@ Expected<int> run_handover(const ParsedCommand& call) {
   }
   const auto by_operator = as_operator(call.values, *asked);
   if (!by_operator) return std::unexpected(by_operator.error());
-  return show_change(call, *by_operator, hand_over(*by_operator, name->value_or(""), request));
+  const auto before = ask_status(*by_operator, name->value_or(""));
+  if (!before) return show_change(call, *by_operator, std::unexpected(before.error()));
+  auto done = show_change(call, *by_operator, hand_over(*by_operator, before->status, request));
+  const auto& former = before->status.goose;
+  if (!done || !former) return done;
+  const auto undone = check_on_duck_hook(call.values, place_of(*former), before->status.name);
+  return undone ? done : std::unexpected(undone.error());
 }
 
 }  // namespace duckduckgoose::cli

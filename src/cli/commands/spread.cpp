@@ -54,8 +54,10 @@ std::uint64_t priority_of(const Values& values, const wire::WaitingNode& node,
 }
 
 /// Moves the name, and returns all names when another machine has it.
-Expected<NameList> carry_out(const Asked& asked, const Move& move) {
-  const auto answer = hand_over(asked, move.name, {.to = wire::to_text(move.to.id)});
+Expected<NameList> carry_out(const Values& values, const Asked& asked, const Move& move) {
+  const auto before = ask_status(asked, move.name);
+  if (!before) return std::unexpected(before.error());
+  const auto answer = hand_over(asked, before->status, {.to = wire::to_text(move.to.id)});
   const bool is_late =
       answer ? answer->status == http_accepted : answer.error().exit_code == exit_code::try_again;
   if (is_late) {
@@ -66,7 +68,8 @@ Expected<NameList> carry_out(const Asked& asked, const Move& move) {
   }
   if (!answer) return std::unexpected(answer.error());
   if (answer->status != 200) return std::unexpected(refusal_in(asked, *answer));
-  return ask_names(asked);
+  const auto undone = check_on_duck_hook(values, place_of(move.from), move.name);
+  return undone ? ask_names(asked) : std::unexpected(undone.error());
 }
 
 }  // namespace
@@ -120,7 +123,7 @@ Expected<int> run_spread(const ParsedCommand& call) {
       print_line(move->name + " moves from " + place_of(move->from) + " to " + place_of(move->to));
     }
     barred.moved.insert(move->name);
-    names = carry_out(*by_operator, *move);
+    names = carry_out(call.values, *by_operator, *move);
   }
   if (!names) return std::unexpected(names.error());
   if (!is_quiet) print_line(names->empty() ? "there are no names" : shares_text(*names));

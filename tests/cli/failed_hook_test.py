@@ -1,0 +1,47 @@
+"""The commands that move work say so if the on-duck hook has failed, because the next machine
+begins all the same."""
+
+import pond
+from running_names import RunnersTest
+
+
+class FailedHook(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.hook_words = "--on-duck", self.as_former_goose("exit 3")
+
+    def assert_told(self, answer, hook, node):
+        code, out, err = answer
+        self.assertEqual(code, 1, out + err)
+        self.assertIn(f"{hook} has failed on {node.address} (exit code 3)", err)
+
+    def service_on_first(self):
+        """Returns the node that has the service, and the one that waits for it."""
+        first, second, _ = self.cluster(3, DUCK_PROMISE="2s")
+        self.run_at(first.port, *self.hook_words)
+        self.started()
+        self.run_at(second.port)
+        pond.until("the second waits", lambda: f"{second.address} waits" in
+                   second.command("status", "--name", self.name)[1])
+        return first, second
+
+    def test_of_a_service_fails_handover_and_the_move_stays(self):
+        first, second = self.service_on_first()
+        answer = second.command("handover", "--name", self.name)
+        self.assert_told(answer, f"hook of {self.name}", first)
+        self.assertIn(f"is on {second.address}", answer[1])
+        self.started(2)
+
+    def test_of_a_service_fails_cordon(self):
+        first, second = self.service_on_first()
+        self.assert_told(second.command("cordon", first.address), f"hook of {self.name}", first)
+
+    def test_of_the_goose_fails_handover(self):
+        first, *rest = self.pond_of_three(*self.hook_words, DUCK_PROMISE="2s")
+        self.started()
+        self.assert_told(rest[0].command("handover"), "the on-duck hook", first)
+        self.assertIn(self.until_one_goose([first, *rest]), rest)
+
+
+if __name__ == "__main__":
+    pond.main()
