@@ -1,6 +1,7 @@
 add_library(ddg_os STATIC
   cgroup.cpp clock.cpp command_line.cpp kill_timer.cpp level.cpp memory.cpp memory_holder.cpp
-  open_files.cpp pid_namespace.cpp processes.cpp program.cpp thread.cpp usage.cpp writer.cpp)
+  open_files.cpp pid_namespace.cpp processes.cpp program.cpp text_file.cpp thread.cpp usage.cpp
+  writer.cpp)
 target_link_libraries(ddg_os PUBLIC ddg_raft ddg_guard)
 
 # The processes and addresses of this machine. Nodes in the simulator have others.

@@ -62,6 +62,10 @@ std::expected<SecretFile, std::string> read_secret_file(const std::string& path)
     return std::unexpected("the secret file " + path + " can be changed by others, who could let " +
                            "anybody into the cluster; type: chmod go-w " + path);
   }
+  if (static_cast<std::size_t>(found.st_size) > file_bytes_max) {
+    return std::unexpected("the secret file " + path +
+                           " has more than 64 KiB, and a secret is one line");
+  }
   std::string text(file_bytes_max, '\0');
   std::size_t size = 0;
   while (size < text.size()) {

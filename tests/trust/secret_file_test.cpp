@@ -112,6 +112,8 @@ TEST_F(SecretFileTest, that_is_missing_empty_or_no_file_is_named_in_the_error) {
   EXPECT_THAT(read_secret_file(put("missing /etc/the secret")).error(),
               HasSubstr("cannot read the secret file /etc/the secret: No such file"));
   EXPECT_THAT(read_secret_file(folder_).error(), HasSubstr("no regular file"));
+  EXPECT_THAT(read_secret_file(put(Secret::draw().text() + std::string(70'000, '\n'))).error(),
+              HasSubstr("more than 64 KiB"));
   const std::string pipe = folder_ + "/pipe";
   ASSERT_EQ(mkfifo(pipe.c_str(), 0600), 0);
   EXPECT_THAT(read_secret_file(pipe).error(), HasSubstr("no regular file"));

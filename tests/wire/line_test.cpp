@@ -32,6 +32,14 @@ TEST(Line, refuses_what_breaks_a_rule_and_names_it) {
   EXPECT_EQ(hello("[1,1]", "mail", "0"), "priority: 0 is not from 1 to 255");
 }
 
+TEST(Line, of_a_report_leaves_out_the_notes_that_do_not_fit) {
+  const std::string note(line_bytes_max / 3, 'x');
+  const std::string text = encode_line(names::Report{.trouble = "ill", .notes = {4, note}});
+  const auto line = decode_runner_line(std::string_view{text}.substr(0, text.size() - 1));
+  ASSERT_TRUE(line) << line.error().reason;
+  EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = {2, note}}));
+}
+
 TEST(Line, may_be_of_a_type_that_is_not_known) {
   EXPECT_EQ(decode_runner_line(R"({"type":"sing"})"), RunnerLine{UnknownLine{"sing"}});
   EXPECT_EQ(decode_node_line(R"({"type":"ask"})"), NodeLine{UnknownLine{"ask"}});

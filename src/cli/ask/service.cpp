@@ -7,6 +7,7 @@
 #include <fstream>
 #include <optional>
 #include <set>
+#include <sstream>
 #include <system_error>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "cli/settings/lost_settings.hpp"
 #include "cli/words/terminal.hpp"
 #include "net/address.hpp"
+#include "os/text_file.hpp"
 #include "wire/address.hpp"
 #include "wire/input.hpp"
 
@@ -25,9 +27,7 @@ constexpr Duration search_for_node_max = std::chrono::seconds{1};
 /// The value that a service gets for the variable from a file of `VARIABLE=value` lines.
 std::optional<std::string> setting_in(const std::filesystem::path& path,
                                       std::string_view variable) {
-  std::error_code error;
-  std::ifstream file;
-  if (std::filesystem::is_regular_file(path, error)) file.open(path);
+  std::istringstream file{os::text_of_file(path, os::settings_bytes_max)};
   std::optional<std::string> value;
   for (std::string line; std::getline(file, line);) {
     const auto mark = line.find('=');

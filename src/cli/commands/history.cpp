@@ -1,11 +1,12 @@
 #include "cli/commands/history.hpp"
+#include "os/text_file.hpp"
+#include "wire/limits.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <ctime>
-#include <fstream>
 #include <iterator>
 #include <utility>
 
@@ -130,9 +131,7 @@ std::string no_goose_text(const std::vector<wire::PastTenure>& tenures, const st
 std::optional<wire::History> kept_history(const ParsedCommand& call) {
   const auto data = is_named(call) ? Expected<std::string>{""} : data_of_node(call);
   if (!data || data->empty()) return std::nullopt;
-  std::ifstream file{*data + "/history", std::ios::binary};
-  const std::string text{std::istreambuf_iterator<char>{file}, {}};
-  auto history = wire::parse_history(text);
+  auto history = wire::parse_history(os::text_of_file(*data + "/history", wire::answer_bytes_max));
   if (!history) return std::nullopt;
   if (!history->tenures.empty() && !history->tenures.front().until) {
     // The node has died during this tenure, and had written how long it had lasted so far.

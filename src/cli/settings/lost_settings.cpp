@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <system_error>
 #include <vector>
 
 #include "cli/words/complain.hpp"
+#include "os/text_file.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
 
@@ -105,12 +103,9 @@ std::string why_ignored(std::string_view text, std::string_view option) {
 }
 
 std::string why_lines_are_ignored(const Environment& environment, std::string_view option) {
-  std::error_code error;
   const bool is_service = environment.has("DUCK_ALONE");  // its unit sets that
-  if (!is_service || !std::filesystem::is_regular_file(settings_file, error)) return {};
-  std::ifstream file{std::string{settings_file}, std::ios::binary};
-  const std::string text{std::istreambuf_iterator<char>{file}, {}};
-  return why_ignored(text, option);
+  if (!is_service) return {};
+  return why_ignored(os::text_of_file(std::string{settings_file}, os::settings_bytes_max), option);
 }
 
 std::string why_join_is_lost(const Environment& environment) {

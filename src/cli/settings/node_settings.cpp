@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <set>
+#include <sstream>
 #include <string>
 #include <utility>
 
@@ -17,6 +17,7 @@
 #include "cli/words/terminal.hpp"
 #include "net/address.hpp"
 #include "node/self/start.hpp"
+#include "os/text_file.hpp"
 #include "trust/secret.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
@@ -52,7 +53,7 @@ void choose_listen(const Values& values, node::Settings& settings) {
 }
 
 bool needs_name_server(const std::string& host) {
-  std::ifstream file{"/etc/hosts"};
+  std::istringstream file{os::text_of_file("/etc/hosts", os::settings_bytes_max)};
   const std::set<std::string> known{std::istream_iterator<std::string>{file}, {}};
   return net::is_name(host) && !known.contains(host);
 }

@@ -1,0 +1,37 @@
+#include "os/text_file.hpp"
+
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+
+#include "../node/folder.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+TEST(TextFile, has_only_the_whole_lines_within_its_limit) {
+  const node::testing::Folder folder;
+  const std::string path = folder.path("file");
+  std::ofstream{path} << "one\ntwo\nthree";
+  EXPECT_EQ(text_of_file(path, 13), "one\ntwo\nthree");
+  EXPECT_FALSE(read_text_file(path, 13)->is_cut);
+  EXPECT_EQ(text_of_file(path, 12), "one\ntwo\n");
+  EXPECT_TRUE(read_text_file(path, 12)->is_cut);
+  std::filesystem::resize_file(path, std::uintmax_t{1} << 40U);
+  EXPECT_EQ(text_of_file(path, settings_bytes_max), "one\ntwo\n");
+}
+
+TEST(TextFile, is_no_pipe_and_no_device) {
+  const node::testing::Folder folder;
+  const std::string path = folder.path("pipe");
+  EXPECT_EQ(read_text_file(path, 10).error(), ENOENT);
+  ASSERT_EQ(mkfifo(path.c_str(), S_IRWXU), 0);
+  EXPECT_EQ(read_text_file(path, 10).error(), 0);
+  EXPECT_EQ(read_text_file("/dev/zero", 10).error(), 0);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os
