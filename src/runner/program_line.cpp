@@ -2,7 +2,8 @@
 
 #include <unistd.h>
 
-#include <cstdlib>
+#include <charconv>
+#include <cstdint>
 #include <utility>
 
 #include "node/self/context.hpp"
@@ -82,9 +83,14 @@ void ProgramLine::hear(const names::Ask& ask) {
 }
 
 void ProgramLine::hook_came(net::LocalLine* from, std::string_view text) {
+  const bool ends = text.starts_with("end");
+  const std::string_view digits = text.substr(text.find(' ') + 1);
+  std::uint64_t token = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), token);
+  if (!ends && token == 0) return end(from);
   hook_ = from;
-  ends_ = text.starts_with("end");
-  if (!ends_) turn_ = Token{std::strtoull(text.substr(text.find(' ') + 1).data(), nullptr, 10)};
+  ends_ = ends;
+  if (!ends_) turn_ = Token{token};
   if (program_ == nullptr) return answer_alone();
   program_->send(wire::encode_line(names::Call{}));
 }

@@ -7,6 +7,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 
 from using import ROOT, pond
@@ -64,6 +65,15 @@ class Warm(RunnersTest):
             token, runner, _ = self.turn(token)
         self.assertEqual(pond.child_named(first.process.pid, "worker"), worker)
         self.until_all_wait()
+
+    def test_takes_no_token_from_beyond_the_line_of_a_hook(self):
+        _, _, worker = self.turn()
+        variables = pathlib.Path(f"/proc/{worker}/environ").read_text().split("\0")
+        with socket.socket(socket.AF_UNIX) as hook:
+            hook.settimeout(pond.LIMIT)
+            hook.connect(dict(it.partition("=")[::2] for it in variables)["DUCK_LINE"])
+            hook.sendall(b"begin \n77")
+            self.assertEqual(hook.recv(100), b"")
 
     def test_moves_when_the_program_is_killed_or_stopped(self):
         token, runner, worker = self.turn()
