@@ -274,6 +274,9 @@ Refusal refusal_in(const Asked& asked, const net::Reply& answer) {
 Expected<StatusAnswer> ask_status(const Asked& asked, const std::string& name) {
   auto told = ask_for(asked, wire::target_of(name, "/status"),
                       [&](std::string_view body) { return wire::parse_status_of(name, body); });
+  if (!told && !name.empty() && told.error().exit_code == exit_code::no) {
+    return std::unexpected(with_other_spelling(asked, name, told.error()));
+  }
   if (!told) return std::unexpected(told.error());
   return StatusAnswer{std::move(told->first), std::move(told->second)};
 }

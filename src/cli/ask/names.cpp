@@ -53,6 +53,20 @@ Table::Row row_of(const wire::SharedName& name) {
   return row;
 }
 
+/// The name of the cluster that `word` is, or else one that differs only in small and capital
+/// letters. None: there is none, or the node does not say.
+std::optional<wire::SharedName> name_like(Asked asked, const std::string& word) {
+  if (!names::is_name(word)) return std::nullopt;
+  asked.timeout = std::min(asked.timeout, goose_question_max);
+  const auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
+  auto found = std::ranges::find(names, word, &wire::SharedName::name);
+  if (found == names.end()) {
+    found = std::ranges::find_if(
+        names, [&word](const auto& it) { return wire::is_same_name(it.name, word); });
+  }
+  return found == names.end() ? std::nullopt : std::optional{*found};
+}
+
 }  // namespace
 
 Expected<std::vector<wire::SharedName>> ask_names(const Asked& asked) {
@@ -67,17 +81,21 @@ std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& nam
   return stuck == names.end() ? std::nullopt : stuck->cause;
 }
 
-Refusal no_node_but_name(Asked asked, std::string word, Refusal why) {
-  word = wire::in_small_letters(word);
-  if (!names::is_name(word)) return why;
-  asked.timeout = std::min(asked.timeout, goose_question_max);
-  const auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
-  const auto found = std::ranges::find(names, word, &wire::SharedName::name);
-  if (found == names.end()) return why;
-  why.sentence = word + " is no node but a name" +
+Refusal no_node_but_name(Asked asked, const std::string& word, Refusal why) {
+  const auto found = name_like(std::move(asked), word);
+  if (!found) return why;
+  why.sentence = found->name + " is no node but a name" +
                  (found->goose ? ", which is on " + place_of(*found->goose) : "") +
                  ". Commands take a name behind --name, as in `duckduckgoose status --name " +
-                 word + "`";
+                 found->name + "`";
+  return why;
+}
+
+Refusal with_other_spelling(Asked asked, const std::string& name, Refusal why) {
+  const auto found = name_like(std::move(asked), name);
+  if (!found || found->name == name) return why;
+  if (name != wire::in_small_letters(name)) why.exit_code = exit_code::usage;
+  why.sentence += " Small and capital letters make different names: type " + found->name + ".";
   return why;
 }
 

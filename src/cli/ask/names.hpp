@@ -19,7 +19,11 @@ namespace duckduckgoose::cli {
 
 /// `why` says that there is no node `word`. If a service of the cluster is called like that, the
 /// result says how to type it, because people write `status mail`.
-[[nodiscard]] Refusal no_node_but_name(Asked asked, std::string word, Refusal why);
+[[nodiscard]] Refusal no_node_but_name(Asked asked, const std::string& word, Refusal why);
+
+/// `why` says that the cluster does not know `name`. If it knows one that differs only in small and
+/// capital letters, the result says to type that. For a `name` with capitals this is error 2.
+[[nodiscard]] Refusal with_other_spelling(Asked asked, const std::string& name, Refusal why);
 
 /// The table of `status`. Empty: there are no names.
 [[nodiscard]] std::vector<std::string> names_lines(const std::vector<wire::SharedName>& names,

@@ -110,8 +110,10 @@ Expected<StatusAnswer> ask_any_status(const ParsedCommand& call, Asked& asked) {
 }
 
 /// The token of the machine that has the name now. None: no machine has it.
-std::optional<Token> token_of(const Asked& asked, const std::string& name) {
+Expected<std::optional<Token>> token_of(const Asked& asked, const std::string& name) {
   const auto answer = ask_status(asked, name);
+  const bool is_misspelt = !answer && answer.error().exit_code == exit_code::usage;
+  if (is_misspelt) return std::unexpected(answer.error());
   return answer && answer->status.goose ? answer->status.token : std::nullopt;
 }
 
@@ -185,9 +187,9 @@ Expected<int> run_history(const ParsedCommand& call) {
   std::vector<SeenBy> seen =
       kept ? std::vector{SeenBy{{}, *kept}} : ask_all(call, *asked, status, name->value_or(""));
   if (*name) seen = {whole_turns(seen)};
-  const auto present = *name          ? token_of(*asked, **name)
-                       : status.goose ? status.token
-                                      : std::nullopt;
+  const auto token = *name ? token_of(*asked, **name) : status.goose ? status.token : std::nullopt;
+  if (!token) return std::unexpected(token.error());
+  const std::optional<Token> present = *token;
   auto tenures = merged(seen, present);
   const wire::WallTime now = wall_now();
   const std::string no_goose = no_goose_text(tenures, status.cause, now, answer.has_value());

@@ -145,7 +145,7 @@ Expected<std::optional<std::string>> Values::word(Opt opt) const {
 Expected<std::optional<std::string>> Values::name() const {
   const auto value = find(Opt::name);
   if (!value) return std::nullopt;
-  const auto is_right = check_name(value->text);
+  const auto is_right = check_name(value->text, Capitals::taken);
   if (!is_right) return std::unexpected(is_right.error());
   return value->text;
 }
@@ -213,13 +213,13 @@ Expected<std::string> Values::node_to_ask() const {
   return "localhost:" + std::to_string(*port_number);
 }
 
-Expected<void> check_name(const std::string& typed) {
+Expected<void> check_name(const std::string& typed, Capitals capitals) {
   const auto refused = [&typed](const std::string& why, std::string_view meant) {
     return refuse(exit_code::usage, "--name: " + wire::quoted(typed) + " " + why +
                                         (meant.empty() ? "" : ": type " + std::string{meant}));
   };
   constexpr std::string_view of_unit = ".service";
-  std::string meant = wire::in_small_letters(typed);
+  std::string meant = capitals == Capitals::taken ? typed : wire::in_small_letters(typed);
   if (meant.starts_with("duckduckgoose@")) meant.erase(0, meant.find('@') + 1);
   if (meant.ends_with(of_unit)) meant.erase(meant.size() - of_unit.size());
   meant = meant.substr(0, meant.find('@'));
@@ -231,10 +231,10 @@ Expected<void> check_name(const std::string& typed) {
     return refused("has an @: a name belongs to no machine, because it moves", meant);
   }
   if (!names::is_name(typed)) {
-    return refused(
-        "is no name: a name has 1 to 64 small letters, digits, '.', '_' and '-', and begins with a "
-        "letter or a digit",
-        "");
+    const std::string letters = capitals == Capitals::taken ? "letters" : "small letters";
+    return refused("is no name: a name has 1 to 64 " + letters +
+                       ", digits, '.', '_' and '-', and begins with a letter or a digit",
+                   "");
   }
   if (typed != meant) {
     return refused(

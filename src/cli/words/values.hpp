@@ -91,8 +91,13 @@ class Values {
 /// 1, true, yes, on or 0, false, no, off, in any letters. None: any other word.
 [[nodiscard]] std::optional<bool> yes_or_no(std::string_view word);
 
+/// Programs may give the library a name with capital letters, so a command that asks for a name
+/// takes them. A new service has none: `Mail` on one machine would run beside `mail` on another.
+enum class Capitals : std::uint8_t { refused, taken };
+
 /// Checks a name that somebody has typed. Error: 2 with what was typed, the rule, and mostly the
 /// name that was meant: `mail` for `mail.service` or `Mail`.
-[[nodiscard]] Expected<void> check_name(const std::string& typed);
+[[nodiscard]] Expected<void> check_name(const std::string& typed,
+                                        Capitals capitals = Capitals::refused);
 
 }  // namespace duckduckgoose::cli
