@@ -61,8 +61,9 @@ func (h *holder) hear(it told) {
 	if it.Type != "answer" || it.Number != h.number || it.Token == 0 {
 		return
 	}
-	// The clock of the goose may be 1 % fast, and this one 1 % slow (N2).
-	until := h.askedAt.Add(time.Duration(it.Lasts*99/101-1000) * time.Microsecond)
+	// The clock of the goose may be 1 % fast, and this one 1 % slow (N2). Go counts by
+	// CLOCK_MONOTONIC, which a program such as chrony may slow down by another 10 %.
+	until := h.askedAt.Add(time.Duration(it.Lasts*99/101*9/10-1000) * time.Microsecond)
 	if h.killer == nil && (it.Token > h.token || it.Cluster != h.cluster) {
 		h.token, h.cluster, h.until = it.Token, it.Cluster, until
 		h.killer = time.AfterFunc(time.Until(until), func() { os.Exit(1) })

@@ -46,8 +46,9 @@ function hear(said) {
   if (said.type === "node" && said.refused) return console.error(said.refused);
   if (said.type === "node" || said.type === "call") return ask();
   if (said.type !== "answer" || said.number !== number || !said.token) return;
-  // The clock of the goose may be 1 % fast, and this one 1 % slow (N2).
-  const lasts = askedAt + Math.floor(said.lasts_us * 99 / 101) - 1000;
+  // The clock of the goose may be 1 % fast, and this one 1 % slow (N2). Node.js counts by
+  // CLOCK_MONOTONIC, which a program such as chrony may slow down by another 10 %.
+  const lasts = askedAt + Math.floor(said.lasts_us * 99 / 101 * 0.9) - 1000;
   const isNew = said.cluster_id !== last.cluster_id || said.token > last.token;
   if (!until && isNew && now() < lasts) {
     last = { token: said.token, cluster_id: said.cluster_id };
