@@ -6,6 +6,7 @@
 #include "duckduckgoose.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
@@ -22,9 +23,11 @@
 #include <unistd.h>
 
 enum { line_max = 4096, cluster_max = 32, places_max = 5, path_max = 108 };
-// Times are microseconds of one clock.
+// Times are microseconds of now_us().
 #define MS INT64_C(1000)
 #define NEVER INT64_MAX
+
+static int64_t sooner(int64_t a, int64_t b) { return a < b ? a : b; }
 
 // ---- Lines of JSON.
 
@@ -156,9 +159,7 @@ static int64_t good_until(const struct rules* r) {
 }
 
 // The program may act until then.
-static int64_t over_at(const struct rules* r) {
-  return !r->begun ? 0 : r->until < r->last ? r->until : r->last;
-}
+static int64_t over_at(const struct rules* r) { return r->begun ? sooner(r->until, r->last) : 0; }
 
 static void must_end(struct rules* r, int64_t now, const char* why) {
   if (r->begun && r->last != NEVER) return;
@@ -183,7 +184,7 @@ static void lapse(struct rules* r, int64_t now) {
 // When to call lapse() next.
 static int64_t lapses_at(const struct rules* r) {
   if (r->until == 0 || (r->begun && r->last != NEVER)) return NEVER;
-  return r->last < r->until - r->reserve ? r->last : r->until - r->reserve;
+  return sooner(r->last, r->until - r->reserve);
 }
 
 // Takes in a line of the node.
@@ -232,34 +233,58 @@ struct ddg_election {
   pthread_t thread;
   timer_t timer;  // Kills this process.
   int kills;
-  int process;  // The value of `forks` when this election began.
+  int is_inherited;  // This process is a child of the one that has joined.
   int is_woken;
   int leaves;
-  uint64_t token;  // This and the next one are read without the lock.
+  // ddg_goes_on() reads these two without the lock. A machine of 32 bits reads them in one piece
+  // only if they are aligned.
+  uint64_t token __attribute__((aligned(8)));
   int64_t good_until;
-  ddg_election* next;  // In `memory`.
+  ddg_election* next;  // In `elections`.
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static ddg_election* memory;  // The elections without a node.
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static ddg_election* elections;  // All that this process has joined.
 static uint64_t memory_token;
-static int forks;
+static const ddg_options usual;
+static __thread const char* join_error;  // The rule that the last ddg_join() has broken.
 
-static int64_t now_us(void) {
+static void lock(void) { pthread_mutex_lock(&mutex); }
+static void unlock(void) { pthread_mutex_unlock(&mutex); }
+
+static int is_in_memory(const ddg_election* e) { return e->places[0][0] == '\0'; }
+
+static int64_t time_of(clockid_t clock) {
   struct timespec now;
-  clock_gettime(CLOCK_BOOTTIME, &now);  // It also counts while the machine is suspended.
-  return now.tv_sec * 1000 * MS + now.tv_nsec / 1000;
+  clock_gettime(clock, &now);
+  return (int64_t)now.tv_sec * 1000 * MS + now.tv_nsec / 1000;
 }
 
-// A child has no threads and no timers of its parent, and so no turn.
-static void in_child(void) {
-  const pthread_mutex_t fresh = PTHREAD_MUTEX_INITIALIZER;
-  lock = fresh;
-  memory = NULL;
-  ++forks;
+// The clock of the node (docs/decisions.md, "One clock"): the time of the hardware, plus the time
+// for which the machine was suspended. chrony changes the speed of all other clocks by up to 8 %.
+//
+// CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC by the time of the suspensions. A thread that stands
+// still between the two readings sees less, and never more, so the longest time is the right one.
+static int64_t now_us(void) {
+  static int64_t longest = INT64_MIN;
+  const int64_t boot = time_of(CLOCK_BOOTTIME);
+  const int64_t seen = boot - time_of(CLOCK_MONOTONIC);
+  int64_t known = __atomic_load_n(&longest, __ATOMIC_SEQ_CST);
+  while (known < seen) known = __sync_val_compare_and_swap(&longest, known, seen);
+  return time_of(CLOCK_MONOTONIC_RAW) + known;
 }
-static void watch_forks(void) { pthread_atfork(NULL, NULL, in_child); }
-static int is_of_parent(const ddg_election* e) { return e->process != forks; }
+
+// Sets the timer that kills this process. 0 stops it.
+//
+// No timer has the clock of now_us(), and the kernel lets CLOCK_BOOTTIME run up to 10 % slow
+// (adjtimex(2), ADJ_TICK). So the timer gets 9/10 of the time that is left, and is never late, even
+// if the process is stopped. The thread of the election sets it again before that.
+static void set_timer(const ddg_election* e, int64_t at) {
+  const int64_t boot = time_of(CLOCK_BOOTTIME);  // first: a delay then makes the timer early
+  const int64_t end = at == 0 ? 0 : boot + (at - sooner(at, now_us())) * 9 / 10;
+  const struct itimerspec when = {{0, 0}, {end / (1000 * MS), end % (1000 * MS) * 1000}};
+  timer_settime(e->timer, TIMER_ABSTIME, &when, NULL);
+}
 
 // In the first process of a container the kernel ignores a SIGKILL that comes from inside.
 static void end_process(int number) {
@@ -272,16 +297,12 @@ static void give(const char* name);
 // Tells the program, the kernel and ddg_goes_on() what has changed. Call it before each unlock.
 static void settle(ddg_election* e) {
   struct rules* const r = &e->rules;
-  if (e->places[0][0] == '\0') give(r->name);
+  if (is_in_memory(e)) give(r->name);
   // The first of these is written first, and read last. So nobody takes the time of a new turn for
   // that of an old one.
   __atomic_store_n(&e->token, r->token, __ATOMIC_SEQ_CST);
   __atomic_store_n(&e->good_until, good_until(r), __ATOMIC_SEQ_CST);
-  if (e->kills) {
-    const int64_t at = over_at(r);  // 0 stops the timer
-    const struct itimerspec when = {{0, 0}, {at / (1000 * MS), at % (1000 * MS) * 1000}};
-    timer_settime(e->timer, TIMER_ABSTIME, &when, NULL);
-  }
+  if (e->kills) set_timer(e, over_at(r));
   if (r->has_news) eventfd_write(e->changed, 1);
   r->has_news = 0;
 }
@@ -290,8 +311,8 @@ static void settle(ddg_election* e) {
 static void give(const char* name) {
   const int64_t now = now_us();
   ddg_election* next = NULL;
-  for (ddg_election* e = memory; e != NULL; e = e->next) {
-    if (strcmp(e->rules.name, name) != 0) continue;
+  for (ddg_election* e = elections; e != NULL; e = e->next) {
+    if (!is_in_memory(e) || strcmp(e->rules.name, name) != 0) continue;
     if (e->rules.until > now) return;
     const int waits = e->rules.until == 0 && e->rules.wants;
     if (waits && (next == NULL || e->rules.token <= next->rules.token)) next = e;
@@ -352,12 +373,13 @@ static void hear(ddg_election* e, int64_t now, const char* line) {
   }
   e->place = 0;
   const char* const versions = value_of(line, "protocol");
-  const int is_known = versions != NULL && strtol(versions + 1, NULL, 10) <= 1;
+  const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
   if (!is_known) strcpy(e->rules.why, "the node of this machine is too new for this program");
   if (!is_known || copy_text(line, "refused", e->rules.why)) {
     hang_up(e, now + 5000 * MS);
     return;
   }
+  if (e->rules.until == 0) e->rules.why[0] = '\0';
   e->is_greeted = 1;
   e->pause = 50 * MS;
   e->rules.ask_at = 0;
@@ -380,12 +402,10 @@ static void read_lines(ddg_election* e, int64_t now) {
   if (size <= 0 || e->heard_size == sizeof e->heard) try_later(e, now);
 }
 
-static int64_t sooner(int64_t a, int64_t b) { return a < b ? a : b; }
-
 static void* speak(void* election) {
   ddg_election* const e = election;
   struct rules* const r = &e->rules;
-  pthread_mutex_lock(&lock);
+  lock();
   while (1) {
     int64_t now = now_us();
     lapse(r, now);
@@ -397,23 +417,45 @@ static void* speak(void* election) {
     }
     settle(e);
     if (e->leaves) break;
-    const int64_t next = sooner(lapses_at(r), e->is_greeted ? r->ask_at : e->retry_at);
+    int64_t next = sooner(lapses_at(r), e->is_greeted ? r->ask_at : e->retry_at);
+    // set_timer() must run again when half of the time is over, or else the timer kills early.
+    const int64_t over = sooner(r->until, r->last);
+    if (e->kills && over > now) next = sooner(next, (now + over) / 2);
     struct pollfd ends[] = {{e->poked, POLLIN, 0}, {e->line, POLLIN, 0}};
-    pthread_mutex_unlock(&lock);
+    unlock();
     const int64_t pause = next > now ? (next - now) / MS + 1 : 0;
     poll(ends, 2, next == NEVER ? -1 : (int)sooner(pause, INT_MAX));
-    pthread_mutex_lock(&lock);
+    lock();
     now = now_us();
     lapse(r, now);
     eventfd_t pokes = 0;
     if (ends[0].revents != 0) eventfd_read(e->poked, &pokes);
     if (ends[1].revents != 0) read_lines(e, now);
   }
-  pthread_mutex_unlock(&lock);
+  unlock();
   return NULL;
 }
 
 // ---- The functions of the header.
+
+// A child of fork() has no threads and no timers of its parent, and so no turn. The child closes
+// the lines, because the node would take an open one for a sign that a dead parent still waits.
+static void in_child(void) {
+  for (ddg_election* e = elections; e != NULL; e = e->next) {
+    hang_up(e, NEVER);
+    end_turn(&e->rules);
+    strcpy(e->rules.why, "the parent of this process has joined: join only after the fork");
+    e->good_until = e->kills = 0;
+    e->is_inherited = 1;
+    // ddg_fd() keeps its number, but gets a new file: the child must not read the parent's news.
+    close(e->poked);
+    e->poked = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    dup3(e->poked, e->changed, O_CLOEXEC);
+  }
+  elections = NULL;
+  unlock();
+}
+static void watch_forks(void) { pthread_atfork(lock, unlock, in_child); }
 
 static int is_name(const char* name) {
   static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -435,8 +477,8 @@ static int find_places(ddg_election* e, const char* where) {
   if (where == NULL) where = getenv("DUCK_PORT");
   if (where == NULL) where = "4001";
   if (*where == '/') return (size_t)snprintf(e->places[0], path_max, "%s", where) < path_max;
-  if (strspn(where, "0123456789") != strlen(where) || atoi(where) < 1 || atoi(where) > 65535)
-    return 0;
+  const long number = strspn(where, "0123456789") == strlen(where) ? strtol(where, NULL, 10) : 0;
+  if (number < 1 || number > 65535) return 0;
   snprintf(e->places[0], path_max, "/run/duckduckgoose/%s.sock", where);
   for (int i = 0, count = 1; i < 4; ++i) {
     const char* const folder = getenv(folders[i].variable);
@@ -444,19 +486,28 @@ static int find_places(ddg_election* e, const char* where) {
     const char* const port = *folders[i].before == '\0' ? "" : where;
     const int size = snprintf(e->places[count], path_max, "%s%s%s%s", folder, folders[i].before,
                               port, folders[i].after);
-    if (size < path_max) {
-      ++count;
-    } else {
-      e->places[count][0] = '\0';  // too long for a socket
-    }
+    if (size >= path_max) e->places[count][0] = '\0';  // too long for a socket
+    if (size < path_max) ++count;
   }
   return 1;
 }
 
-static int is_right(const ddg_options* its) {
-  int is_right = its->priority >= 0 && its->priority <= 255 && its->stop_ms >= 0;
-  for (int i = 0; i < 4; ++i) is_right = is_right && its->reserved[i] == 0;
-  return is_right;
+// Takes over the name and the options. Returns the rule that they break. NULL: they are right.
+static const char* configure(ddg_election* e, const char* name, const ddg_options* its) {
+  if (name == NULL) return "there is no name, and DUCK_NAME is not set";
+  if (!is_name(name)) {
+    return "a name has 1 to 64 letters, digits, '.', '_' and '-', with a letter or digit first";
+  }
+  if (its->priority < 0 || its->priority > 255) return "the priority is from 1 to 255";
+  if (its->stop_ms < 0) return "the time to stop must not be negative";
+  if (memcmp(its->reserved, usual.reserved, sizeof usual.reserved) != 0) return "reserved is not 0";
+  strcpy(e->rules.name, name);
+  e->rules.priority = its->priority != 0 ? its->priority : 100;
+  e->rules.alone = its->alone;
+  e->rules.stop = (its->stop_ms != 0 ? its->stop_ms : 8000) * MS;
+  if (find_places(e, its->where)) return NULL;
+  return "`where`, or else DUCK_PORT, is the port of the node on this machine, such as 4001, "
+         "without a host; or the path of its socket, which begins with / and has up to 107 bytes";
 }
 
 // The timer that kills this process. 0: the system gives none.
@@ -484,8 +535,13 @@ static int start_thread(ddg_election* e) {
 }
 
 static void release(ddg_election* e) {
-  if (e->kills && !is_of_parent(e)) timer_delete(e->timer);
-  if (e->line >= 0) close(e->line);
+  lock();
+  ddg_election** at = &elections;
+  while (*at != NULL && *at != e) at = &(*at)->next;
+  if (*at == e) *at = e->next;
+  hang_up(e, NEVER);
+  unlock();
+  if (e->kills) timer_delete(e->timer);
   if (e->changed >= 0) close(e->changed);
   if (e->poked >= 0) close(e->poked);
   free(e);
@@ -493,42 +549,31 @@ static void release(ddg_election* e) {
 
 ddg_election* ddg_join(const char* name, const ddg_options* options) {
   static pthread_once_t once = PTHREAD_ONCE_INIT;
-  static const ddg_options usual;
   const ddg_options* const its = options != NULL ? options : &usual;
   pthread_once(&once, watch_forks);
-  if (name == NULL) name = getenv("DUCK_NAME");
   ddg_election* const e = calloc(1, sizeof *e);
   if (e == NULL) return NULL;
   struct rules* const r = &e->rules;
   e->line = e->changed = e->poked = -1;
-  e->process = forks;
   int error = EINVAL;
-  if (name == NULL || !is_name(name) || !is_right(its)) goto failed;
-  strcpy(r->name, name);
-  if (!find_places(e, its->where)) goto failed;
-  r->priority = its->priority != 0 ? its->priority : 100;
-  r->alone = its->alone;
-  r->stop = (its->stop_ms != 0 ? its->stop_ms : 8000) * MS;
-  r->wants = 1;
+  join_error = configure(e, name != NULL ? name : getenv("DUCK_NAME"), its);
+  if (join_error != NULL) goto failed;
   if (getrandom(r->mark, sizeof r->mark, GRND_NONBLOCK) < 0) r->mark[0] = (uint64_t)getpid();
   e->pause = 50 * MS;
-  const int is_in_memory = e->places[0][0] == '\0';
-  if (is_in_memory) e->retry_at = NEVER;
+  e->retry_at = NEVER;
   e->changed = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
   e->poked = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
   error = errno;
   if (e->changed < 0 || e->poked < 0) goto failed;
   error = EAGAIN;
-  if (!its->no_kill && !is_in_memory && !make_timer(e)) goto failed;
-  pthread_mutex_lock(&lock);
-  if (is_in_memory) {
-    e->next = memory;
-    memory = e;
-  }
-  const int is_started = start_thread(e);
-  if (is_started) settle(e);
-  if (!is_started && is_in_memory) memory = e->next;
-  pthread_mutex_unlock(&lock);
+  if (!its->no_kill && !is_in_memory(e) && !make_timer(e)) goto failed;
+  lock();
+  e->next = elections;
+  elections = e;
+  if (!is_in_memory(e)) dial(e, now_us());  // so ddg_why() knows at once if no node runs
+  const int is_started = r->wants = start_thread(e);
+  settle(e);
+  unlock();
   if (is_started) return e;
 failed:
   release(e);
@@ -536,23 +581,22 @@ failed:
   return NULL;
 }
 
-// Between these two nothing changes but by the caller. 0: this is a child, and the election belongs
-// to its parent.
-static int begin(ddg_election* e) {
-  if (is_of_parent(e)) return 0;
-  pthread_mutex_lock(&lock);
+// Between these two nothing changes but by the caller.
+static void begin(ddg_election* e) {
+  lock();
   lapse(&e->rules, now_us());
-  return 1;
 }
 static void end(ddg_election* e) {
   settle(e);
-  pthread_mutex_unlock(&lock);
+  unlock();
 }
 
 int ddg_wait(ddg_election* e, int timeout_ms, uint64_t* token) {
   struct rules* const r = &e->rules;
   const int64_t until = timeout_ms < 0 ? NEVER : now_us() + timeout_ms * MS;
-  while (begin(e)) {
+  if (e->is_inherited && until == NEVER) return 0;  // no turn would ever end the wait
+  while (1) {
+    begin(e);
     eventfd_t ignored = 0;
     eventfd_read(e->changed, &ignored);  // before it looks, so that it misses nothing
     const int is_woken = __atomic_exchange_n(&e->is_woken, 0, __ATOMIC_SEQ_CST);
@@ -575,30 +619,29 @@ int ddg_wait(ddg_election* e, int timeout_ms, uint64_t* token) {
     const int64_t left = until - now_us();
     poll(&change, 1, until == NEVER ? -1 : left > 0 ? (int)sooner(left / MS + 1, INT_MAX) : 0);
   }
-  return 0;
 }
 
 int ddg_goes_on(ddg_election* e, uint64_t token) {
   const int64_t until = __atomic_load_n(&e->good_until, __ATOMIC_SEQ_CST);
   const int is_present = __atomic_load_n(&e->token, __ATOMIC_SEQ_CST) == token;
-  if (!is_present || until == 0 || is_of_parent(e)) return 0;
+  if (!is_present || until == 0) return 0;
   if (now_us() < until) return 1;
   // Unless the node has prolonged the turn just now, lapse() ends it, so that no later answer does.
-  if (!begin(e)) return 0;
+  begin(e);
   const int goes_on = e->rules.token == token && good_until(&e->rules) != 0;
   end(e);
   return goes_on;
 }
 
 int ddg_left_ms(ddg_election* e, uint64_t token) {
-  if (!begin(e)) return 0;
+  begin(e);
   const int64_t left = e->rules.token == token ? over_at(&e->rules) - now_us() : 0;
   end(e);
   return left > 0 ? (int)sooner(left / MS, INT_MAX) : 0;
 }
 
 void ddg_stopped(ddg_election* e, uint64_t token) {
-  if (!begin(e)) return;
+  begin(e);
   if (e->rules.begun && e->rules.token == token) {
     end_turn(&e->rules);
     eventfd_write(e->poked, 1);
@@ -615,58 +658,57 @@ void ddg_wake(ddg_election* e) {
   errno = error;
 }
 
-static size_t copy(ddg_election* e, const char* from, char* text, size_t size) {
-  if (!begin(e)) return (size_t)snprintf(text, size, "%s", "");
-  const int length = snprintf(text, size, "%s", from);
+size_t ddg_why(ddg_election* e, char* text, size_t size) {
+  if (e == NULL) return (size_t)snprintf(text, size, "%s", join_error != NULL ? join_error : "");
+  const char* why = "the name has not come yet: even a free one takes a moment, so give a timeout";
+  begin(e);
+  if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
+  const int length = snprintf(text, size, "%s", why);
   end(e);
   return (size_t)length;
 }
-size_t ddg_why(ddg_election* e, char* text, size_t size) {
-  return copy(e, e->rules.why, text, size);
-}
+
 size_t ddg_goose(ddg_election* e, char* text, size_t size) {
-  return copy(e, e->rules.goose, text, size);
+  begin(e);
+  const int length = snprintf(text, size, "%s", e->is_inherited ? "" : e->rules.goose);
+  end(e);
+  return (size_t)length;
 }
 
 void ddg_leave(ddg_election* e) {
   if (e == NULL) return;
-  if (begin(e)) {
-    e->rules.wants = 0;
-    end_turn(&e->rules);
-    e->leaves = 1;
-    ddg_election** at = &memory;
-    while (*at != NULL && *at != e) at = &(*at)->next;
-    if (*at == e) *at = e->next;
-    eventfd_write(e->poked, 1);
-    end(e);
-    pthread_join(e->thread, NULL);
-  }
+  begin(e);
+  e->rules.wants = 0;
+  end_turn(&e->rules);
+  e->leaves = 1;
+  eventfd_write(e->poked, 1);
+  end(e);
+  if (!e->is_inherited) pthread_join(e->thread, NULL);
   release(e);
 }
 
 static ddg_election* holder_of(const char* name) {
-  ddg_election* e = memory;
-  while (e != NULL && (strcmp(e->rules.name, name) != 0 || e->rules.until <= now_us())) e = e->next;
-  return e;
+  for (ddg_election* e = elections; e != NULL; e = e->next) {
+    if (is_in_memory(e) && strcmp(e->rules.name, name) == 0 && e->rules.until > now_us()) return e;
+  }
+  return NULL;
 }
 
 void ddg_memory_move(const char* name) {
-  pthread_mutex_lock(&lock);
+  lock();
   ddg_election* const holder = holder_of(name);
-  if (holder != NULL) {
-    must_end(&holder->rules, now_us(), "another program gets the name");
-    settle(holder);
-  }
-  pthread_mutex_unlock(&lock);
+  if (holder != NULL) must_end(&holder->rules, now_us(), "another program gets the name");
+  if (holder != NULL) settle(holder);
+  unlock();
 }
 
 void ddg_memory_lose(const char* name) {
-  pthread_mutex_lock(&lock);
+  lock();
   ddg_election* const holder = holder_of(name);
   if (holder != NULL) {
     holder->rules.until = now_us();
     lapse(&holder->rules, holder->rules.until);
     settle(holder);
   }
-  pthread_mutex_unlock(&lock);
+  unlock();
 }

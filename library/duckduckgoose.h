@@ -1,7 +1,10 @@
 /* Waits for a name such as "mail". One program of a cluster has a name at a time. C99, Linux.
  *
  * Times are milliseconds. Threads may call all functions at the same time, except ddg_leave(). Only
- * ddg_wait() waits. The library never calls the program. */
+ * ddg_wait() waits: end it by ddg_wake(), not by pthread_cancel(). The library never calls the
+ * program.
+ *
+ * A child of fork() never gets a turn from an election of its parent. It may join by itself. */
 #pragma once
 
 #include <stddef.h>
@@ -34,15 +37,21 @@ typedef struct ddg_options {
  * also if no node runs yet. `options` may be NULL. If `name` is NULL, it is DUCK_NAME. The program
  * that has set DUCK_NAME may set DUCK_LINE, too: its own socket for this name.
  *
- * NULL: see errno. EINVAL: a wrong name or option. ENOMEM, EMFILE, EAGAIN: the system gives no
- * memory, file, timer or thread. */
+ * A name has 1 to 64 letters, digits, '.', '_' and '-', and begins with a letter or a digit. "Mail"
+ * is another name than "mail".
+ *
+ * NULL: see errno. EINVAL: a wrong name or option, and ddg_why(NULL, ...) in this thread says
+ * which. ENOMEM, EMFILE, EAGAIN: the system gives no memory, file, timer or thread. */
 ddg_election* ddg_join(const char* name, const ddg_options* options);
 
 /* Waits for the next turn: the time for which this program has the name.
  *
  * 1: it begins now, and *token is higher than in all turns before, on all machines. 0: timeout_ms
  * is over (-1 never is), ddg_wake() was called, or this program has a turn already. Each turn is
- * returned once. If the program does not fetch it within stop_ms, another one gets the name. */
+ * returned once. If the program does not fetch it within stop_ms, another one gets the name.
+ *
+ * A timeout of 0 does not wait for the node, so right after ddg_join() even a free name gives 0. In
+ * a child of fork(), -1 gives 0 at once. */
 int ddg_wait(ddg_election* election, int timeout_ms, uint64_t* token);
 
 /* 1: the work may go on. 0: finish it, and call ddg_stopped(). A 0 never becomes a 1 again. Ask as
@@ -67,8 +76,8 @@ void ddg_wake(ddg_election* election);
 
 /* These two copy a text with a zero at its end, and return its full length, which is below 4096.
  *
- * ddg_why(): why there is no turn, or why it ends, for people. ddg_goose(): the node whose machine
- * has the name, such as "b:4001". Empty: not known. */
+ * ddg_why(): why there is no turn, or why it ends, for people. It is empty only while a turn goes
+ * on. ddg_goose(): the node whose machine has the name, such as "b:4001". Empty: not known. */
 size_t ddg_why(ddg_election* election, char* text, size_t size);
 size_t ddg_goose(ddg_election* election, char* text, size_t size);
 

@@ -4,15 +4,23 @@
         while turn.goes_on():
             send_one_mail(turn.token)
 
+Only the program gives the name away: by stopped(), close(), or the end of `with` or of a pass of
+`for`. The garbage collector and the exit of Python never do, because threads may still work.
+
 Times are seconds. duckduckgoose.h has the contracts of the functions.
 """
 
 import ctypes
+import dis
+import errno
 import os
 import select
+import sys
 import time
-import weakref
-from typing import Callable, Iterator, Optional
+from types import FrameType
+from typing import Callable, Iterator, Optional, Union
+
+_INT_MAX = 2**31 - 1
 
 
 class _Options(ctypes.Structure):
@@ -35,6 +43,59 @@ for _name, *_types in (("join", ctypes.c_char_p, ctypes.POINTER(_Options)),
     getattr(_library, f"ddg_{_name}").argtypes = _types
 
 
+class _Handle:
+    """An election of the C library. Each call has a reference to the handle, so another thread or a
+    signal handler cannot free the election during the call.
+    """
+
+    def __init__(self, pointer: int) -> None:
+        self._as_parameter_ = ctypes.c_void_p(pointer)  # ctypes gives this to the library.
+        self.token = ctypes.c_uint64()  # ddg_wait() writes it. 0: the program has no turn.
+        self._leave = _library.ddg_leave  # At the exit the globals may be gone before __del__().
+
+    def stopped(self, token: int) -> None:
+        if self.token.value == token:
+            self.token.value = 0
+        _library.ddg_stopped(self, token)
+
+    def __del__(self) -> None:
+        # A program may drop all its variables in a turn, and work on. Then the election stays.
+        if not self.token.value:
+            self._leave(self._as_parameter_)
+
+
+def _call(function: Callable[..., int], handle: Optional[_Handle], *arguments: object) -> int:
+    """The result is 0 if the election is closed."""
+    try:
+        return function(handle, *arguments) if handle else 0
+    finally:
+        del handle  # The traceback of a KeyboardInterrupt would keep it after close().
+
+
+def _text(function: Callable[..., int], handle: Optional[_Handle]) -> str:
+    text = ctypes.create_string_buffer(4096)
+    function(handle, text, len(text))
+    return text.value.decode(errors="replace")
+
+
+def _await_readable(fd: int, timeout: float) -> None:
+    """Waits in Python, so that signal handlers and green threads run meanwhile."""
+    if hasattr(select, "poll"):
+        change = select.poll()
+        change.register(fd, select.POLLIN)
+        change.poll(timeout * 1000)
+    else:  # eventlet removes poll(). Its select() also takes numbers above 1023, unlike the usual.
+        select.select([fd], [], [], timeout)
+
+
+def _is_in_for(frame: Optional[FrameType]) -> bool:
+    """Whether the frame asks an iterator by a `for`, and not by a call such as next()."""
+    for code in frame.f_code.co_code[frame.f_lasti::2] if frame else b"":
+        if dis.opname[code] not in ("EXTENDED_ARG", "GET_ITER"):
+            return dis.opname[code] == "FOR_ITER"
+    return False
+
+
 class Turn:
     """The time for which this program has the name. At its end all its work must have ended."""
 
@@ -42,15 +103,16 @@ class Turn:
         self._election, self.token = election, token
 
     def goes_on(self) -> bool:
-        return bool(_library.ddg_goes_on(self._election, self.token))
+        return bool(_call(_library.ddg_goes_on, self._election._handle, self.token))
 
     def left(self) -> float:
-        return _library.ddg_left_ms(self._election, self.token) / 1000
+        return _call(_library.ddg_left_ms, self._election._handle, self.token) / 1000
 
     def stopped(self) -> None:
-        if self._election.close.alive:
-            _library.ddg_stopped(self._election, self.token)
-        self._election.turn = None
+        if self._election.turn is self:
+            self._election.turn = None
+        if handle := self._election._handle:
+            handle.stopped(self.token)
 
     def __enter__(self) -> "Turn":
         return self
@@ -59,57 +121,124 @@ class Turn:
         self.stopped()
 
 
+class _Turns:
+    """The turns of an election. Asking for the next one ends the last one."""
+
+    def __init__(self, election: "Election") -> None:
+        self._election = election
+        self._turn: Optional[Turn] = None
+        self._is_in_for = False
+
+    def __iter__(self) -> "_Turns":
+        return self
+
+    def __next__(self) -> Turn:
+        self.close()
+        self._is_in_for = _is_in_for(sys._getframe().f_back)
+        self._turn = self._election._next_turn(None)
+        if not self._turn:
+            raise StopIteration
+        return self._turn
+
+    def close(self) -> None:
+        if self._turn:
+            self._turn.stopped()
+
+    def __del__(self, is_finalizing: Callable[[], bool] = sys.is_finalizing) -> None:
+        # A `for` drops its iterator when break, return or an exception ends its pass. After
+        # next(iter(election)) the iterator is dropped, too, but there the work has just begun.
+        if self._is_in_for and not is_finalizing():
+            self.close()
+
+
 class Election:
     """Wants the name until close()."""
 
     def __init__(self, name: str, options: _Options) -> None:
-        self._pointer = _library.ddg_join(name.encode(), options)
-        if not self._pointer:
+        # C would take the text before a zero for the name.
+        pointer = _library.ddg_join(name.replace("\0", "?").encode(), options)
+        if not pointer:
             error = ctypes.get_errno()
-            raise OSError(error, f"cannot wait for {name!r}: {os.strerror(error)}")
-        self.close = weakref.finalize(self, _library.ddg_leave, self._pointer)
+            why = _text(_library.ddg_why, None) if error == errno.EINVAL else os.strerror(error)
+            raise OSError(error, f"cannot wait for {name!r}: {why}")
+        self._handle: Optional[_Handle] = _Handle(pointer)  # None: the election is closed.
         self.turn: Optional[Turn] = None
         self._is_woken = False
+        self._process = os.getpid()
 
-    @property
-    def _as_parameter_(self) -> ctypes.c_void_p:
-        """What ctypes gives to the library."""
-        if not self.close.alive:
-            raise ValueError("this election is closed")
-        return ctypes.c_void_p(self._pointer)
+    def close(self) -> None:
+        """Gives up the name for good, and ends each wait() and `for` that is under way. Other
+        threads and signal handlers may call it.
+        """
+        handle, self._handle, self.turn = self._handle, None, None
+        if handle:
+            _library.ddg_wake(handle)
+            handle.stopped(handle.token.value)
 
     def wait(self, timeout: Optional[float] = None) -> Optional[Turn]:
-        """It waits in Python, so that signal handlers run meanwhile."""
-        end = None if timeout is None else time.monotonic() + timeout
-        token = ctypes.c_uint64()
-        change = select.poll()
-        change.register(self, select.POLLIN)
-        while not _library.ddg_wait(self, 0, token):
-            left = None if end is None else end - time.monotonic()
-            if self.turn or self._is_woken or (left is not None and left <= 0):
-                self._is_woken = False
-                return None
-            change.poll(None if left is None else left * 1000)
-        self.turn = Turn(self, token.value)
-        return self.turn
+        """None: the timeout is over, wake() or close() was called, or there is a turn already."""
+        self._open_handle()
+        return self._next_turn(timeout)
+
+    def _next_turn(self, timeout: Optional[float]) -> Optional[Turn]:
+        end = time.monotonic() + (float("inf") if timeout is None else timeout)
+        # Each wait has a descriptor of its own, because close() may close the other one at any
+        # time, and eventlet lets only one green thread wait for a descriptor.
+        fd = -1
+        try:
+            while not (turn := self._fetch()):
+                left = end - time.monotonic()
+                if not self._handle or self.turn or self._is_woken or left <= 0:
+                    self._is_woken = False
+                    return None
+                if timeout is None and self._process != os.getpid():
+                    raise RuntimeError(f"no turn can ever come: {self.why()}")
+                if fd < 0:
+                    fd = self._duplicate_fd()
+                else:
+                    _await_readable(fd, min(left, 3600))
+            return turn
+        finally:
+            if fd >= 0:
+                os.close(fd)
+
+    def _duplicate_fd(self) -> int:
+        handle = self._handle
+        return os.dup(_library.ddg_fd(handle)) if handle else -1
+
+    def _fetch(self) -> Optional[Turn]:
+        handle, turn = self._handle, None
+        try:
+            if handle and _library.ddg_wait(handle, 0, handle.token):
+                turn = self.turn = Turn(self, handle.token.value)
+            if handle and not self._handle:  # close() came meanwhile
+                handle.stopped(handle.token.value)
+                _library.ddg_wake(handle)  # ddg_wait() may have taken the news from the other waits
+                turn = self.turn = None
+            return turn
+        finally:
+            del handle  # as in _call()
 
     def wake(self) -> None:
         self._is_woken = True
-        _library.ddg_wake(self)
+        _call(_library.ddg_wake, self._handle)
 
     def fileno(self) -> int:
-        return _library.ddg_fd(self)
+        return int(_library.ddg_fd(self._open_handle()))
 
     def why(self) -> str:
-        return self._text(_library.ddg_why)
+        handle = self._handle
+        return _text(_library.ddg_why, handle) if handle else "this election is closed"
 
     def goose(self) -> str:
-        return self._text(_library.ddg_goose)
+        handle = self._handle
+        return _text(_library.ddg_goose, handle) if handle else ""
 
-    def _text(self, read: Callable[..., int]) -> str:
-        text = ctypes.create_string_buffer(4096)
-        read(self, text, len(text))
-        return text.value.decode(errors="replace")
+    def _open_handle(self) -> _Handle:
+        handle = self._handle
+        if not handle:
+            raise ValueError("this election is closed")
+        return handle
 
     def __enter__(self) -> "Election":
         return self
@@ -118,13 +247,14 @@ class Election:
         self.close()
 
     def __iter__(self) -> Iterator[Turn]:
-        while turn := self.wait():
-            with turn:
-                yield turn
+        self._open_handle()
+        return _Turns(self)
 
 
-def join(name: str, where: Optional[str] = None, priority: int = 100, stop_time: float = 8.0,
-         kill: bool = True, alone: bool = False) -> Election:
-    """Wants the name from now on."""
-    return Election(name, _Options(where.encode() if where else None, priority,
-                                   int(stop_time * 1000), not kill, alone))
+def join(name: str, where: Union[str, int, "os.PathLike[str]", None] = None, priority: int = 100,
+         stop_time: float = 8.0, kill: bool = True, alone: bool = False) -> Election:
+    """Wants the name from now on. OSError says what is wrong with the name or an option."""
+    # ctypes would cut a number that is too large down to any other one.
+    numbers = (int(max(-1, min(it, _INT_MAX))) for it in (priority, stop_time * 1000))
+    return Election(name, _Options(os.fsencode(str(where)) if where else None, *numbers, not kill,
+                                   alone))

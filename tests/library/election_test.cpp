@@ -10,12 +10,15 @@
 #include <chrono>
 #include <cstring>
 #include <filesystem>
+#include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "duckduckgoose.hpp"
 #include "os/descriptor.hpp"
+#include "rules.h"
 #include "wire/line.hpp"
 
 /// The thread sanitizer asks for its options. A child may begin threads of its own.
@@ -25,15 +28,15 @@ extern "C" const char* __tsan_default_options() { return "die_after_fork=0"; }
 namespace duckduckgoose {
 namespace {
 
-using namespace std::chrono_literals;
+using namespace std::literals;
 
 constexpr auto limit = 50s;  ///< Only a failing test waits for so long.
 
 /// The end of the node. It gives the name to each program that waits, and takes it away again when
-/// the program has asked so often.
+/// the program has asked so often. With 0 it never prolongs a turn.
 class PretendedNode {
  public:
-  explicit PretendedNode(int asks) : asks_{asks} {
+  explicit PretendedNode(int asks, Duration lasts = 2s) : asks_{asks}, lasts_{lasts} {
     sockaddr_un at{};
     at.sun_family = AF_UNIX;
     std::strcpy(at.sun_path, path_.c_str());
@@ -99,16 +102,18 @@ class PretendedNode {
     const auto said = wire::decode_runner_line(text).value();
     const auto* const ask = std::get_if<names::Ask>(&said);
     if (ask == nullptr) return wire::encode_line(names::NodeHello{.id = NodeId{1}});
+    if (asks_ == 0 && token_ > 1000) return {};
     names::Told told{.number = ask->number,
-                     .lasts = 2s,
+                     .lasts = lasts_,
                      .promise = 100ms,
                      .cluster_id = ClusterId{9},
                      .end = ask->is == names::Is::runs && ++count_ % asks_ == 0};
     told.token = ask->is == names::Is::runs ? ask->token : Token{++token_};
-    return wire::encode_line(told) + wire::encode_line(names::Call{});
+    return wire::encode_line(told) + (asks_ == 0 ? "" : wire::encode_line(names::Call{}));
   }
 
   int asks_;
+  Duration lasts_;
   int count_ = 0;
   std::uint64_t token_ = 1000;
   std::string path_ = "/tmp/ddg-library-" + std::to_string(getpid()) + ".sock";
@@ -149,9 +154,35 @@ TEST(Election, says_why_there_is_no_turn) {
   ddg_options options{};
   options.where = "/nowhere.sock";
   Election mail{"mail", options};
-  while (mail.why().empty()) std::this_thread::yield();
   EXPECT_EQ(mail.why(), "no node answers at /nowhere.sock: start it with `duckduckgoose`");
   EXPECT_FALSE(mail.wait_for(1ms));
+}
+
+TEST(Election, has_a_reason_before_the_node_has_answered) {
+  PretendedNode node{1000};
+  Election mail{"mail", node.options()};
+  EXPECT_TRUE(mail.why().contains("give a timeout")) << mail.why();
+}
+
+TEST(Election, names_the_rule_that_a_name_or_an_option_breaks) {
+  const auto error_of = [](const std::string& name, const ddg_options& options) {
+    try {
+      return Election{name, options}.why();
+    } catch (const std::system_error& error) {
+      return std::string{error.what()};
+    }
+  };
+  for (const std::string& name : {"jobs:mail"s, "mail\0two"s}) {
+    EXPECT_TRUE(error_of(name, in_memory()).contains("1 to 64 letters")) << name;
+  }
+  ddg_options options{};
+  for (const char* where : {"localhost:4001", "4294971297"}) {
+    options.where = where;
+    EXPECT_TRUE(error_of("mail", options).contains("without a host")) << where;
+  }
+  options = in_memory();
+  options.priority = 256;
+  EXPECT_TRUE(error_of("mail", options).contains("priority"));
 }
 
 // A runner that keeps a program as a standby speaks to it as a node does.
@@ -211,6 +242,63 @@ TEST(Election, tells_event_loops_of_each_change) {
   EXPECT_EQ(poll(&change, 1, 0), 0);
   ddg_memory_move("mail");
   EXPECT_EQ(poll(&change, 1, -1), 1);
+  EXPECT_FALSE(turn->goes_on());
+}
+
+TEST(Election, leaves_the_name_to_a_turn_that_outlives_it) {
+  auto mail = std::make_unique<Election>("mail", in_memory());
+  Election other{"mail", in_memory()};
+  auto turn = mail->wait_for(limit);
+  mail.reset();
+  ASSERT_FALSE(other.wait_for(0ms));
+  EXPECT_TRUE(turn->goes_on());
+  turn.reset();
+  EXPECT_TRUE(other.wait_for(0ms));
+}
+
+TEST(Election, waits_for_its_timeout_in_a_child_and_says_why_no_turn_comes) {
+  Election mail{"mail", in_memory()};  // its turn is ready, and stays that of the parent
+  const pid_t child = fork();
+  if (child == 0) {
+    const auto begin = std::chrono::steady_clock::now();
+    pollfd change{.fd = mail.fd(), .events = POLLIN, .revents = 0};
+    const bool is_quiet = poll(&change, 1, 0) == 0 && !mail.wait_for(20ms);
+    const bool has_waited = std::chrono::steady_clock::now() - begin >= 15ms;
+    _exit(is_quiet && has_waited && mail.why().contains("after the fork") ? 0 : 1);
+  }
+  int status = -1;
+  waitpid(child, &status, 0);
+  EXPECT_EQ(status, 0);
+  pollfd change{.fd = mail.fd(), .events = POLLIN, .revents = 0};
+  EXPECT_EQ(poll(&change, 1, 0), 1) << "the child has taken the news of its parent";
+}
+
+/// A turn of 9901 s, which nothing prolongs. So the time of the test itself does not count.
+struct LongTurn : testing::Test {
+  static ddg_options killing(ddg_options options) {
+    options.no_kill = 0;
+    return options;
+  }
+  PretendedNode node{0, 10'101s};
+  Election mail{"mail", killing(node.options())};
+  std::optional<Turn> turn = mail.wait_for(limit);
+};
+
+TEST_F(LongTurn, ends_by_the_hardware_if_chrony_slows_the_other_clocks_down) {
+  EXPECT_LE(timer_left(), 9'901 * 92 / 100) << "the kill would come late";
+  clocks_pass(9'000, 9'000 * 92 / 100, 0);
+  EXPECT_TRUE(turn->goes_on());
+  clocks_pass(902, 902 * 92 / 100, 0);
+  EXPECT_FALSE(turn->goes_on());
+}
+
+TEST_F(LongTurn, goes_on_if_chrony_speeds_the_other_clocks_up) {
+  clocks_pass(9'500, 9'500 * 108 / 100, 0);
+  EXPECT_TRUE(turn->goes_on());
+}
+
+TEST_F(LongTurn, ends_while_the_machine_is_suspended) {
+  clocks_pass(0, 0, 9'902);
   EXPECT_FALSE(turn->goes_on());
 }
 

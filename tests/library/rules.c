@@ -1,6 +1,37 @@
+#define _GNU_SOURCE 1  // NOLINT(bugprone-reserved-identifier)
 #include "rules.h"
 
+#include <time.h>
+
+// The library gets clocks that a test can put forward, and a timer that kills nobody.
+static int64_t ahead[CLOCK_BOOTTIME + 1];
+static int64_t timer_end;
+
+static int fake_clock_gettime(clockid_t clock, struct timespec* time) {
+  clock_gettime(clock, time);
+  time->tv_sec += __atomic_load_n(&ahead[clock], __ATOMIC_SEQ_CST);
+  return 0;
+}
+static int fake_timer_settime(timer_t timer, int flags, const struct itimerspec* when, void* old) {
+  (void)timer, (void)flags, (void)old;
+  __atomic_store_n(&timer_end, when->it_value.tv_sec, __ATOMIC_SEQ_CST);
+  return 0;
+}
+#define clock_gettime fake_clock_gettime
+#define timer_settime fake_timer_settime
 #include "duckduckgoose.c"  // NOLINT(bugprone-suspicious-include)
+
+// CLOCK_MONOTONIC comes first, so that no thread sees a suspension that is too long.
+void clocks_pass(int64_t hardware, int64_t corrected, int64_t suspended) {
+  __atomic_add_fetch(&ahead[CLOCK_MONOTONIC], corrected, __ATOMIC_SEQ_CST);
+  __atomic_add_fetch(&ahead[CLOCK_BOOTTIME], corrected + suspended, __ATOMIC_SEQ_CST);
+  __atomic_add_fetch(&ahead[CLOCK_MONOTONIC_RAW], hardware, __ATOMIC_SEQ_CST);
+}
+int64_t timer_left(void) {
+  struct timespec boot;
+  clock_gettime(CLOCK_BOOTTIME, &boot);
+  return __atomic_load_n(&timer_end, __ATOMIC_SEQ_CST) - boot.tv_sec;
+}
 
 struct rules* rules_for(const char* name, int64_t stop) {
   struct rules* const r = calloc(1, sizeof *r);
@@ -25,3 +56,11 @@ int64_t rules_good_until(const struct rules* r) { return good_until(r); }
 int64_t rules_over_at(const struct rules* r) { return over_at(r); }
 uint64_t rules_token(const struct rules* r) { return r->token; }
 const char* rules_why(const struct rules* r) { return r->why; }
+
+void rules_hear(const char* line) {
+  ddg_election* const e = calloc(1, sizeof *e);
+  if (e == NULL) abort();
+  e->line = -1;
+  hear(e, 0, line);
+  free(e);
+}

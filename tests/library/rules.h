@@ -17,6 +17,12 @@ int64_t rules_good_until(const struct rules*);
 int64_t rules_over_at(const struct rules*);
 uint64_t rules_token(const struct rules*);
 const char* rules_why(const struct rules*);
+void rules_hear(const char* line); /* as the first line of a node */
+
+/* These two count seconds. The clocks of the library jump: the one of the hardware, those that
+ * chrony corrects, and the one that also counts a suspension. */
+void clocks_pass(int64_t hardware, int64_t corrected, int64_t suspended);
+int64_t timer_left(void); /* until the kill, by CLOCK_BOOTTIME */
 
 #ifdef __cplusplus
 }

@@ -113,5 +113,14 @@ TEST_F(LibraryAlone, reads_lines_with_texts_and_keys_that_it_does_not_know) {
   }
 }
 
+// The address sanitizer sees the fault.
+TEST(Library, reads_nothing_beyond_a_hello_that_is_cut) {
+  const std::string hello = R"({"type":"node","protocol":[1,1],"refused":"no \\ \u001b"})";
+  for (std::size_t size = 0; size <= hello.size(); ++size) {
+    const std::string cut = hello.substr(0, size);
+    rules_hear(std::vector<char>(cut.c_str(), cut.c_str() + size + 1).data());
+  }
+}
+
 }  // namespace
 }  // namespace duckduckgoose::names

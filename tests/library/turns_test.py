@@ -8,7 +8,7 @@ import sys
 import unittest
 
 from using import TESTS, WorkersTest, pond
-from running import alive
+from running import alive, end
 
 
 def token_of(worker):
@@ -95,6 +95,20 @@ class Turns(WorkersTest):
         first, _ = self.two("forks")
         self.assertEqual(first.until_line("child"), "child False 0.0 None")
 
+    def test_go_to_the_next_start_of_a_program_whose_child_is_left(self):
+        first = self.start(self.machines[1], "pools", "alone")
+        self.addCleanup(end, int(first.until_line("child").split()[1]))
+        first.until_line("begin")
+        first.kill()
+        self.start(self.machines[1]).until_line("begin")
+
+    def test_come_to_a_program_that_begins_to_wait_later_than_its_stop_time(self):
+        node = self.machines[1]
+        late = self.start(node, "blocks", "sleeps", stop_time=1)
+        self.assert_says(node, "mail is not on this machine any more")
+        late.signal(signal.SIGUSR1)
+        late.until_line("begin")
+
     def test_do_not_end_a_program_that_has_replaced_this_one(self):
         first, second = self.two("execs")
         second.until_line("begin")
@@ -105,7 +119,7 @@ class Turns(WorkersTest):
         wrapper = ("unshare", "--pid", "--fork", "--kill-child")
         if subprocess.run([*wrapper, "true"], check=False).returncode:
             self.skipTest("there are no PID namespaces here")
-        first, second = self.two("stubborn", stop_time=1, wrapper=wrapper)
+        first, second = self.two("stubborn", "blocks", stop_time=1, wrapper=wrapper)
         self.move()
         self.assertEqual(first.wait(), 128 + signal.SIGKILL)
         second.until_line("begin")

@@ -1,6 +1,7 @@
 """Waits for a name, and prints what happens: worker.py NAME STOP_TIME WORD..."""
 
 import os
+import signal
 import sys
 import time
 
@@ -13,12 +14,19 @@ def say(*values: object) -> None:
     print(*values, flush=True)
 
 
+if "blocks" in words:
+    signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
 with duckduckgoose.join(name, stop_time=float(stop_time), alone="alone" in words) as election:
     say("waits")
     if "follows" in words:
         while not election.goose():
             election.wait(0.1)
         say("goose", election.goose(), election.why())
+    if "sleeps" in words:
+        signal.sigwait([signal.SIGUSR1])
+    if "pools" in words and os.fork() == 0:
+        say("child", os.getpid())
+        signal.pause()
     for turn in election:
         say("begin", turn.token)
         if "forks" in words and os.fork() == 0:
