@@ -18,7 +18,8 @@ class Programs(WorkersTest):
         if subprocess.run([*wrapper, "true"], check=False).returncode:
             self.skipTest("there are no time namespaces here")
         program = pathlib.Path(self.folder, "program")
-        subprocess.run(["gcc", "-m32", "-O2", "-idirafter", "/usr/include/x86_64-linux-gnu",
+        # Without -fwrapv, gcc may compute a product in 64 bits, and so hide that it overflows.
+        subprocess.run(["gcc", "-m32", "-fwrapv", "-idirafter", "/usr/include/x86_64-linux-gnu",
                         f"-I{ROOT / 'library'}", TESTS / "library/thirty_two.c",
                         ROOT / "library/duckduckgoose.c", "-o", program], check=True)
         node = self.first(DUCK_PROMISE="2s")
