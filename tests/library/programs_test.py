@@ -3,6 +3,8 @@
 import os
 import pathlib
 import platform
+import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -51,6 +53,17 @@ class Capitals(WorkersTest):
         self.assertIn("status --name sendMail`", hint)
         self.assertEqual(c.command("handover", "--name", "sendMail")[0], 0)
         second.until_line("begin")
+
+    def test_are_taken_by_run_only_for_a_warm_command(self):
+        node = self.first()
+        run = pond.PROGRAM, "run", "--name", f"sendMail{node.port}"
+        self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{run[-1]}", ignore_errors=True)
+        self.assertEqual(self.worker(node, *run, "--", "true").wait(), pond.USAGE)
+        runner = self.worker(node, *run, "--warm", "--", sys.executable, "-B",
+                             TESTS / "library/worker.py", run[-1], 60)
+        runner.until_line("begin")
+        runner.signal(signal.SIGTERM)
+        runner.wait()
 
     def test_that_are_wrong_get_the_right_spelling(self):
         node = self.first()

@@ -237,6 +237,14 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   return exit_code;
 }
 
+/// A command of --warm may give its name to the library, which takes capital letters.
+Capitals capitals_for(const ParsedCommand& call, const std::string& name) {
+  if (call.values.is_on(Opt::warm).value_or(false)) return Capitals::taken;
+  if (!call.program.empty() || !check_name(name, Capitals::taken)) return Capitals::refused;
+  const auto file = read_name_file(name);
+  return file && file->settings.contains("DUCK_WARM") ? Capitals::taken : Capitals::refused;
+}
+
 }  // namespace
 
 Expected<int> run_name(const ParsedCommand& call) {
@@ -244,7 +252,8 @@ Expected<int> run_name(const ParsedCommand& call) {
   if (!elector) return std::unexpected(elector.error());
   const std::string name = *elector ? (*elector)->name() : call.values.find(Opt::name)->text;
   // A Lease may have a name with more kinds of characters.
-  if (auto can = check_name(name); !can && call.values.has_flag(Opt::name)) {
+  if (auto can = check_name(name, capitals_for(call, name));
+      !can && call.values.has_flag(Opt::name)) {
     return std::unexpected(can.error());
   }
   if (auto can = check_options(call, elector->has_value()); !can) {
