@@ -49,7 +49,7 @@ namespace {
 /// Longer than a dead address may stay, and not much longer: somebody else may set it then.
 constexpr Duration guarded_for = std::chrono::seconds{10};
 
-/// For experiments (RFC 3692, RFC 5494). The rules of an earlier release take the protocol 253 away.
+/// For experiments (RFC 3692, RFC 5494). The rules of an earlier release drop protocol 253.
 constexpr std::string_view own_protocol = "\xfe";
 constexpr std::string_view own_hardware{"\x01\x00", 2};
 

@@ -116,7 +116,8 @@ class Guard(AddressTest):
             and duck.status())
         places = [f"{it} dev pond" for it in SHARED]
         for place in places:
-            apart.do(f"ip -n duck2 neighbour replace {place} lladdr 02:00:00:00:00:09 nud reachable")
+            apart.do(f"ip -n duck2 neighbour replace {place} lladdr 02:00:00:00:00:09 "
+                     "nud reachable")
         self.addCleanup(apart.do, "ip -n duck2 neighbour flush dev pond")
         first.signal(signal.SIGTERM)
         first.wait()
@@ -134,7 +135,8 @@ class Guard(AddressTest):
         self.assertNotIn('"pond"', saved)
         nft(saved, "unshare --net nft")
         old = f"""table netdev duckduckgoose_{SHARED[0]} {{ chain in {{
-                  type filter hook ingress device pond priority 10; ip daddr {SHARED[0]} drop; }}; }}"""
+                  type filter hook ingress device pond priority 10
+                  ip daddr {SHARED[0]} drop; }}; }}"""
         nft("flush ruleset\n" + saved.replace("in_", "in_9") + old)
         pond.until("the rules are new", lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
         self.assert_closes(host, [(it, "pond") for it in SHARED])
