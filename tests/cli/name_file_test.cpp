@@ -146,6 +146,34 @@ TEST(NameFile, names_its_service_although_another_line_is_wrong) {
   }
 }
 
+TEST(NameFile, with_a_store_has_variables_for_its_script) {
+  const auto file = parse(
+      "PGHOST = db # the primary\nCMD=x\nhttps_proxy=a\nHTTPS_PROXY=b\nDUCK_GRACE=1s\n"
+      "export PGPASSWORD='a # b'\nDUCK_ELECTOR=script:/pg.sh\n");
+  ASSERT_TRUE(file);
+  const Environment::Variables meant{
+      {"HTTPS_PROXY", "b"}, {"PGHOST", "db"}, {"PGPASSWORD", "a # b"}, {"https_proxy", "a"}};
+  EXPECT_EQ(file->store.variables, meant);
+  EXPECT_EQ(file->store.place, "script:/pg.sh");
+  EXPECT_EQ(file->settings.size(), 2U);
+  EXPECT_EQ(file->warnings, std::vector<std::string>{});
+  EXPECT_TRUE(parse("CMD=x\nPGHOST=db\nDUCK_ELECTOR=")->store.variables.empty());
+}
+
+TEST(NameFile, with_a_store_still_names_lines_that_were_meant_as_settings) {
+  for (const std::string line : {"VIP=10.0.0.7@eth0", "User=worker", "DUCK_VPI=1", "DUCK_NAME=x"}) {
+    const auto file = parse("CMD=x\nDUCK_ELECTOR=script:/pg.sh\n" + line);
+    ASSERT_TRUE(file) << line;
+    EXPECT_EQ(file->warnings.size(), 1U) << line;
+  }
+}
+
+TEST(NameFile, has_only_so_many_warnings) {
+  std::string text = "CMD=x\n";
+  for (int i = 0; i < 1000; ++i) text += "A=1\n";
+  EXPECT_LT(parse(text)->warnings.size(), 110U);
+}
+
 TEST(NameFile, must_be_a_file) {
   for (const auto& [name, why] : {std::pair{"tmp", "it is no file"}, {"nosuch", "No such file"}}) {
     const auto file = read_name_file(name, "/");

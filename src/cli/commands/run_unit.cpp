@@ -5,7 +5,6 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -113,9 +112,7 @@ int generate(const std::filesystem::path& folder) {
   for (const auto& it : std::filesystem::directory_iterator{names_folder, error}) {
     const std::string name = it.path().filename();
     if (!names::is_name(name) || !it.is_regular_file(error)) continue;
-    std::ifstream file{it.path(), std::ios::binary};
-    const std::string unit =
-        unit_in_name_file(std::string{std::istreambuf_iterator<char>{file}, {}});
+    const std::string unit = unit_in_name_file_at(it.path());
     if (unit.empty()) continue;
     const auto place = folder / (unit + ".d");
     std::filesystem::create_directories(place, error);

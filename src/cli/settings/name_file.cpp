@@ -1,12 +1,13 @@
 #include "cli/settings/name_file.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
+#include <cerrno>
 #include <optional>
 #include <set>
 #include <system_error>
@@ -15,6 +16,7 @@
 #include "cli/words/closest.hpp"
 #include "cli/words/option.hpp"
 #include "cli/words/values.hpp"
+#include "os/descriptor.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
 
@@ -156,17 +158,76 @@ constexpr std::string_view example = "CMD=/usr/local/bin/worker";
 struct Setting {
   std::string key;  ///< In capital letters, with '_'.
   std::string value;
+  std::string variable;  ///< The key in the letters that were typed, as curl needs https_proxy.
 };
 
 /// None: the line is no setting.
 std::optional<Setting> setting_in(std::string_view line) {
   if (line.starts_with("export ") || line.starts_with("export\t")) line = trimmed(line.substr(7));
   const auto mark = line.find('=');
-  std::string key = wire::in_capital_letters(trimmed(line.substr(0, mark)));
-  std::ranges::replace(key, '-', '_');
+  std::string variable{trimmed(line.substr(0, mark))};
+  std::ranges::replace(variable, '-', '_');
+  std::string key = wire::in_capital_letters(variable);
   if (mark == std::string_view::npos || !is_key(key)) return std::nullopt;
   std::string value = unquoted(without_comment(trimmed(line.substr(mark + 1)), is_command(key)));
-  return Setting{std::move(key), std::move(value)};
+  return Setting{std::move(key), std::move(value), std::move(variable)};
+}
+
+bool is_foreign_variable(std::string_view key) {
+  return !key.starts_with(duck_prefix) && std::ranges::find(words, key) == words.end();
+}
+
+/// A store hardly needs a variable of this name, so its writer has probably meant something else.
+bool looks_like_setting(const std::string& key) {
+  return key == "USER" || key == "GROUP" || key == "ENVIRONMENT" ||
+         is_for_names(std::string{duck_prefix} + key);
+}
+
+NamedStore store_in_name_file(std::string_view text) {
+  NamedStore store;
+  for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
+    const auto setting = setting_in(line);
+    if (!setting) continue;
+    if (setting->key == spec_of(Opt::elector).variable) store.place = setting->value;
+    if (setting->key == spec_of(Opt::lease).variable) store.lease = setting->value;
+    if (is_foreign_variable(setting->key)) store.variables[setting->variable] = setting->value;
+  }
+  return store.place.empty() ? NamedStore{} : store;
+}
+
+/// A file of names.d, as it was read.
+struct NameFileText {
+  std::string text;         ///< Whole lines, of name_file_bytes_max at most.
+  bool is_cut = false;      ///< The file is longer.
+  bool is_trusted = false;  ///< It belongs to root or this user, and not everybody may change it.
+};
+
+/// Error: errno, or 0 for a folder, a pipe or a device.
+std::expected<NameFileText, int> read_name_file_text(const std::string& path) {
+  // With O_NONBLOCK a pipe cannot stop this process until another one writes to it.
+  const Descriptor file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)};
+  struct stat found {};
+  if (!file.is_open() || fstat(file.get(), &found) != 0) return std::unexpected(errno);
+  if (!S_ISREG(found.st_mode)) return std::unexpected(0);
+  const bool is_ours = found.st_uid == 0 || found.st_uid == geteuid();
+  NameFileText it{.text = {}, .is_trusted = is_ours && (found.st_mode & S_IWOTH) == 0};
+  std::array<char, 4096> part{};
+  while (it.text.size() <= name_file_bytes_max) {
+    const ssize_t got = read(file.get(), part.data(), part.size());
+    if (got == 0) return it;
+    if (got < 0 && errno != EINTR) return std::unexpected(errno);
+    if (got > 0) it.text.append(part.data(), static_cast<std::size_t>(got));
+  }
+  it.is_cut = true;
+  it.text.resize(it.text.rfind('\n', name_file_bytes_max - 1) + 1);
+  return it;
+}
+
+std::string cannot_be_read(const std::string& path, int error) {
+  const std::string why = error == 0        ? "it is no file"
+                          : error == EACCES ? "no permission"
+                                            : std::generic_category().message(error);
+  return path + " cannot be read (" + why + ")";
 }
 
 /// As systemctl(1) takes it: "nginx" is nginx.service. Empty: no unit can have this name.
@@ -190,8 +251,15 @@ std::string unit_in_name_file(std::string_view text) {
   return unit;
 }
 
+std::string unit_in_name_file_at(const std::string& path) {
+  const auto file = read_name_file_text(path);
+  return file ? unit_in_name_file(file->text) : "";
+}
+
 Expected<NameFile> parse_name_file(std::string_view text, const std::string& path) {
+  constexpr std::size_t warnings_max = 100;
   NameFile file;
+  file.store = store_in_name_file(text);
   std::optional<std::string> command;
   bool only_holds = false;
   std::set<std::string> known;
@@ -203,8 +271,10 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
                                                   wire::quoted(line.substr(0, line.find(' '))) +
                                                   ", and not like " + std::string{example});
     }
-    const auto& [key, value] = *setting;
-    if (!known.insert(key).second) {
+    const auto& [key, value, variable] = *setting;
+    const bool is_for_script = file.store.variables.contains(variable);
+    const bool may_warn = file.warnings.size() < warnings_max;
+    if (!known.insert(is_for_script ? variable : key).second && may_warn) {
       file.warnings.push_back(
           fmt::format("{}: {} stands in an earlier line too, which is ignored", place, key));
     }
@@ -226,7 +296,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
       only_holds = *holds;
     } else if (is_for_names(key)) {
       file.settings[key] = value;
-    } else {
+    } else if (may_warn && (!is_for_script || looks_like_setting(key))) {
       file.warnings.push_back(place + ": " + why_ignored_here(key, value));
     }
   }
@@ -254,17 +324,39 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
 
 Expected<NameFile> read_name_file(const std::string& name, const std::string& folder) {
   const std::string path = folder + "/" + name;
-  std::error_code error;
-  const bool is_file = std::filesystem::is_regular_file(path, error);
-  std::ifstream file;
-  if (is_file) file.open(path, std::ios::binary);
-  if (file.is_open()) {
-    return parse_name_file(std::string{std::istreambuf_iterator<char>{file}, {}}, path);
+  const auto file = read_name_file_text(path);
+  if (!file) {
+    return refuse(exit_code::configuration,
+                  "there is no command for " + name + ": " + cannot_be_read(path, file.error()) +
+                      "; write " + std::string{example} + " into it, or type a command after --");
   }
-  const std::string why = error ? error.message() : is_file ? "no permission" : "it is no file";
-  return refuse(exit_code::configuration,
-                "there is no command for " + name + ": " + path + " cannot be read (" + why +
-                    "); write " + std::string{example} + " into it, or type a command after --");
+  if (file->is_cut) {
+    return refuse(exit_code::configuration,
+                  path + " is longer than 1 MiB: it should have a few lines, such as " +
+                      std::string{example});
+  }
+  return parse_name_file(file->text, path);
+}
+
+std::expected<NamedStore, std::string> read_trusted_store(const std::string& name,
+                                                          const std::string& folder) {
+  const std::string path = folder + "/" + name;
+  const auto file = read_name_file_text(path);
+  if (!file && file.error() == EACCES) {
+    return std::unexpected(cannot_be_read(path, EACCES) + ": if it names a store, ask with sudo");
+  }
+  if (!file || file->is_cut) return NamedStore{};
+  NamedStore store = store_in_name_file(file->text);
+  if (!store.place.empty() && !file->is_trusted) {
+    return std::unexpected(path +
+                           " names a store, but another user can change that file, so its script "
+                           "is not run: ask as that user, or add --elector");
+  }
+  // The caller may stand in a folder to which everybody can write.
+  if (store.place.starts_with("script:") && !store.place.starts_with("script:/")) {
+    return std::unexpected(path + " has a relative path in DUCK_ELECTOR: write the whole one");
+  }
+  return store;
 }
 
 }  // namespace duckduckgoose::cli
