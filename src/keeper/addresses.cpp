@@ -78,11 +78,14 @@ bool Addresses::are_free(Instant now) {
 }
 
 std::expected<void, std::string> Addresses::renew(const guard::Beat& beat, Instant now) {
-  if (here_since_ && now < open_at_) return {};
-  open_at_ = now + guard::open_address_every(beat.promise);
   const Duration left = beat.lease_end ? *beat.lease_end - now : Duration{0};
-  if (!guard::may_renew_address(left, beat.promise) || is_forbidden()) return {};
-  const bool is_due = now >= renew_at_;
+  const Duration until_last = left - guard::lease_at_last_renewal(beat.promise, are_guarded_);
+  const bool is_last = now >= last_renewal_at_ && until_last <= Duration{0};
+  last_renewal_at_ = until_last > Duration{0} ? now + until_last : Instant::max();
+  if (here_since_ && now < open_at_ && !is_last) return {};
+  open_at_ = now + guard::open_address_every(beat.promise);
+  if (left < guard::lease_needed_to_renew(beat.promise, are_guarded_) || is_forbidden()) return {};
+  const bool is_due = now >= renew_at_ || is_last;
   // An address that is still leaving gets a new lifetime, but this machine would not receive
   // anything for it. So it has to go first.
   if (!here_since_ && !departure_.finish()) {
@@ -159,7 +162,7 @@ std::optional<Instant> Addresses::wake_at() const {
   if (are_leaving()) return host_.now() + os::Departure::every;
   if (!wanted_) return std::nullopt;
   const Instant asked_at = claims_.empty() ? ask_at_ : heard_at_;
-  const Instant renewed_at = std::max(renew_at_, open_at_);
+  const Instant renewed_at = std::min(std::max(renew_at_, open_at_), last_renewal_at_);
   if (here_since_) return std::min({asked_at, renewed_at, announce_at().value_or(asked_at)});
   if (host_.now() >= wanted_->surely_free_at) return std::nullopt;  // the next beat brings them
   return claims_.empty() ? wanted_->free_at - quick_answer_time : heard_at_;

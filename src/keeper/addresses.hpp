@@ -76,6 +76,8 @@ class Addresses {
   std::optional<Instant> here_since_;
   Instant open_at_;
   Instant renew_at_;
+  /// The last renewal, unless the lease gets longer. Instant::max(): none is to come.
+  Instant last_renewal_at_ = Instant::max();
   std::size_t announced_ = 0;       ///< How often the neighbours were told since then.
   Instant ask_at_;                  ///< When the neighbours are asked who else has the addresses.
   Instant heard_at_;                ///< When they have had time to answer.

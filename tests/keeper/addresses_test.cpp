@@ -3,10 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <vector>
 
+#include "guard/address.hpp"
 #include "pretended/world.hpp"
 
 namespace duckduckgoose::keeper {
@@ -113,6 +116,40 @@ TEST_F(AddressesOfKeeper, stay_here_also_with_a_long_promise) {
   EXPECT_GT(clock.time, began + 30s);
   EXPECT_THAT(had_it, ElementsAre(true));
 }
+
+/// The lease is not renewed any more, and the keeper only takes the turns that it must.
+struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Duration> {
+  /// How much is left of the lease when the address goes.
+  Duration left_at_end(bool is_guarded) {
+    const Duration promise = GetParam();
+    std::optional<Instant> gone_at;
+    on_change = [&] { gone_at = had_it.back() ? gone_at : gone_at.value_or(world.now()); };
+    Addresses addresses{clock, job(is_guarded)};
+    addresses.want({});
+    for (Duration at{0}; at < promise;) {
+      go_on(addresses, at, promise - at, promise);
+      world.call(keeper, [&] { static_cast<void>(addresses.neighbours_asked()); });
+      at = std::min(*addresses.wake_at() - began, at + guard::look_every(promise));
+    }
+    world.run_until(began + promise + 10s);
+    return began + promise - gone_at.value();
+  }
+};
+
+TEST_P(AddressesInLastLease, stay_until_the_command_has_to_end_and_not_beyond_the_lease) {
+  const Duration left = left_at_end(true);
+  EXPECT_GT(left, 0s);
+  EXPECT_LT(left, std::min<Duration>(guard::grace_default(GetParam()), 500ms));
+}
+
+TEST_P(AddressesInLastLease, stay_as_long_as_possible_without_a_guard) {
+  const Duration left = left_at_end(false);
+  EXPECT_GE(left, -guard::address_outlives_lease(GetParam()));
+  EXPECT_LT(left, 1400ms);
+}
+
+INSTANTIATE_TEST_SUITE_P(Promises, AddressesInLastLease,
+                         testing::Values(1s, 2s, 5s, 10s, 60s, 10min));
 
 // Otherwise the keeper would take one turn after the other, without a pause.
 TEST_F(AddressesOfKeeper, wait_for_the_lease_without_a_turn_at_once) {

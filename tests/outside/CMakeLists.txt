@@ -19,6 +19,8 @@ if(NOT DDG_SANITIZE)
   ddg_add_process_test(outside.guard guard.py LABEL slow ARGS ${program})
   ddg_add_process_test(outside.address_rounds address_rounds.py LABEL slow
     ARGS ${program} --rounds 16 --late 10)
+  ddg_add_process_test(outside.store_addresses store_addresses.py LABEL slow ARGS ${program})
+  set_tests_properties(outside.store_addresses PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(outside.flood flood.py LABEL slow ARGS ${program})
   set_tests_properties(outside.addresses outside.guard outside.address_rounds outside.hosts
     PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
