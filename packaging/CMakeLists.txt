@@ -6,6 +6,9 @@
 install(CODE "file(REMOVE \"${PROJECT_BINARY_DIR}/install_manifest.txt\")")
 
 install(TARGETS duckduckgoose RUNTIME)
+# Not below share/doc: services run them, and small systems leave that folder out.
+file(GLOB electors ${PROJECT_SOURCE_DIR}/examples/electors/*.sh)
+install(PROGRAMS ${electors} DESTINATION share/duckduckgoose/electors)
 set(program ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:duckduckgoose>)
 install(CODE "set(program \"${program}\")")
 install(SCRIPT install_texts.cmake)

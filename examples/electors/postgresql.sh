@@ -1,7 +1,9 @@
 #!/bin/sh
 # The record of `duckduckgoose run --elector script:FILE` in PostgreSQL. PGHOST, PGUSER, PGPASSFILE
-# and the like come from the environment. A standby must be synchronous. Type this once:
-#   CREATE TABLE duckduckgoose (name text PRIMARY KEY, record text NOT NULL)
+# and the like come from the environment. PGHOST may name several servers, with commas. A standby
+# must be synchronous. Type this once:
+table='CREATE TABLE duckduckgoose (name text PRIMARY KEY, record text NOT NULL)'
+
 case $1 in
 read) sql="SELECT record FROM duckduckgoose WHERE name = :'name'" ;;
 swap)
@@ -9,6 +11,47 @@ swap)
   [ -n "$2" ] || sql="INSERT INTO duckduckgoose VALUES (:'name', :'new')
     ON CONFLICT (name) DO UPDATE SET record = :'new' WHERE duckduckgoose.record = ''"
   ;;
-*) exit ;;
+*) exit 0 ;;
 esac
-echo "$sql" | psql -XqAt -v ON_ERROR_STOP=1 -v name="$DUCK_NAME" -v old="$2" -v new="$3"
+old=$2 new=$3
+limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # This script has to say why before it is killed.
+
+# While the standby is away, one write waits for it and locks the row. That write must never be
+# cancelled: it would be read, and lost in a failover. So psql never gets SIGINT. All later calls
+# give up by lock_timeout, because the server does not notice that their psql was killed.
+# With \; the statements are one message and one transaction. So a machine that dies between them
+# holds no lock, and a pool of connections keeps none of these settings.
+sql="SET LOCAL lock_timeout = $((limit / 3)) \\; SET LOCAL synchronous_commit = on \\; $sql"
+# For each address of a host, and for each host of a service file. libpq takes 2 s at least.
+export PGCONNECT_TIMEOUT="${PGCONNECT_TIMEOUT:-$(((limit + 1999) / 2000))}"
+export PGAPPNAME="${PGAPPNAME:-duckduckgoose}"
+
+# ask MILLISECONDS: ends the script, unless this server was not reached.
+ask() {
+  { error=$(printf '%s\n' "$sql" | timeout "$(($1 / 1000)).$(printf %03d $(($1 % 1000)))" \
+    psql -XqAtw -v ON_ERROR_STOP=1 -v VERBOSITY=terse -v name="$DUCK_NAME" -v old="$old" \
+    -v new="$new" 2>&1 >&3); } 3>&1 && exit
+  code=$?
+  standby='is the synchronous standby away? See pg_stat_replication'
+  case $code:$error in
+  124:*) error="no answer from ${PGHOST:-${PGHOSTADDR:-the server}} in $1 ms${new:+: $standby}" ;;
+  3:*'lock timeout'*) error="another session keeps the record locked: $standby" ;;
+  3:*'"duckduckgoose" does not exist'*) error="the table does not exist in this database: $table" ;;
+  esac
+  printf '%s\n' "$(printf %s "$error" | tr -s '\n\t' '  ')" >&2
+  [ "$code" != 3 ] || exit 3
+}
+
+# Each server of a list gets a part of the time, also if a short --lease leaves less than 2 s.
+hosts=$PGHOST addresses=$PGHOSTADDR ports=$PGPORT
+others=$(($(printf %s "${hosts:-$addresses}" | tr -cd , | wc -c)))
+[ "$others" = 0 ] || export PGTARGETSESSIONATTRS="${PGTARGETSESSIONATTRS:-read-write}"
+part=$((limit / (others + 1)))
+while [ "$others" -gt 0 ]; do
+  export PGHOST="${hosts%%,*}" PGHOSTADDR="${addresses%%,*}" PGPORT="${ports%%,*}"
+  ask "$part"
+  hosts=${hosts#*,} addresses=${addresses#*,} ports=${ports#*,} others=$((others - 1))
+  export PGHOST="$hosts" PGHOSTADDR="$addresses" PGPORT="$ports"
+done
+ask "$limit"
+exit "$code"

@@ -4,25 +4,58 @@
 #   S3_FOLDER=https://s3.example/bucket/folder
 #   S3_REGION=us-east-1
 #   S3_CONFIG=FILE, with the line: user = "ACCESS_KEY:SECRET_KEY"
-# AWS says that an object is missing only to users with s3:ListBucket.
-call() {
-  curl -sS --aws-sigv4 "aws:amz:$S3_REGION:s3" --config "$S3_CONFIG" \
-    -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$@" "$S3_FOLDER/$DUCK_NAME"
-}
-fail() { echo "the answer of the store is $1" >&2 && exit 1; }
+# AWS says that an object is missing only to users with s3:ListBucket. A bucket with versioning
+# keeps each old record, so give it a lifecycle rule that removes old versions.
+case $1 in read | swap) ;; *) exit 0 ;; esac
+: "${S3_FOLDER:?}" "${S3_REGION:?}" "${S3_CONFIG:?}"
+object=$S3_FOLDER/$DUCK_NAME new=$3
+limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # curl has to say why before it is killed.
 end='
 '
-case $1 in read | swap) ;; *) exit ;; esac
-answer=$(call -w '\n%{http_code} %header{etag}') || exit
-record=${answer%"$end"*} state=${answer##*"$end"}
-case $state in
-200*) match="If-Match: ${state#* }" ;;
-404*) match='If-None-Match: *' record= ;;
-*) fail "$state" ;;
-esac
+
+# Sets $body, $code and $etag.
+call() {
+  answer=$(curl -sS --aws-sigv4 "aws:amz:$S3_REGION:s3" --config "$S3_CONFIG" \
+    --max-time "$((limit / 1000)).$(printf %03d $((limit % 1000)))" \
+    -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -w '\n%{http_code} %header{etag}' "$@" "$object") ||
+    exit
+  body=${answer%"$end"*} state=${answer##*"$end"}
+  code=${state%% *} etag=${state#* }
+}
+fail() {
+  cause=$(printf %s "$body" | tr '\n' ' ' |
+    sed -n 's|.*<Code>\([^<]*\)</Code> *\(<Message>\([^<]*\)\)\{0,1\}.*| \1 \3|p')
+  printf '%s: the answer of the store is %s%s\n' "$object" "$code" "$cause" >&2
+  exit 1
+}
+get() {
+  call
+  case $code:$body in 404:*'<Code>NoSuchBucket<'*) fail ;; 404:*) body= ;; 200:*) ;; *) fail ;; esac
+}
+put_if() { call -X PUT -H "$1" --data-binary "$new"; }
+
+get
 if [ "$1" = read ]; then
-  case $state in 200*) printf '%s\n' "$record" ;; esac
-elif [ "$record" = "$2" ]; then
-  state=$(call -o /dev/null -w '%{http_code}' -X PUT -H "$match" --data-binary "$3") || exit
-  case $state in 200 | 409 | 412) ;; *) fail "$state" ;; esac # 409, 412: another write was earlier
+  [ "$code" = 404 ] || printf '%s\n' "$body"
+  exit
 fi
+[ "$body" = "$2" ] || exit 0
+case $code:$etag in
+404:*) put_if 'If-None-Match: *' ;;
+*: | *:%*) # curl would leave out an empty If-Match, and the write would have no condition.
+  echo "$object has no ETag, or curl is older than 7.84" >&2 && exit 1
+  ;;
+*)
+  tag=$etag
+  put_if "If-Match: $tag"
+  # Some stores only take an ETag without its quotes. Others might ignore such a condition, so it is
+  # sent only if the store has refused the first one although the object is still the same.
+  if [ "$code" = 412 ] || [ "$code" = 400 ]; then
+    get
+    [ "$etag" = "$tag" ] || exit 0
+    tag=${tag#\"}
+    put_if "If-Match: ${tag%\"}"
+  fi
+  ;;
+esac
+case $code in 2?? | 409 | 412) ;; *) fail ;; esac # 409, 412: another write was earlier

@@ -17,14 +17,17 @@ constexpr Duration reserve = std::chrono::seconds{2};
 }  // namespace
 
 std::expected<ScriptLines, std::string> start_script(const ScriptFile& file) {
+  std::vector<std::string> variables = file.variables;
+  os::set_variable(variables, "DUCK_NAME", file.name);
+  os::set_variable(variables, "DUCK_TIMEOUT_MS",
+                   std::to_string(file.limit / std::chrono::milliseconds{1}));
   os::SideProcess side{.name = "ddg-elector",
                        .run_id = file.run_id,
                        .main_words = file.main_words,
                        .limit = file.limit,
-                       .program = [&file](const std::vector<std::string>& call) {
-                         os::Program program{
-                             .words = file.words,
-                             .environment = os::environment_with({"DUCK_NAME=" + file.name})};
+                       .program = [&file, &variables](const std::vector<std::string>& call) {
+                         os::Program program{.words = file.words,
+                                             .environment = os::environment_with(variables)};
                          program.words.insert(program.words.end(), call.begin(), call.end());
                          return program;
                        }};
@@ -97,7 +100,11 @@ bool Script::check(std::string_view call, const os::ProgramReport* report) {
   } else if (report != nullptr) {
     why = os::how_ended(std::stoi(report->exit_code));
   }
-  if (report != nullptr && !report->error.empty()) why += ": " + report->error;
+  if (report != nullptr && !report->error.empty()) {
+    why += ": " + report->error;
+  } else if (report != nullptr && report->exit_code == "late") {
+    why += ". The store is slow, or the script has a wrong address, port or certificate for it";
+  }
   listener_.say("the script has failed to " + std::string{call} + " the record: " + why);
   return false;
 }

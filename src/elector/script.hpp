@@ -22,7 +22,8 @@ struct ScriptFile {
   std::string run_id;              ///< See os::SideProcess.
   /// `read` and `swap` are killed after that, with all that they have started.
   Duration limit{0};
-  std::span<char* const> main_words{};  ///< The words as main() got them.
+  std::span<char* const> main_words{};   ///< The words as main() got them.
+  std::vector<std::string> variables{};  ///< "PGHOST=db": in addition to those of this process.
 };
 
 /// The lines to the two processes that run the script: one for requests, and one for `watch`.
@@ -44,8 +45,9 @@ struct ScriptLines {
 /// - `SCRIPT watch` is optional. It prints something whenever the record may have changed, and does
 ///   not end.
 ///
-/// DUCK_NAME is the name of the record. A record needs no quotes, but OLD may be any text that
-/// somebody has written into the store.
+/// DUCK_NAME is the name of the record. DUCK_TIMEOUT_MS is the time after which `read` and `swap`
+/// are killed: a script that gives up earlier can say why. A record needs no quotes, but OLD may be
+/// any text that somebody has written into the store.
 class Script final : public Store {
  public:
   /// `limit` is that of the ScriptFile.

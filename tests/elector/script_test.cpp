@@ -97,6 +97,11 @@ TEST_F(Scripts, get_each_version_as_they_have_printed_it) {
   EXPECT_EQ(text_of("old"), odd);
 }
 
+TEST_F(Scripts, know_how_much_time_they_have) {
+  start("echo $DUCK_TIMEOUT_MS");
+  EXPECT_EQ(read(), Sight{.version = "60000"});
+}
+
 TEST_F(Scripts, give_no_answer_if_they_fail) {
   start("echo holder=; echo first >&2; echo 'no route to the store' >&2; exit 3");
   EXPECT_FALSE(read());
@@ -126,7 +131,8 @@ TEST_F(Scripts, are_killed_after_their_time_with_all_that_they_have_started) {
   start("setsid sleep 1000 & echo $! >$F/daemon; while :; do echo x; done", 200ms);
   EXPECT_FALSE(read());
   EXPECT_EQ(said_.back(),
-            "the script has failed to read the record: it took longer than 200ms and was killed");
+            "the script has failed to read the record: it took longer than 200ms and was killed. "
+            "The store is slow, or the script has a wrong address, port or certificate for it");
   EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
 }
 

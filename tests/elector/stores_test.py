@@ -11,9 +11,11 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import threading
+import time
 import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
@@ -41,10 +43,18 @@ class Store:
 
     script = ""
 
-    def call(self, *words):
-        return subprocess.run([SCRIPTS / self.script, *words], capture_output=True, text=True,
-                              env=os.environ | self.environment | {"DUCK_NAME": "mail"},
-                              stdin=subprocess.DEVNULL, timeout=pond.LIMIT, check=False)
+    def call(self, *words, **variables):
+        """As the program calls it: killed after DUCK_TIMEOUT_MS, with exit code -9."""
+        env = os.environ | self.environment | {"DUCK_NAME": "mail", "DUCK_TIMEOUT_MS": "40000"}
+        env |= variables
+        limit = str(int(env["DUCK_TIMEOUT_MS"]) / 1000)
+        return subprocess.run(["timeout", "--signal=KILL", limit, SCRIPTS / self.script, *words],
+                              capture_output=True, text=True, env=env, stdin=subprocess.DEVNULL,
+                              timeout=pond.LIMIT, check=False)
+
+    def assert_fails(self, done, reason):
+        self.assertGreater(done.returncode, 0, done)
+        self.assertIn(reason, done.stderr)
 
     def read(self):
         """As the program takes it: without the last new line. None: there is no record."""
@@ -91,10 +101,9 @@ class Store:
 
     def test_gives_no_answer_if_the_server_is_gone(self):
         self.stop()
-        done = self.call("read")
-        self.assertNotEqual(done.returncode, 0)
+        done = self.call("read", DUCK_TIMEOUT_MS="6000")
+        self.assert_fails(done, "connect")
         self.assertEqual(done.stdout, "")
-        self.assertNotEqual(done.stderr, "")
 
 
 class Server(pond.PondTest):
@@ -128,11 +137,17 @@ class Etcd(Store, Server):
                        env=os.environ | self.environment, stdout=subprocess.DEVNULL)
 
     def test_waits_for_a_slow_answer(self):
-        """By default etcdctl gives up after 5 s."""
+        """By default etcdctl gives up after 5 s, also if --lease is long."""
         self.write("x")
         self.server.send_signal(signal.SIGSTOP)
-        threading.Timer(5.5, self.server.send_signal, [signal.SIGCONT]).start()
+        threading.Timer(6, self.server.send_signal, [signal.SIGCONT]).start()
         self.assertEqual(self.read(), "x")
+
+    def test_takes_the_variables_that_people_have_for_etcdctl(self):
+        self.environment |= {"ETCDCTL_COMMAND_TIMEOUT": "5s", "ETCDCTL_DIAL_TIMEOUT": "3s",
+                             "ETCDCTL_WRITE_OUT": "table", "ETCDCTL_API": "2"}
+        self.call("swap", "", record("a", 1))
+        self.assertEqual(self.read(), record("a", 1))
 
     def test_reports_changes(self):
         watch = subprocess.Popen([SCRIPTS / self.script, "watch"], stdout=subprocess.PIPE,
@@ -154,20 +169,24 @@ class Etcd(Store, Server):
 @needs("psql", "setpriv")
 class Postgresql(Store, postgres.ServerTest):
     script = "postgresql.sh"
+    settings = "listen_addresses='127.0.0.1'"
 
     def setUp(self):
         super().setUp()
         self.environment |= {"PGUSER": "postgres"}
+        self.port = str(pond.free_port())
+        self.environment |= {"PGPORT": self.port}
         self.start_as_user("postgres")
         pond.until("it answers", lambda: self.run_as_user("pg_isready").returncode == 0)
         lines = (SCRIPTS / self.script).read_text(encoding="utf-8").splitlines()
-        table, = (line.lstrip("# ") for line in lines if "CREATE TABLE" in line)
+        table, = (line.split("'")[1] for line in lines if "CREATE TABLE" in line)
         self.sql(table)
 
     def sql(self, commands, **variables):
         words = [f"--set={name}={value}" for name, value in variables.items()]
-        subprocess.run(["psql", "--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1", *words],
-                       input=commands, text=True, check=True, env=os.environ | self.environment)
+        return subprocess.run(
+            ["psql", "-XqAt", "--set=ON_ERROR_STOP=1", *words], input=commands, text=True,
+            stdout=subprocess.PIPE, check=True, env=os.environ | self.environment).stdout.strip()
 
     def write(self, text):
         self.sql("DELETE FROM duckduckgoose; INSERT INTO duckduckgoose VALUES ('mail', :'text')",
@@ -175,6 +194,62 @@ class Postgresql(Store, postgres.ServerTest):
 
     def stop(self):
         self.run_as_user("pg_ctl stop -m immediate")
+
+    def sessions(self, condition="true"):
+        return int(self.sql("SELECT count(*) FROM pg_stat_activity WHERE pid <> pg_backend_pid() "
+                            f"AND backend_type = 'client backend' AND {condition}"))
+
+    def start_standby(self):
+        """Returns its port."""
+        port = str(pond.free_port())
+        self.start_as_user("postgres", "-D", "standby", "-p", port)
+        pond.until("the standby answers",
+                   lambda: self.run_as_user("pg_isready", PGPORT=port).returncode == 0)
+        return port
+
+    def copy_for_standby(self):
+        done = self.run_as_user("pg_basebackup -D standby -R --checkpoint=fast --no-sync")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_leaves_one_write_waiting_while_the_standby_is_away(self):
+        """The settings of the server would confirm the write too early, or cancel it."""
+        self.write(record("a", 1))
+        self.copy_for_standby()
+        for setting in ("synchronous_standby_names = '*'", "synchronous_commit = local",
+                        "statement_timeout = '2s'", "client_connection_check_interval = 100"):
+            self.sql(f"ALTER SYSTEM SET {setting}")
+        self.sql("SELECT pg_reload_conf()")
+        pond.until("it has reloaded", lambda: self.sql("SHOW synchronous_commit") == "local")
+        time.sleep(1)  # No query shows when the checkpointer has, and it turns the waiting on.
+        for number in range(2, 7):
+            done = self.call("swap", record("a", 1), record("a", number), DUCK_TIMEOUT_MS="3000")
+            self.assertEqual(self.read(), record("a", 1))
+        pond.until("only one session is left", lambda: self.sessions() == 1, 10)
+        self.assertEqual(self.sessions("wait_event = 'SyncRep'"), 1)
+        self.assert_fails(done, "is the synchronous standby away?")
+        self.start_standby()
+        pond.until("the write arrives", lambda: self.read() == record("a", 2))
+
+    def test_leaves_no_reader_behind_while_the_table_is_locked(self):
+        self.start_as_user("psql", "-c", "BEGIN; LOCK duckduckgoose; SELECT pg_sleep(100)")
+        pond.until("it is locked", lambda: self.sessions("wait_event = 'PgSleep'"))
+        self.assert_fails(self.call("read", DUCK_TIMEOUT_MS="6000"), "locked")
+        pond.until("its session is gone", lambda: self.sessions() == 1, 10)
+
+    def test_finds_the_primary_behind_a_silent_server_and_a_standby(self):
+        self.copy_for_standby()
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            ports = f"{silent.getsockname()[1]},{self.start_standby()},{self.port}"
+            servers = {"PGHOST": "127.0.0.1,localhost,127.0.0.1", "PGPORT": ports}
+            self.call("swap", "", record("a", 1), DUCK_TIMEOUT_MS="6000", **servers)
+            self.assertEqual(self.read(), record("a", 1))
+            # As with --lease 20s. libpq alone would wait for 2 s.
+            done = self.call("read", DUCK_TIMEOUT_MS="2000", **servers)
+            self.assertEqual(done.stdout, record("a", 1) + "\n", done)
+
+    def test_says_how_to_make_the_table(self):
+        self.sql("DROP TABLE duckduckgoose")
+        self.assert_fails(self.call("read"), "does not exist in this database: CREATE TABLE")
 
 
 @needs("weed", "curl")
