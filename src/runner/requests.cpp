@@ -38,16 +38,26 @@ void Requests::read() {
   is_due_ = false;
   store_.read([this](const std::optional<elector::Sight>& sight) {
     if (sight) claim_.read(net::Loop::now(), *sight);
+    if (sight) count_lost_writes(*sight);
     on_read_(sight.has_value());
     write();
   });
+}
+
+void Requests::count_lost_writes(const elector::Sight& sight) {
+  if (std::exchange(has_written_, false) && !are_writes_lost()) ++lost_writes_;
+  if (sight.version != replaced_) lost_writes_ = 0;
 }
 
 void Requests::write() {
   const Instant now = net::Loop::now();
   const auto nonce = store::random_bits();
   const auto swap = is_paused_ || !nonce ? std::nullopt : claim_.write(now, wall_clock(), *nonce);
-  if (swap) return store_.swap(*swap, [this] { read(); });
+  if (swap) {
+    replaced_ = swap->version;
+    has_written_ = true;
+    return store_.swap(*swap, [this] { read(); });
+  }
   is_busy_ = false;
   if (is_paused_) return;
   timer_ =

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "elector/claim.hpp"
 #include "elector/store.hpp"
@@ -22,8 +23,16 @@ class Requests {
   /// Begins no other request. One that is under way goes on.
   void pause();
 
+  /// Several writes in a row have left the record as it was. If another machine had been earlier,
+  /// the record would have changed. So the store or its script refuses all writes.
+  [[nodiscard]] bool are_writes_lost() const { return lost_writes_ >= lost_writes_max; }
+
  private:
+  /// A single write may come late, or the read after it may show an old record.
+  static constexpr int lost_writes_max = 3;
+
   void read();
+  void count_lost_writes(const elector::Sight& sight);
   void write();
 
   net::Loop& loop_;
@@ -34,6 +43,9 @@ class Requests {
   bool is_due_ = false;   ///< Something has changed since the last read began.
   bool is_paused_ = true;
   bool is_watched_ = false;
+  std::string replaced_;      ///< The version that the last write was to replace.
+  bool has_written_ = false;  ///< Since the last read that got an answer.
+  int lost_writes_ = 0;
   net::Timer timer_;  ///< For the next read.
 };
 

@@ -49,7 +49,7 @@ StorePermit::StorePermit(net::Loop& loop, node::Log& log, const Settings& settin
           loop,
           {.say =
                [this](const std::string& sentence) {
-                 log_.repeat(node::LogLevel::warn, "store", sentence, sentence, net::Loop::now());
+                 log_.repeat(node::LogLevel::warn, "store", "store", sentence, net::Loop::now());
                },
            .on_dead =
                [this] {
@@ -207,9 +207,15 @@ void StorePermit::arm() {
 }
 
 std::string StorePermit::trouble() const {
-  if (!requests_ || is_answered_) return {};
+  if (!requests_) return {};
   const std::string& place = store_settings_.place;
-  return has_turn() ? place + " does not answer" : "waits for an answer from " + place;
+  if (!is_answered_) {
+    return has_turn() ? place + " does not answer" : "waits for an answer from " + place;
+  }
+  if (!requests_->are_writes_lost()) return {};
+  const bool is_script = place.starts_with("script:");
+  return place + " does not replace the record, although no other machine writes it" +
+         (is_script ? ": type `duckduckgoose try-elector " + place + "`" : "");
 }
 
 /// The first start ever takes one wait, and people ask why.

@@ -26,16 +26,17 @@ class ElectorTest(RunTest):
         tokens = [int(line.split()[1]) for line in self.lines() if line.startswith("start ")]
         self.assertEqual(tokens, sorted(tokens))
 
-    def run_one(self, lease=LEASE, runner=None):
+    def run_one(self, lease=LEASE, runner=None, options=()):
         if runner is None:
             runner = Runner(self.folder, pond.free_port())  # the port only names its files
             self.nodes.append(runner)
         return runner.start_as(
             [pond.PROGRAM, "run", "--elector", self.store.elector, "--name", "mail", "--lease",
-             f"{lease}s", "--", *self.stays()], DUCK_DATA=runner.data)
+             f"{lease}s", *options, "--", *self.stays()], DUCK_DATA=runner.data)
 
-    def two(self, lease=LEASE):
-        first = self.run_one(lease)
+    def two(self, lease=LEASE, options=()):
+        """`options`: for the first runner, which has the record."""
+        first = self.run_one(lease, options=options)
         pids = self.started()
         second = self.run_one(lease)
         pond.until("it waits", lambda: "waits for mail, which is on" in second.words())
@@ -78,6 +79,45 @@ class ElectorTest(RunTest):
         self.run_one(runner=runner)
         self.started(2)
         self.assertFalse(any(map(alive, pids)))
+
+    def test_keeps_the_record_of_a_crashed_run_until_its_work_is_undone(self):
+        first, _, _ = self.two()
+        first.kill()
+        self.run_one(runner=first, options=["--on-duck", self.hook("sleep 2; echo undone >>$BOOK")])
+        self.started(2)
+        self.assertEqual([it.split()[0] for it in self.lines() if not it.startswith("daemon")],
+                         ["start", "undone", "start"])
+
+    def test_lets_the_record_run_out_if_the_on_duck_hook_fails(self):
+        """A report of `watch` must not make the machine renew a record for which nothing runs."""
+        hook = self.hook("! grep -q start $BOOK")
+        first, _, (command, _) = self.two(SHORT, ["--on-exit", "handover", "--on-duck", hook])
+        end(command)
+        self.assert_says(first, "on-duck hook failed")
+
+        def has_moved():
+            self.store.report_change()
+            time.sleep(0.2)
+            return sum(it.startswith("start ") for it in self.lines()) == 2
+        pond.until("the other machine runs the command", has_moved)
+
+    def test_frees_the_record_of_a_dead_runner_when_the_store_is_back(self):
+        first, _, _ = self.two(2 * LEASE)
+        self.store.is_away = True
+        end(first.pid())
+        pond.until("the keeper has asked in vain", lambda: any(
+            "event=keeper" in it and "failed to read" in it for it in first.words().splitlines()))
+        self.store.is_away = False
+        self.started(2)
+
+    def test_warns_of_a_store_that_drops_each_write(self):
+        self.store.drops_writes = True
+        runner = self.run_one(SHORT)
+        self.assert_says(runner, "does not replace the record, although no other machine writes")
+        self.assertRegex(runner.words(), "level=warn.*duckduckgoose try-elector script:")
+        self.store.drops_writes = False
+        self.started()
+        self.assert_says(runner, 'mail is on this machine"')
 
     def test_survives_a_store_that_is_away_for_a_while(self):
         lease = 3 * SHORT

@@ -31,15 +31,21 @@ class Store(socketserver.ThreadingTCPServer):
 
     def be_well(self):
         self.is_away, self.late_s, self.again_s = False, 0, None
+        self.drops_writes = False
 
     def take_time(self):
         time.sleep(random.random() * self.late_s)
 
     def swap(self, old, new):
         with self.changed:
-            if self.record == old:
+            if self.record == old and not self.drops_writes:
                 self.record = new
                 self.changed.notify_all()
+
+    def report_change(self):
+        """`watch` may also report a change that is none."""
+        with self.changed:
+            self.changed.notify_all()
 
 
 class Request(socketserver.StreamRequestHandler):

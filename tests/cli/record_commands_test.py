@@ -79,8 +79,10 @@ class RecordCommandsTest(RunTest):
                 (1, "in one step", f"  flock 9\n{compare}", f"{compare}\n  sleep 0.5"),
                 (1, "only if it is still OLD", "|| exit 0", ""),
                 (1, "the record and nothing else", "read) ", "read) echo connected; "),
-                (1, "does not replace the record", "swap)", "swap) exit 0")]:
+                (1, "does not replace the record", "swap)", "swap) exit 0"),
+                (1, "that it has just written", "swap)", 'swap) [ -z "$2" ] || exit 0')]:
             with self.subTest(sentence):
+                self.store.unlink(missing_ok=True)
                 self.assertIn(old, SCRIPT)
                 self.check(code, sentence, "try-elector", self.write(SCRIPT.replace(old, new, 1)))
 

@@ -38,7 +38,14 @@ std::unexpected<Refusal> flaw(const std::string& sentence) {
   return refuse(exit_code::no, "the script cannot be used: " + sentence);
 }
 
+/// `what`: the record that stays as it is.
+std::unexpected<Refusal> does_not_write(const StoreClient& store, const std::string& what) {
+  return flaw("`swap` does not replace " + what +
+              (store.trouble().empty() ? "" : ": " + store.trouble()));
+}
+
 Expected<void> race(StoreClient& a, StoreClient& b, std::string version) {
+  bool has_winner = false;
   for (int i = 0; i < races; ++i) {
     Try other;
     std::jthread thread{[&] { other = Try{b, version}; }};
@@ -51,8 +58,10 @@ Expected<void> race(StoreClient& a, StoreClient& b, std::string version) {
     }
     const auto now = a.read();
     if (!now) return std::unexpected(now.error());
+    has_winner = has_winner || now->version != version;
     version = now->version;
   }
+  if (!has_winner) return does_not_write(a, "the record if two machines try it at once");
   return {};
 }
 
@@ -68,16 +77,17 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
     return flaw("`read` must print the record and nothing else, and it prints " +
                 wire::quoted(sight.version));
   }
-  if (!first.has_won()) {
-    return flaw("`swap` does not replace the record" +
-                (a.trouble().empty() ? "" : ": " + a.trouble()));
-  }
+  if (!first.has_won()) return does_not_write(a, "the record");
+  // The first write may have made the record, and stores do that with another request.
+  const Try second{a, first.seen->version};
+  if (!second.seen) return std::unexpected(second.seen.error());
+  if (!second.has_won()) return does_not_write(a, "the record that it has just written");
   for (const std::string& version : {to_text(new_record()), std::string{}}) {
     if (!Try{a, version}.has_won()) continue;
     return flaw("`swap` must replace the record only if it is still " +
                 std::string{version.empty() ? "missing, when OLD is empty" : "OLD"});
   }
-  if (auto good = race(a, b, first.seen->version); !good) return std::unexpected(good.error());
+  if (auto good = race(a, b, second.seen->version); !good) return std::unexpected(good.error());
   return "the script can be used: in " + std::to_string(races) +
          " races of two machines none has replaced the record of the other. To write and read "
          "takes " +
