@@ -5,6 +5,7 @@
 
 #include "cli/ask/service.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/settings/run_elector.hpp"
 #include "cli/table/help.hpp"
 #include "cli/table/parse.hpp"
 #include "cli/table/table.hpp"
@@ -61,11 +62,14 @@ int main(int argc, char** argv) {
     cli::complain(&call->command, call->values, level, sentence);
   };
   for (const std::string& sentence : environment.warnings()) complain(LogLevel::warn, sentence);
+  const std::string unused_store = cli::find_store(*call);
   cli::find_service(*call);
   auto done = call->command.run(*call);
   if (done) return *done == exit_code::success ? success_if_printed() : *done;
   if (done.error().sentence.empty()) return done.error().exit_code;
-  if (done.error().exit_code == exit_code::nobody) done.error().sentence += cli::other_ports(*call);
+  if (done.error().exit_code == exit_code::nobody) {
+    done.error().sentence += cli::other_ports(*call) + unused_store;
+  }
   const bool is_misused = done.error().exit_code == exit_code::usage;
   if (is_misused || !call->values.has_flag(cli::Opt::quiet)) {
     complain(LogLevel::error, done.error().sentence);

@@ -289,6 +289,7 @@ Expected<int> run_name(const ParsedCommand& call) {
                             .main_words = call.main_words};
   if (!*elector) elector = Elector::in(whole);  // it may stand in the file
   if (!elector) return std::unexpected(with_place(elector.error(), file, name));
+  if (*elector) (*elector)->take_variables_of(file.store);
   auto settings = settings_of(whole, name, *elector);
   if (!settings) return std::unexpected(with_place(settings.error(), file, name));
   if (unit) {

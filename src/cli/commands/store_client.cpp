@@ -9,6 +9,9 @@ Expected<std::unique_ptr<StoreClient>> StoreClient::open(const ParsedCommand& ca
   auto elector = Elector::in(call);
   if (!elector) return std::unexpected(elector.error());
   std::unique_ptr<StoreClient> client{new StoreClient{*std::move(*elector)}};
+  if (const auto named = read_trusted_store(client->name())) {
+    client->elector_.take_variables_of(*named);
+  }
   auto settings = client->elector_.start();
   if (!settings) return std::unexpected(settings.error());
   client->machine_ = elector::word_of(settings->machine);

@@ -102,6 +102,11 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   return it;
 }
 
+void Elector::take_variables_of(const NamedStore& store) {
+  if (store.place != place_) return;
+  for (const auto& [name, value] : store.variables) os::set_variable(file_.variables, name, value);
+}
+
 Expected<void> Elector::start_script() {
   const auto run_id = store::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().sentence);
@@ -155,6 +160,23 @@ void Elector::free_record(const runner::StoreSettings& store, const std::string&
   loop.on_signal([&loop](int /*signal*/) { loop.stop(); });
   const runner::FreeRecord free{loop, store, run_id, say, [&loop] { loop.stop(); }};
   loop.run();
+}
+
+std::string find_store(ParsedCommand& call) {
+  const Values& values = call.values;
+  if (call.command.takes_program || !call.command.takes(Opt::elector)) return {};
+  // The argument of `status` is the node to ask. That of `handover` is the next machine.
+  const bool names_node = values.has_flag(Opt::node) || values.has_flag(Opt::port) ||
+                          (!call.command.takes(Opt::to) && !call.arguments.front().empty());
+  const auto name = values.name();
+  if (names_node || values.find(Opt::elector) || !name || !*name) return {};
+  const auto store = read_trusted_store(**name);
+  if (!store) return "; " + store.error();
+  if (store->place.empty()) return {};
+  Environment::Variables settings{{"DUCK_ELECTOR", store->place}};
+  if (!store->lease.empty()) settings.emplace("DUCK_LEASE", store->lease);
+  call.values = values.in(values.environment().changed({}, settings));
+  return {};
 }
 
 }  // namespace duckduckgoose::cli

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/settings/name_file.hpp"
 #include "cli/words/command.hpp"
 #include "elector/script.hpp"
 #include "os/descriptor.hpp"
@@ -22,6 +23,10 @@ class Elector {
 
   /// Of the record: that of the Lease, or that of --name.
   [[nodiscard]] const std::string& name() const { return file_.name; }
+
+  /// If the file of the name has this very store, the script gets the variables of that file. To be
+  /// called before start().
+  void take_variables_of(const NamedStore& store);
 
   /// Starts the processes. To be called before any thread is started, and before the Containment of
   /// the command is chosen. This object must outlive the result.
@@ -46,5 +51,9 @@ class Elector {
   Descriptor mailbox_;
   Descriptor lock_;
 };
+
+/// Lets `status --name` and `handover --name` ask the store that the file of the name has, unless
+/// the call names a store or a node. Returns a remark for the case that no node answers, or "".
+[[nodiscard]] std::string find_store(ParsedCommand& call);
 
 }  // namespace duckduckgoose::cli
