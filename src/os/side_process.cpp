@@ -35,13 +35,22 @@ std::vector<std::string> words_in(std::string_view packet, std::size_t most) {
   return words;
 }
 
-std::string last_line(std::string_view text) {
-  constexpr std::size_t bytes_max = 300;
-  const std::size_t end = text.find_last_not_of(" \r\n") + 1;
-  const std::size_t begin = text.substr(0, end).rfind('\n') + 1;
-  std::string line{text.substr(begin, std::min(end - begin, bytes_max))};
-  std::erase(line, '\0');
-  return line;
+/// The last lines as one line. One is not enough: psql ends its error with a "^" below the place,
+/// and other programs with "try --help".
+std::string last_lines(std::string text) {
+  constexpr std::size_t bytes_max = 600;
+  const auto is_blank = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
+  std::ranges::replace_if(text, is_blank, ' ');
+  const auto repeated =
+      std::ranges::unique(text, [](char a, char b) { return a == ' ' && b == a; });
+  text.erase(repeated.begin(), repeated.end());
+  text.erase(text.find_last_not_of(' ') + 1);
+  text.erase(0, text.find_first_not_of(' '));
+  if (text.size() <= bytes_max) return text;
+  // From the next word on, so that no character is cut in two.
+  const std::size_t cut = text.size() - bytes_max;
+  const std::size_t word = text.find(' ', cut);
+  return "..." + text.substr(word == std::string::npos ? cut : word);
 }
 
 /// Takes the place of standard output or standard error, and reads what a program writes there.
@@ -145,7 +154,7 @@ class Runner {
     listen();
     running_ = 0;
     ended_.close();
-    const std::string error = last_line(errors_.take());
+    const std::string error = last_lines(errors_.take());
     report(has_ended ? std::to_string(exit_code_of(status)) : "late", error);
   }
 

@@ -19,7 +19,7 @@ namespace duckduckgoose::os {
 struct ProgramReport {
   std::string number;     ///< That of the request.
   std::string exit_code;  ///< Empty: it has printed something. `late`: it took too long.
-  std::string error;      ///< The last line of its standard error, or why it could not be started.
+  std::string error;      ///< The end of its standard error, or why it could not be started.
   std::string output;     ///< At most `output_bytes_max`, and one more byte if there was more.
 
   static constexpr std::size_t output_bytes_max = 1000;

@@ -103,10 +103,10 @@ TEST_F(Scripts, know_how_much_time_they_have) {
 }
 
 TEST_F(Scripts, give_no_answer_if_they_fail) {
-  start("echo holder=; echo first >&2; echo 'no route to the store' >&2; exit 3");
+  start(R"(echo holder=; printf 'no such table\nLINE 1: x\n        ^\n' >&2; exit 3)");
   EXPECT_FALSE(read());
   EXPECT_EQ(said_.back(),
-            "the script has failed to read the record: exit code 3: no route to the store");
+            "the script has failed to read the record: exit code 3: no such table LINE 1: x ^");
   swap("");
   EXPECT_EQ(said_.size(), 2U);
 }
