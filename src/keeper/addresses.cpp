@@ -95,7 +95,13 @@ std::expected<void, std::string> Addresses::renew(const guard::Beat& beat, Insta
   for (std::size_t i = 0; i < guards_.size(); ++i) {
     // Somebody may have removed the rules, or the interface and with it the address.
     const bool is_lost = is_due && here_since_ && !os::is_set(addresses_[i]);
-    if (is_lost || (is_due && !guards_[i].is_set())) static_cast<void>(guards_[i].set());
+    const bool needs_rules = is_lost || (is_due && !guards_[i].is_set());
+    if (needs_rules && !guards_[i].set()) {
+      // The other machines count on the rules, and would not wait for this one after a crash.
+      static_cast<void>(leave());
+      return std::unexpected("the kernel refuses the rules of nftables for " + addresses_[i].text +
+                             " now: see `nft list ruleset`, and restart this program");
+    }
     guards_[i].open();
   }
   if (is_due) {

@@ -92,20 +92,28 @@ class Guard(AddressTest):
                 ip daddr {SHARED[0]} dnat to 10.0.0.1; }}; }}""")
         self.assert_closes(self.holder(), [(SHARED[0], "pond")])
 
-    def test_that_the_kernel_refuses_is_not_believed_in(self):
+    def own_table(self, name):
         """A table that belongs to another process can be neither replaced nor removed. The rules
-        for ARP are the second half of their batch."""
+        for ARP are the second half of their batch.
+        """
         owner = subprocess.Popen([*NFT.split(), "--interactive"], stdin=subprocess.PIPE,
                                  stdout=subprocess.DEVNULL, text=True)
         self.addCleanup(owner.communicate)
-        names = "trial", SHARED[0]
-        for name in names:
-            print(f"add table arp duckduckgoose_{name} {{ flags owner; }}", file=owner.stdin)
-        owner.stdin.flush()
-        pond.until("they are there", lambda: SHARED[0] in text_of(f"{NFT} list tables"))
+        print(f"add table arp duckduckgoose_{name} {{ flags owner; }}", file=owner.stdin,
+              flush=True)
+        pond.until("it is there", lambda: name in text_of(f"{NFT} list tables"))
+
+    def test_that_the_kernel_refuses_is_not_believed_in(self):
+        self.own_table("trial")
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@pond")
         self.assertFalse(host.status()["frees_vip"])
         self.assert_says(host, "its kernel does not take rules of nftables")
+
+    def test_that_the_kernel_refuses_only_later_keeps_the_address_away(self):
+        self.own_table(SHARED[0])
+        host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@pond")
+        self.assert_says(host, f"the kernel refuses the rules of nftables for {SHARED[0]}")
+        self.assertNotIn(SHARED[0], text_of("ip -n duck1 address"))
 
     def test_of_a_duck_lets_it_reach_the_address_on_another_machine(self):
         """For the first 10 s of a node the address counts as guarded and closed there."""
