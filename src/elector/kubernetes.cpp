@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 #include <optional>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "net/exchange.hpp"
 #include "net/loop.hpp"
 #include "os/exit_code.hpp"
+#include "os/text_file.hpp"
 #include "wire/lease.hpp"
 
 namespace duckduckgoose::elector {
@@ -81,8 +81,8 @@ std::unexpected<LeaseError> refused(const LeasePlace& place, std::string_view ve
 /// `verb` is the right that the request needs.
 std::expected<std::string, LeaseError> ask(const LeasePlace& place, std::string_view verb,
                                            net::ClientRequest request) {
-  std::string token;
-  std::getline(std::ifstream{place.account + "/token"}, token);
+  std::string token = os::text_of_file(place.account + "/token", os::settings_bytes_max);
+  token.resize(std::min(token.size(), token.find('\n')));
   const auto credentials =
       trust::Credentials::of_stranger(place.account + "/ca.crt", place.server.host);
   if (token.empty() || !credentials) {

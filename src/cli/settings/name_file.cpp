@@ -1,9 +1,6 @@
 #include "cli/settings/name_file.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -16,7 +13,7 @@
 #include "cli/words/closest.hpp"
 #include "cli/words/option.hpp"
 #include "cli/words/values.hpp"
-#include "os/descriptor.hpp"
+#include "os/text_file.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
 
@@ -195,34 +192,6 @@ NamedStore store_in_name_file(std::string_view text) {
   return store.place.empty() ? NamedStore{} : store;
 }
 
-/// A file of names.d, as it was read.
-struct NameFileText {
-  std::string text;         ///< Whole lines, of name_file_bytes_max at most.
-  bool is_cut = false;      ///< The file is longer.
-  bool is_trusted = false;  ///< It belongs to root or this user, and not everybody may change it.
-};
-
-/// Error: errno, or 0 for a folder, a pipe or a device.
-std::expected<NameFileText, int> read_name_file_text(const std::string& path) {
-  // With O_NONBLOCK a pipe cannot stop this process until another one writes to it.
-  const Descriptor file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)};
-  struct stat found {};
-  if (!file.is_open() || fstat(file.get(), &found) != 0) return std::unexpected(errno);
-  if (!S_ISREG(found.st_mode)) return std::unexpected(0);
-  const bool is_ours = found.st_uid == 0 || found.st_uid == geteuid();
-  NameFileText it{.text = {}, .is_trusted = is_ours && (found.st_mode & S_IWOTH) == 0};
-  std::array<char, 4096> part{};
-  while (it.text.size() <= name_file_bytes_max) {
-    const ssize_t got = read(file.get(), part.data(), part.size());
-    if (got == 0) return it;
-    if (got < 0 && errno != EINTR) return std::unexpected(errno);
-    if (got > 0) it.text.append(part.data(), static_cast<std::size_t>(got));
-  }
-  it.is_cut = true;
-  it.text.resize(it.text.rfind('\n', name_file_bytes_max - 1) + 1);
-  return it;
-}
-
 std::string cannot_be_read(const std::string& path, int error) {
   const std::string why = error == 0        ? "it is no file"
                           : error == EACCES ? "no permission"
@@ -252,7 +221,7 @@ std::string unit_in_name_file(std::string_view text) {
 }
 
 std::string unit_in_name_file_at(const std::string& path) {
-  const auto file = read_name_file_text(path);
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
   return file ? unit_in_name_file(file->text) : "";
 }
 
@@ -324,7 +293,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
 
 Expected<NameFile> read_name_file(const std::string& name, const std::string& folder) {
   const std::string path = folder + "/" + name;
-  const auto file = read_name_file_text(path);
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file) {
     return refuse(exit_code::configuration,
                   "there is no command for " + name + ": " + cannot_be_read(path, file.error()) +
@@ -341,7 +310,7 @@ Expected<NameFile> read_name_file(const std::string& name, const std::string& fo
 std::expected<NamedStore, std::string> read_trusted_store(const std::string& name,
                                                           const std::string& folder) {
   const std::string path = folder + "/" + name;
-  const auto file = read_name_file_text(path);
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file && file.error() == EACCES) {
     return std::unexpected(cannot_be_read(path, EACCES) + ": if it names a store, ask with sudo");
   }

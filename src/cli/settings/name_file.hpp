@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <expected>
 #include <string>
 #include <string_view>
@@ -13,9 +12,6 @@ namespace duckduckgoose::cli {
 
 /// Has one file for each name that this machine may have.
 inline constexpr std::string_view names_folder = "/etc/duckduckgoose/names.d";
-
-/// A longer file is refused. Linux starts no command of more than 128 KiB anyway.
-inline constexpr std::size_t name_file_bytes_max = std::size_t{1024} * 1024;
 
 /// The store that the file of a name has in DUCK_ELECTOR.
 struct NamedStore {
@@ -46,7 +42,7 @@ struct NameFile {
 /// The service of systemd in such a file, also if the rest of it is wrong. Empty: there is none.
 [[nodiscard]] std::string unit_in_name_file(std::string_view text);
 
-/// The same for the file at `path`. A file that is too long counts up to name_file_bytes_max, so
+/// The same for the file at `path`. A file that is too long counts up to os::settings_bytes_max, so
 /// that its unit still does not start without the name.
 [[nodiscard]] std::string unit_in_name_file_at(const std::string& path);
 
