@@ -245,6 +245,20 @@ class Machines(MachinesTest):
 SERVICE = """#!/bin/bash
 exec -a "service-${0##*/}" sleep infinity
 """
+# The warm command of docs/services.md. A GET tells its last order.
+RENDERER = """#!/usr/bin/python3
+import http.server, os
+class Orders(http.server.BaseHTTPRequestHandler):
+    last = "/pause"
+    def do_POST(self):
+        Orders.last = self.path
+        self.do_GET()
+    def do_GET(self):
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(f"{Orders.last} {os.getpid()}".encode())
+http.server.HTTPServer(("", 8081), Orders).serve_forever()
+"""
 NGINX = """[Service]
 ExecStart=/usr/local/bin/nginx
 [Install]
@@ -288,11 +302,12 @@ class NamesTest(MachinesTest):
 
     def setUp(self):
         super().setUp()
-        for file, text in ("service", self.service), ("nginx.service", NGINX):
+        for file, text in ("service", self.service), ("nginx.service", NGINX), ("render", RENDERER):
             (self.shared / "package" / file).write_text(text)
         self.on_each(
             f"{TO_ETH0}useradd --system worker; systemctl daemon-reload; "
             "install service /usr/local/bin/mailer; install service /usr/local/bin/nginx; "
+            "install render /usr/local/bin/renderer; "
             "cp nginx.service /etc/systemd/system; systemctl enable --now nginx")
         self.follow(pages.section("install.md", "Three machines"))
         text = (pages.DOCS / self.page).read_text(encoding="utf-8")
@@ -358,6 +373,7 @@ class Services(NamesTest):
         self.moves("nginx", f"{has_address}; duckduckgoose handover --name web")
         pond.until("the address follows", lambda: self.look()["nginx"][0].call(has_address)[0] == 0)
         self.systemd_starts_its_service_only_with_the_name()
+        self.warm_command_moves_without_a_restart()
         self.does_nothing_without_its_file()
         self.survive_the_death_of_a_machine()
 
@@ -377,6 +393,21 @@ class Services(NamesTest):
         pond.until("its next runner kills it", lambda: here.call(f"kill -0 {process}")[0])
         broken = self.moves("nginx", "chmod -x /usr/local/bin/nginx; systemctl restart nginx")
         broken.run("chmod +x /usr/local/bin/nginx")
+
+    def renderers(self):
+        """The machines whose renderer works, and the process ids of all renderers."""
+        answers = [it.split() for it in self.on_each("curl -fsS localhost:8081")]
+        return ([name for name, it in zip(self.machines, answers) if it[0] == "/resume"],
+                [process for _, process in answers])
+
+    def warm_command_moves_without_a_restart(self):
+        self.machines["a"].until_printed(["render ... 3"], "duckduckgoose status")
+        before, = pond.until("a renderer works", lambda: self.renderers()[0])
+        _, processes = self.renderers()
+        self.machines[before].run("duckduckgoose handover --name render")
+        after, = pond.until("a renderer works again", lambda: self.renderers()[0])
+        self.assertNotEqual(after, before)
+        self.assertEqual(self.renderers()[1], processes)
 
     def does_nothing_without_its_file(self):
         name = self.eight[0]

@@ -62,7 +62,7 @@ DATABASE = """
 rm -rf /etc/postgresql/15/main /var/lib/postgresql/15/main
 pg_createcluster --locale C --pgoption "listen_addresses=*" 15 main
 cd /etc/postgresql/15/main
-echo 'local all all peer\nhost all,replication all samenet trust' >pg_hba.conf
+echo 'local all all peer\nhost all all samenet trust' >pg_hba.conf
 pg_ctlcluster 15 main start
 runuser -u postgres -- psql -c 'CREATE TABLE bill (cents int)'
 """
@@ -95,8 +95,7 @@ class Recipes(machines.MachinesTest):
     def test_do_what_they_say(self):
         titles = re.findall("(?m)^## (.*)", (pages.DOCS / "recipes.md").read_text(encoding="utf-8"))
         recipes = {"HAProxy": self.haproxy, "nginx": self.nginx, "PostgreSQL": self.postgresql,
-                   "A shared folder": self.shared_folder, "A standby of PostgreSQL": self.standby,
-                   "The token in a program": self.token}
+                   "A shared folder": self.shared_folder, "The token in a program": self.token}
         self.assertEqual(sorted(titles), sorted(recipes))
         self.install("/usr/local/bin/application", APPLICATION)
         self.install("/usr/local/bin/hand-over", HAND_OVER)
@@ -140,16 +139,6 @@ class Recipes(machines.MachinesTest):
         self.on_each("duckduckgoose only -- write-bill")
         self.assertEqual(self.c.run(count), "2\n")
 
-    def standby(self, recipe):
-        self.need("psql")
-        self.on_each("rm -rf /etc/systemd/system/duckduckgoose.service.d; systemctl daemon-reload; "
-                     f"systemctl stop postgresql@15-main\n{DATABASE}")
-        self.follow(recipe)
-        pond.until("a is the primary", lambda: self.is_primary(self.a))
-        pond.until("it moves", lambda: self.a.call("duckduckgoose handover --name db")[0] == 0)
-        pond.until("another one is the primary", lambda: sorted(
-            map(str, map(self.is_primary, self.machines.values()))) == ["False", "False", "True"])
-
     def shared_folder(self, recipe):
         (self.shared / "srv").mkdir()
         self.on_each(f"mount --bind {self.shared}/srv /srv")
@@ -167,12 +156,6 @@ class Recipes(machines.MachinesTest):
     def token(self, recipe):
         self.need("jq")
         self.follow(recipe)
-
-    @staticmethod
-    def is_primary(machine):
-        """None: its server does not answer."""
-        return {"t": False, "f": True}.get(machine.call(
-            "cd /; runuser -u postgres -- psql -Atqc 'SELECT pg_is_in_recovery()'")[1].strip())
 
     def cron(self, recipe):
         """The job runs each minute instead of each fifth. All machines try, and one of them does
