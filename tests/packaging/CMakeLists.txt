@@ -14,15 +14,22 @@ ddg_add_process_test(packaging.installed installed_test.py LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose> ${folder})
 ddg_add_process_test(packaging.machines machines.py LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.recipes recipes.py LABEL slow ARGS ${folder})
-# It may have to build the earlier program first, beside all other tests.
-ddg_add_process_test(packaging.upgrade upgrade_test.py LABEL slow TIMEOUT 1800 ARGS ${folder})
-set_tests_properties(packaging.package packaging.installed packaging.machines packaging.recipes
-  packaging.upgrade PROPERTIES FIXTURES_REQUIRED packages)
+ddg_add_process_test(packaging.units units_test.py LABEL slow ARGS ${folder})
+# They may have to build the earlier program first, beside all other tests.
+ddg_add_process_test(packaging.upgrade upgrade_test.py LABEL slow TIMEOUT 1800
+  ARGS ${folder} WithDropIns)
+ddg_add_process_test(packaging.upgrade_services upgrade_test.py LABEL slow TIMEOUT 1800
+  ARGS ${folder} WithEachKindOfService)
+set(with_machines packaging.machines packaging.recipes packaging.units packaging.upgrade
+  packaging.upgrade_services)
+set_tests_properties(packaging.package packaging.installed ${with_machines}
+  PROPERTIES FIXTURES_REQUIRED packages)
 ddg_add_process_test(packaging.static static_test.py LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose-static>)
-set_tests_properties(packaging.static packaging.machines packaging.recipes packaging.upgrade
-  PROPERTIES SKIP_REGULAR_EXPRESSION
-  "^unshare: unshare failed;is no clone of the repository;git cannot fetch it")
+set(skipped "^unshare: unshare failed" "is no clone of the repository" "git cannot fetch it"
+  "the machines of this test need root" "apt has no source of Debian")
+set_tests_properties(packaging.static ${with_machines}
+  PROPERTIES SKIP_REGULAR_EXPRESSION "${skipped}")
 
 ddg_add_process_test(packaging.library library_test.py LABEL slow ARGS ${folder})
 set_tests_properties(packaging.library PROPERTIES FIXTURES_REQUIRED packages)

@@ -23,6 +23,8 @@ import sys
 import time
 import unittest
 
+import debian
+
 README, FOLDER = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 NOT_COPIED = shutil.ignore_patterns("build", ".git", "__pycache__")
 BLOCK = re.compile(r"<!-- not run: tests/packaging/bare\.py [^\n]*-->\n```sh\n(.*?)```", re.DOTALL)
@@ -58,23 +60,6 @@ rm -rf /var/lib/apt/lists/*
 """
 
 
-def output_of(*words):
-    return subprocess.run(words, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-def sources():
-    """The addresses, suites and components from which this system gets Debian's packages."""
-    form = "$(ORIGIN) $(REPO_URI) $(CODENAME) $(COMPONENT)"
-    lines = output_of("apt-get", "indextargets", "--format", form, "Created-By: Packages")
-    return sorted({tuple(it.split()[1:]) for it in lines.splitlines() if it.startswith("Debian ")})
-
-
-def proxies():
-    """The lines of apt's configuration that lead to this system's proxies."""
-    return "".join(f"{it}\n" for it in output_of("apt-config", "dump").splitlines()
-                   if re.match(r"Acquire::\w+::.*Proxy", it))
-
-
 def commands():
     """The commands of the README's first block, without comments."""
     return re.findall(r"^(\S.*?)\s*(?:#.*)?$", BLOCK.search(README.read_text())[1], re.MULTILINE)
@@ -90,14 +75,13 @@ class Machine:
     def __init__(self, name):
         self.root = FOLDER / name
         shutil.rmtree(self.root, ignore_errors=True)
-        address = next(uri for uri, suite, _ in sources() if suite == "bookworm")
-        output_of("debootstrap", "--variant=minbase", f"--cache-dir={FOLDER / 'cache/base'}",
-                  "bookworm", str(self.root), address)
+        debian.output_of("debootstrap", "--variant=minbase", f"--cache-dir={FOLDER / 'cache/base'}",
+                         debian.SUITE, str(self.root), debian.mirror())
         (self.root / "var/cache/ccache").mkdir()
         (self.root / "etc/ccache.conf").write_text("cache_dir = /var/cache/ccache\numask = 000\n")
         apt = self.root / "etc/apt"
-        (apt / "sources.list").write_text("".join(f"deb {' '.join(it)}\n" for it in sources()))
-        (apt / "apt.conf.d/proxies").write_text(proxies())
+        (apt / "sources.list").write_text(debian.sources_list())
+        (apt / "apt.conf.d/proxies").write_text(debian.proxies())
         shutil.copy("/etc/resolv.conf", self.root / "etc")
         (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost {socket.gethostname()}\n")
         shutil.rmtree(self.root / "var/lib/apt/lists")  # as if `apt-get update` never ran

@@ -2,17 +2,14 @@
 docs/containers.md, word for word, and kills the goose. Then it puts the program into the image of
 an application, as that page says.
 
-usage: image_test.py FOLDER-OF-THE-IMAGE; needs root, systemd-nspawn, podman, runc and
-busybox-static
+usage: image_test.py FOLDER-OF-THE-IMAGE; needs what machines.py needs
 """
 
-import os
 import re
 
 import machines
-import apart  # machines has added its folder to the path
 import pages
-import pond
+import pond  # machines has added its folder to the path
 import readme
 
 # This machine may be a container itself, which may not raise limits.
@@ -29,12 +26,11 @@ cp /bin/busybox sleep
 printf '#!/bin/sh\nexec sleep infinity\n' >worker && chmod +x worker
 printf 'FROM scratch\nCOPY sh sleep worker /bin/\n' >Containerfile
 """
-# With version 2, the control groups that Podman makes lie within those of the machine.
-os.environ["SYSTEMD_NSPAWN_UNIFIED_HIERARCHY"] = "1"
 
 
 class Image(machines.MachinesTest):
     package_files = "*.image.tar"
+    programs = "podman", "runc", "busybox-static"
     options = ("--capability=all", "--system-call-filter=@keyring bpf",
                "--tmpfs=/var/lib/containers")
 
@@ -83,7 +79,7 @@ class Image(machines.MachinesTest):
                      "podman build --tag application application; "
                      "podman build --tag worker --file recipe application; "
                      "podman run --detach --name duckduckgoose --network host --volume data:/data "
-                     "--cap-add NET_ADMIN --cap-add NET_RAW --env DUCK_VIP=10.0.0.5@pond "
+                     "--cap-add NET_ADMIN --cap-add NET_RAW --env DUCK_VIP=10.0.0.5@eth0 "
                      "--env DUCK_INSECURE=yes worker")
         self.until_one_works()
         self.kill_goose()
@@ -106,5 +102,4 @@ class Image(machines.MachinesTest):
 
 
 if __name__ == "__main__":
-    apart.enter()
-    pond.main()
+    machines.main(Image)

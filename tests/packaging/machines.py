@@ -3,11 +3,11 @@ word. Then one gives the goose a command, loses the majority as docs/operating.m
 everything. Another one lets two of them share an address, as docs/address.md says. The last one
 shares services between them, as docs/services.md says, and lets nodes, services and a machine fail.
 
-usage: machines.py FOLDER-OF-THE-PACKAGE; needs root and systemd-nspawn
+usage: machines.py FOLDER-OF-THE-PACKAGE; needs root, systemd-nspawn and debootstrap
 
-Each machine is a container in its own network namespace. It reads the disk of this system, and what
-it writes there stays in memory. Only `scp` is replaced: the test copies the files to the other
-machine.
+Each machine is a container with a Debian of its own (debian.py), and boots with all enabled units.
+What it writes stays in memory. Of this system it sees only the folder of the test, as /shared. Only
+`scp` is replaced: the test copies the files to the other machine.
 """
 
 import concurrent.futures
@@ -21,13 +21,16 @@ import sys
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path += [str(TESTS / it) for it in ("cli", "outside", "readme")]
-PACKAGES = pathlib.Path(sys.argv.pop(1)).resolve()
+PACKAGES = pathlib.Path(sys.argv[1]).resolve()  # pond takes it out of the arguments
 import apart  # noqa: E402
+import debian  # noqa: E402
 import pages  # noqa: E402
 import pond  # noqa: E402
 import readme  # noqa: E402
 
-SYSTEM = "/mnt"  # The disk of this system, in the namespace of the test.
+# The disks are mounted here, in the namespace of the test. Not in the folder of the test, because
+# an interrupted test deletes that folder with all that is still mounted there.
+DISKS = pathlib.Path("/mnt")
 IPS = {name: f"10.0.0.{number}" for number, name in enumerate("abc", 1)}
 SCP = """#!/bin/sh
 # scp -p FILE MACHINE:FOLDER
@@ -38,40 +41,65 @@ mkdir -p "$to" && cp -p "$2" "$to"
 GROUPS = [it for it in map(pathlib.Path, (
     "/sys/fs/cgroup", "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified"))
           if (it / "cgroup.procs").exists()]
+NETWORK = """[Match]
+Name=eth0
+[Network]
+Address={}/24
+LinkLocalAddressing=no
+IPv6AcceptRA=no
+"""
 
 
 class Machine:
-    def __init__(self, name, shared, options):
-        self.name, self.shared = name, shared
+    def __init__(self, name, shared, root, options):
+        self.name, self.shared, self.options = name, shared, options
+        self.link = f"duck{IPS[name][-1]}"  # Its port at the bridge, and its network namespace.
         self.groups = [it / f"ddg-test-{os.getpid()}-{name}" for it in GROUPS]
         (shared / name).mkdir()  # For files that other machines send here.
         self.console = open(shared / f"{name}.console", "wb")
-        self.disk = self.make_disk()
-        self.options = options
+        self.disk = self.make_disk(root)
+        self.set_up()
         self.start()
 
-    def make_disk(self):
-        """It has the files of this system. Changes stay in memory, also after a power cut."""
-        changes, disk = (self.shared / f"{self.name}.{it}" for it in ("changes", "disk"))
-        for it in changes, disk:
-            it.mkdir()
-        apart.do(f"mount -t tmpfs none {changes}")
-        units = changes / "upper/etc/systemd/system"
-        units.mkdir(parents=True)
-        os.setxattr(units, "trusted.overlay.opaque", b"y")  # Not what this system starts.
-        (changes / "work").mkdir()
-        apart.do(f"mount -t overlay none {disk} -o lowerdir={SYSTEM},"
-                 f"upperdir={changes / 'upper'},workdir={changes / 'work'}")
-        return disk
+    def make_disk(self, root):
+        """It has the files of `root`. Changes stay in memory, also after a power cut."""
+        memory = DISKS / self.name
+        apart.do(f"mount --mkdir -t tmpfs none {memory}")
+        for it in "root", "upper", "work", "disk":
+            (memory / it).mkdir()
+        subprocess.run(["mount", "-o", "bind,ro", root, memory / "root"], check=True)
+        apart.do(f"mount -t overlay none {memory}/disk -o lowerdir={memory}/root,"
+                 f"upperdir={memory}/upper,workdir={memory}/work")
+        return memory / "disk"
+
+    def set_up(self):
+        """As Debian's installer does it. So the machine's own name leads to loopback."""
+        hosts = "".join(f"{'127.0.1.1' if it == self.name else ip} {it}\n"
+                        for it, ip in IPS.items())
+        for file, text in {"hostname": f"{self.name}\n", "hosts": f"127.0.0.1 localhost\n{hosts}",
+                           "machine-id": f"{os.urandom(16).hex()}\n",
+                           "systemd/network/eth0.network": NETWORK.format(IPS[self.name])}.items():
+            (self.disk / "etc" / file).write_text(text)
+        systemctl = f"systemctl --quiet --root={self.disk}"
+        apart.do(f"{systemctl} enable systemd-networkd")
+        apart.do(f"{systemctl} mask console-getty apt-daily.timer apt-daily-upgrade.timer")
 
     def start(self):
+        """Each boot has a new network stack, so no address and no firewall is left in it."""
+        for line in (f"link delete {self.link}", f"netns delete {self.link}",
+                     f"netns add {self.link}",
+                     f"link add {self.link} type veth peer name eth0 netns {self.link} "
+                     f"address 02:00:0a:00:00:0{IPS[self.name][-1]}",
+                     f"link set {self.link} master pond up"):
+            apart.do(f"ip {line}")
         self.process = subprocess.Popen(
             ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--console=pipe",
-             f"--directory={self.disk}", f"--bind={self.shared}",
-             "--tmpfs=/var/lib/apt/lists", "--tmpfs=/var/lib/man-db",  # They would take a minute.
-             f"--machine={self.name}", "--resolv-conf=off",
-             f"--network-namespace-path=/run/netns/duck{IPS[self.name][-1]}", *self.options,
-             "--boot", "--", "--unit=basic.target"],
+             f"--directory={self.disk}", f"--bind={self.shared}:/shared", f"--machine={self.name}",
+             "--resolv-conf=off", "--timezone=off", "--link-journal=no",
+             f"--network-namespace-path=/run/netns/{self.link}", "--capability=CAP_NET_ADMIN",
+             *self.options, "--boot"],
+            # As Debian starts systemd, also if this system has older control groups beside those.
+            env=os.environ | {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"},
             stdin=subprocess.DEVNULL, stdout=self.console, stderr=self.console,
             preexec_fn=self.enter_groups)
 
@@ -86,22 +114,24 @@ class Machine:
 
     def is_up(self):
         assert self.process.poll() is None, (self.shared / f"{self.name}.console").read_text()
-        return self.first_process() and self.call("systemctl is-active basic.target")[0] == 0
+        return self.first_process() and self.call("systemctl is-active multi-user.target")[0] == 0
 
-    def boot(self):
-        pond.until(f"{self.name} is up", self.is_up)
-        # Debian's installer writes the same: the machine's own name leads to loopback.
-        hosts = "\n".join(f"{'127.0.1.1' if it == self.name else ip} {it}"
-                          for it, ip in IPS.items())
-        self.run(f"hostname {self.name}; echo '127.0.0.1 localhost\n{hosts}' >/etc/hosts; "
-                 "rm -rf /etc/duckduckgoose /var/lib/duckduckgoose")  # of a node of this system
+    def until_up(self):
+        pond.until(f"{self.name} is up", self.is_up, 2 * pond.LIMIT)
+
+    def reboot(self):
+        self.call("systemctl poweroff")
+        self.process.wait(pond.LIMIT)
+        self.cut_power()
+        self.start()
+        self.until_up()
 
     def call(self, text):
         """Runs this as root in the folder of the package. Returns the exit code and the output."""
         done = subprocess.run(
             ["nsenter", f"--target={self.first_process()}", "--all", "env", "-i",
-             f"--chdir={self.shared / 'package'}",
-             f"PATH={self.shared / 'bin'}:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+             "--chdir=/shared/package",
+             "PATH=/shared/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
              "bash", "-euc", text],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             text=True, timeout=pond.LIMIT, check=False)
@@ -128,8 +158,7 @@ class Machine:
     def end(self):
         self.cut_power()
         self.console.close()
-        for it in "disk", "changes":
-            apart.do(f"umount {self.shared / f'{self.name}.{it}'}")
+        apart.do(f"umount --recursive {DISKS / self.name}")
 
 
 class MachinesTest(pond.PondTest):
@@ -137,6 +166,7 @@ class MachinesTest(pond.PondTest):
 
     packages = PACKAGES
     package_files = "*.deb"  # The files that the test installs.
+    programs = ()  # More packages of Debian, which the machines have from the start.
     options = ()  # More words for systemd-nspawn.
 
     def setUp(self):
@@ -144,21 +174,17 @@ class MachinesTest(pond.PondTest):
         self.shared = pathlib.Path(self.folder)
         for name in "bin", "package":
             (self.shared / name).mkdir()
-        # Read-only, and not in the folder of the test: if the test is interrupted, that folder is
-        # deleted with all that is still mounted there.
-        apart.do(f"mount -o bind,ro / {SYSTEM}")
-        self.addCleanup(apart.do, f"umount {SYSTEM}")
-        self.assertTrue(os.statvfs(SYSTEM).f_flag & os.ST_RDONLY)
         (self.shared / "bin/scp").write_text(SCP)
         (self.shared / "bin/scp").chmod(0o755)
         package, = self.packages.glob(self.package_files)
         self.package = shutil.copy(package, self.shared / "package")
+        root = debian.root_with(*self.programs)
         self.machines = {}
         for name in IPS:
-            self.machines[name] = Machine(name, self.shared, self.options)
+            self.machines[name] = Machine(name, self.shared, root, self.options)
             self.addCleanup(self.machines[name].end)
         for machine in self.machines.values():
-            machine.boot()
+            machine.until_up()
 
     def tearDown(self):
         self.told = "\n".join(self.on_each("journalctl --identifier=duckduckgoose --output=cat"))
@@ -264,21 +290,15 @@ ExecStart=/usr/local/bin/nginx
 [Install]
 WantedBy=multi-user.target
 """
-# An earlier test may have done it, because the networks stay.
-TO_ETH0 = "ip link show eth0 || { ip link set pond down; ip link set pond name eth0; }; " \
-          "ip link set eth0 up; "
 KILL_NODE = "kill -KILL $(pgrep --parent $(systemctl show --value --property=MainPID " \
             "duckduckgoose) ddg-node); duckduckgoose wait"
 
 
 class Address(MachinesTest):
-    options = ["--capability=CAP_NET_ADMIN"]
-
     def has_it(self, machine):
         return machine.call("ip address show eth0 | grep --quiet 10.0.0.5/")[0] == 0
 
     def test_moves_between_two_machines_if_a_third_one_votes(self):
-        self.on_each(TO_ETH0)
         self.follow((pages.DOCS / "address.md").read_text(encoding="utf-8"))
         for _ in range(2):
             holder, = pond.until("a machine has it", lambda: [
@@ -296,7 +316,6 @@ class Address(MachinesTest):
 class NamesTest(MachinesTest):
     """A test that has followed docs/services.md on the machines."""
 
-    options = ["--capability=CAP_NET_ADMIN"]
     service = SERVICE  # What each of them runs.
     page = "services.md"
 
@@ -305,7 +324,7 @@ class NamesTest(MachinesTest):
         for file, text in ("service", self.service), ("nginx.service", NGINX), ("render", RENDERER):
             (self.shared / "package" / file).write_text(text)
         self.on_each(
-            f"{TO_ETH0}useradd --system worker; systemctl daemon-reload; "
+            "useradd --system worker; "
             "install service /usr/local/bin/mailer; install service /usr/local/bin/nginx; "
             "install render /usr/local/bin/renderer; "
             "cp nginx.service /etc/systemd/system; systemctl enable --now nginx")
@@ -423,12 +442,21 @@ class Services(NamesTest):
 
     def survive_the_death_of_a_machine(self):
         dead, _ = self.all_run()["nginx"]
-        apart.do(f"ip link set duck{IPS[dead.name][-1]} down")
+        apart.do(f"ip link set {dead.link} down")
         del self.machines[dead.name]
         dead.cut_power()
         self.all_run()
 
 
-if __name__ == "__main__":
+def main(test=MachinesTest):
+    """Runs the tests of the calling file, whose machines have the programs of `test`."""
+    if os.geteuid() != 0:
+        sys.exit("the machines of this test need root")
+    debian.root_with(*test.programs)  # In the namespaces of the test apt reaches no source.
     apart.enter()
+    apart.do(f"mount -t tmpfs none {DISKS}")
     pond.main()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,18 +1,18 @@
 """The recipes of docs/recipes.md, typed word for word on three machines with systemd. Also those of
 docs/services.md for a second cluster and for cron.
 
-usage: recipes.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
+usage: recipes.py FOLDER-OF-THE-PACKAGE [--large]; needs what machines.py needs
 
-The test makes the things that a recipe needs but does not make, such as an application. It skips
-programs that only scripts/nightly installs if they are missing.
+The test makes the things that a recipe needs but does not make, such as an application. Only with
+--large, as in scripts/nightly, the machines have nginx and PostgreSQL.
 """
 
 import re
+import sys
 
 import machines
-import apart  # machines has added its folder to the path
 import pages
-import pond
+import pond  # machines has added its folder to the path
 
 # Answers on port 8080 with the name of its machine. An answer to /open never ends.
 APPLICATION = """#!/usr/bin/python3
@@ -59,11 +59,10 @@ print(f"after a handover: an answer after {(answered - began) * 1000:.0f} ms, "
       f"only the goose after {(settled - began) * 1000:.0f} ms, {answers.count(None)} failed")
 """
 DATABASE = """
-rm -rf /etc/postgresql/15/main /var/lib/postgresql/15/main
-pg_createcluster --locale C --pgoption "listen_addresses=*" 15 main
 cd /etc/postgresql/15/main
-echo 'local all all peer\nhost all all samenet trust' >pg_hba.conf
-pg_ctlcluster 15 main start
+echo "listen_addresses='*'" >conf.d/listen.conf
+echo 'host all all samenet trust' | cat - pg_hba.conf >hba && cat hba >pg_hba.conf
+systemctl restart postgresql@15-main
 runuser -u postgres -- psql -c 'CREATE TABLE bill (cents int)'
 """
 
@@ -76,9 +75,9 @@ class Recipes(machines.MachinesTest):
         # With a promise of 1 s, a goose on a busy machine may lose its lease.
         self.a.run(f"duckduckgoose set promise {pond.PROMISE}")
 
-    def need(self, program):
-        if self.a.call(f"command -v {program}")[0] != 0:
-            self.skipTest(f"{program} is not installed")
+    def need(self, package):
+        if package not in self.programs:
+            self.skipTest(f"{package} comes only with --large")
 
     def install(self, path, text):
         """Puts a file on all machines."""
@@ -95,7 +94,7 @@ class Recipes(machines.MachinesTest):
     def test_do_what_they_say(self):
         titles = re.findall("(?m)^## (.*)", (pages.DOCS / "recipes.md").read_text(encoding="utf-8"))
         recipes = {"HAProxy": self.haproxy, "nginx": self.nginx, "PostgreSQL": self.postgresql,
-                   "A shared folder": self.shared_folder, "The token in a program": self.token}
+                   "A shared folder": self.shared_folder, "The token in a program": self.follow}
         self.assertEqual(sorted(titles), sorted(recipes))
         self.install("/usr/local/bin/application", APPLICATION)
         self.install("/usr/local/bin/hand-over", HAND_OVER)
@@ -112,7 +111,6 @@ class Recipes(machines.MachinesTest):
             self.cron(pages.section("services.md", "A cron job"))
 
     def haproxy(self, recipe):
-        self.need("haproxy")
         self.follow(recipe)
         self.hand_over(self.c)
         self.c.run(HAND_OVER_OPEN)
@@ -129,7 +127,7 @@ class Recipes(machines.MachinesTest):
             print(proxy.run("hand-over"), end="")
 
     def postgresql(self, recipe):
-        self.need("psql")
+        self.need("postgresql")
         self.a.run(DATABASE)
         self.follow(recipe)
         count = "psql -h a -U postgres -Atc 'SELECT count(*) FROM bill'"
@@ -141,7 +139,7 @@ class Recipes(machines.MachinesTest):
 
     def shared_folder(self, recipe):
         (self.shared / "srv").mkdir()
-        self.on_each(f"mount --bind {self.shared}/srv /srv")
+        self.on_each("mount --bind /shared/srv /srv")
         self.follow(recipe)
         self.assertEqual(self.c.run("wc --lines </srv/log"), "1\n")
         self.refuses("DUCK_TOKEN=7 unless-old /srv/token echo ran", "7 is old")
@@ -153,28 +151,25 @@ class Recipes(machines.MachinesTest):
         self.refuses(f"{again} sh -c 'unless-old /srv/token echo ran || exit 1'",
                      "is still locked")
 
-    def token(self, recipe):
-        self.need("jq")
-        self.follow(recipe)
-
     def cron(self, recipe):
         """The job runs each minute instead of each fifth. All machines try, and one of them does
         it.
         """
-        self.need("crontab")
-        report = f"#!/bin/sh\ndate +%H:%M >>{self.shared}/package/reports\n"
+        report = "#!/bin/sh\ndate +%H:%M >>/shared/package/reports\n"
         self.install("/usr/local/bin/report", report)
         crontab = re.search("(?s)```crontab\n(.*?)```", recipe)[1].replace("*/5", "*")
         (self.shared / "package/crontab").write_text(crontab, encoding="utf-8")
-        # Debian's own jobs would end first: one starts 17 minutes after each hour.
-        self.on_each(": >/etc/crontab; crontab crontab && systemctl start cron")
+        self.on_each("crontab crontab")
+        # Debian has jobs of its own in cron.
         pond.until("the job of cron has ended on all machines", lambda: all(
-            "session closed" in it
+            "bin/report" in it and it.count("session opened") == it.count("session closed")
             for it in self.on_each("journalctl --identifier=CRON")), seconds=2 * pond.LIMIT)
         minutes = self.a.run("cat reports").split()
         self.assertEqual(len(minutes), len(set(minutes)))
 
 
 if __name__ == "__main__":
-    apart.enter()
-    pond.main()
+    if "--large" in sys.argv:
+        sys.argv.remove("--large")
+        Recipes.programs = "nginx", "postgresql"
+    machines.main(Recipes)

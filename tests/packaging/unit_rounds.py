@@ -26,8 +26,6 @@ PARSER.add_argument("--seed", type=int, default=1)
 PARSER.add_argument("--faults", help="names of faults, with commas between; else all")
 OPTIONS = PARSER.parse_args()
 sys.argv[1:] = [OPTIONS.folder]
-# As Debian starts systemd, also if this system has older control groups beside those.
-os.environ.setdefault("SYSTEMD_NSPAWN_UNIFIED_HIERARCHY", "1")
 import machines  # noqa: E402
 import apart  # noqa: E402
 import faults  # noqa: E402
@@ -124,10 +122,9 @@ class Faults:
         victim.call("pkill --signal CONT ddg-node")
 
     def link_cut(self, victim, _):
-        link = f"duck{machines.IPS[victim.name][-1]}"
-        apart.do(f"ip link set {link} down")
+        apart.do(f"ip link set {victim.link} down")
         self._wait(5)
-        apart.do(f"ip link set {link} up")
+        apart.do(f"ip link set {victim.link} up")
 
     def service_killed(self, victim, service):
         victim.call(f"systemctl kill --signal=KILL {service.unit}")
@@ -167,16 +164,9 @@ class Faults:
     def reboot(self, victim, _):
         victim.cut_power()
         self._wait(3)
-        start(victim)
-        victim.run(f"systemctl --no-block start {UNITS} duckduckgoose {RUNNERS}")
-
-
-def start(machine):
-    """Boots a machine again."""
-    machine.start()
-    pond.until(f"{machine.name} is up", machine.is_up)
-    machine.run(f"hostname {machine.name}")
-    find_groups(machine)
+        victim.start()
+        victim.until_up()
+        find_groups(victim)
 
 
 def find_groups(machine):
@@ -187,6 +177,8 @@ def find_groups(machine):
 
 
 class Rounds(machines.MachinesTest):
+    programs = "nginx", "postgresql"  # They stay enabled, so each boot tries to start them.
+
     def setUp(self):
         super().setUp()
         self.follow(pages.section("install.md", "Three machines"))
@@ -260,5 +252,4 @@ class Rounds(machines.MachinesTest):
 
 
 if __name__ == "__main__":
-    apart.enter()
-    pond.main()
+    machines.main(Rounds)

@@ -2,7 +2,8 @@
 commit say, with all their drop-ins. Then they are upgraded to the package of today while everything
 runs, and taken back.
 
-usage: upgrade_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs, and that commit
+usage: upgrade_test.py FOLDER-OF-THE-PACKAGE CLASS; needs what machines.py needs, and the commit of
+that class
 
 All services tell this test 50 times a second that they run. So it knows where each of them ran, and
 for how long it was away.
@@ -16,16 +17,15 @@ import shutil
 import socket
 import sys
 import threading
+import time
 
 import machines
-import apart  # machines has added its folder to the path
 import pages
-import pond
+import pond  # machines has added its folder to the path
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "released"))
 import building  # noqa: E402
 
-EARLIER = "1dbfdc3884197662c514e6e4bff8fdbb2be0700c"
 HOME = "10.0.0.254", 4000  # Where the test hears the services.
 SERVICE = f"""#!/bin/bash
 exec 3>/dev/udp/{HOME[0]}/{HOME[1]} 4<> <(:)
@@ -46,12 +46,52 @@ install -D -m 644 --target-directory=$etc/report.service.d run.conf
 sed --in-place s/worker/reporter/ $etc/report.service.d/run.conf
 systemctl daemon-reload
 """
-# The services of systemd with a node, what their geese run, and how to ask them.
-UNITS = {"duckduckgoose": ("worker", "--node localhost:4001"),
-         "report": ("reporter", "--node localhost:4002")}
 SETTINGS = """
 find /etc/default /etc/duckduckgoose /etc/systemd -type f -exec sha256sum {} +
-for unit in duckduckgoose report; do duckduckgoose record --json --data /var/lib/$unit; done
+for unit in %s; do duckduckgoose record --json --data /var/lib/$unit; done
+"""
+# Each program reads the clock before it asks for its turn. So no beat has a time after the turn.
+WARM = f"""#!/bin/bash
+exec 3>/dev/udp/{HOME[0]}/{HOME[1]} 4<> <(:)
+while now=$EPOCHREALTIME; do
+  read -r token 2>/dev/null </run/warm && echo "warm $HOSTNAME $$ $token $now" >&3
+  read -rt 0.02 -u 4
+done
+"""
+LINKED = f"""#!/usr/bin/python3
+import os, socket, time, duckduckgoose
+home = socket.socket(type=socket.SOCK_DGRAM)
+for turn in duckduckgoose.join("linked"):
+    while (now := time.time()) and turn.goes_on():
+        beat = f"linked {{socket.gethostname()}} {{os.getpid()}} {{turn.token}} {{now}}"
+        home.sendto(beat.encode(), {HOME})
+        time.sleep(0.02)
+"""
+STORE = """#!/bin/sh -e
+exec 9>>/shared/record.lock
+flock 9
+touch /shared/record
+case $1 in
+  read) cat /shared/record ;;
+  swap) [ "$(cat /shared/record)" = "$2" ]
+        printf %s "$3" >/shared/record.new
+        mv /shared/record.new /shared/record ;;
+esac
+"""
+KINDS = """
+install warm linked store /usr/local/bin
+install service /usr/local/bin/stored
+apt install --yes ./library/*.deb
+cd /etc/duckduckgoose/names.d
+cat >warm <<'END'
+CMD=/usr/local/bin/warm
+DUCK_WARM=yes
+DUCK_ON_GOOSE=echo $DUCK_TOKEN >/run/warm
+DUCK_ON_DUCK=rm -f /run/warm
+END
+printf 'CMD=stored\\nDUCK_ELECTOR=script:/usr/local/bin/store\\nDUCK_LEASE=15s\\n' >stored
+systemctl enable --now duckduckgoose@stored duckduckgoose@warm
+systemd-run --unit=linked /usr/local/bin/linked
 """
 
 
@@ -68,9 +108,9 @@ class Beats(threading.Thread):
 
     def run(self):
         while True:
-            service, machine, process, token, time = self.socket.recv(500).decode().split()
+            service, machine, process, token, at = self.socket.recv(500).decode().split()
             self.heard.setdefault(service, []).append(
-                (float(time), (machine, int(process), int(token))))
+                (float(at), (machine, int(process), int(token))))
 
     def starts(self, service):
         """Each start of the service: (machine, process, token), and when it was heard first and
@@ -79,7 +119,7 @@ class Beats(threading.Thread):
         starts = []
         for start, beats in itertools.groupby(sorted(self.heard.get(service, [])),
                                               lambda it: it[1]):
-            times = [time for time, _ in beats]
+            times = [at for at, _ in beats]
             starts.append((start, times[0], times[-1]))
         return starts
 
@@ -93,25 +133,25 @@ class Beats(threading.Thread):
 
 
 class Upgrade(machines.NamesTest):
+    """The steps of an upgrade. The machines begin with the package and the pages of `commit`."""
+
     service = SERVICE
-    page = "names.md"  # of that commit
+    commit = None
+    # The services of systemd with a node, what their geese run, and how to ask them.
+    clusters = {"duckduckgoose": (None, "--node localhost:4001")}
+    names = "mail", "web"
 
     def setUp(self):
         self.beats = Beats()
         super().setUp()
-        self.earlier = shutil.copy(self.package, self.shared)
-        self.on_each(DROP_INS)
-        self.follow(pages.section("run.md", "Several commands"))
-        for unit, (_, node) in UNITS.items():
-            self.restart_each(unit)
-            self.machines["a"].run(f"duckduckgoose set promise {PROMISE_S}s {node}; "
-                                   f"duckduckgoose set replace-after 7m {node}")
+
+    def until_all_run(self, count):
         self.beats.heard.clear()  # At first nginx ran on all machines.
-        pond.until("all services run", lambda: len(self.beats.heard) == 4)
+        pond.until("all services run", lambda: len(self.beats.heard) == count)
 
     def restart_each(self, unit):
         """Restarts the nodes of a cluster one after the other, the goose last."""
-        _, node = UNITS[unit]
+        _, node = self.clusters[unit]
         for machine in sorted(self.machines.values(), key=lambda it: it.call(
                 f"duckduckgoose status --quiet {node}")[0] == 0):
             machine.run(f"systemctl restart {unit} && duckduckgoose wait {node}")
@@ -120,7 +160,7 @@ class Upgrade(machines.NamesTest):
 
     def settings(self):
         """For each machine the files of its user, and what its nodes know of their clusters."""
-        for output in self.on_each(SETTINGS):
+        for output in self.on_each(SETTINGS % " ".join(self.clusters)):
             files, *records = output.split("\n{")
             yield files, [{key: it["config"][key] for key in ("promise_us", "limits", "removed")}
                           | {"node": it["node"]["id"], "cluster": it["cluster"]}
@@ -131,6 +171,69 @@ class Upgrade(machines.NamesTest):
         lines = self.on_each("journalctl --priority=warning --output=cat "
                              "--identifier=duckduckgoose")
         return set(re.findall("level=(warn|error) event=([a-z_]+)", "".join(lines)))
+
+    def install(self, folder):
+        """Installs the package of this folder on all machines."""
+        before = self.beats.all_starts()
+        shutil.copy(next(folder.glob(self.package_files)), self.package)
+        for output in self.on_each("apt install --yes --allow-downgrades ./duckduckgoose_*.deb"):
+            self.assertIn("systemctl restart duckduckgoose && duckduckgoose wait", output)
+        self.assertEqual(self.beats.all_starts(), before, "the package restarts nothing")
+
+    def restart_nodes(self):
+        before = self.beats.all_starts()
+        for unit, (command, _) in self.clusters.items():
+            self.restart_each(unit)
+            if command:
+                pond.until(f"{command} moves", lambda it=command: len(
+                    self.beats.starts(it)) > len(before[it]))
+                self.assertLess(self.beats.away(command), PROMISE_S)
+                before[command].append(self.beats.starts(command)[-1][0])
+        self.assertEqual(self.beats.all_starts(), before, "only the geese move, and only once")
+
+    def restart_runners(self):
+        for machine in self.machines.values():
+            machine.run("systemctl restart 'duckduckgoose@*'")
+            machine.until_printed([f"{it} ... 3" for it in self.names], "duckduckgoose status")
+        self.machines["a"].run("duckduckgoose spread")
+
+    def replace(self, folder):
+        """Installs the package of this folder, and restarts all as docs/upgrading.md says."""
+        settings = [*self.settings()]
+        self.install(folder)
+        self.restart_nodes()
+        self.restart_runners()
+        version = self.machines["a"].run("dpkg-query --show duckduckgoose").split()[1]
+        for output in self.on_each("duckduckgoose members --json"):
+            self.assertEqual({it["version"] for it in json.loads(output)["members"]}, {version})
+        self.assertEqual([*self.settings()], settings)
+        self.assertEqual(self.on_each("systemctl --failed --quiet"), [""] * 3)
+
+    def assert_none_ran_twice(self):
+        for service in self.beats.heard:
+            starts = self.beats.starts(service)
+            self.assertEqual(len({it for it, *_ in starts}), len(starts), f"{service} ran twice")
+            tokens = [token for (_, _, token), *_ in starts]
+            self.assertEqual(tokens, sorted(tokens), service)
+
+
+class WithDropIns(Upgrade):
+    """Two clusters whose geese run commands, and two names."""
+
+    commit = "1dbfdc3884197662c514e6e4bff8fdbb2be0700c"
+    page = "names.md"
+    clusters = {"duckduckgoose": ("worker", "--node localhost:4001"),
+                "report": ("reporter", "--node localhost:4002")}
+
+    def setUp(self):
+        super().setUp()
+        self.on_each(DROP_INS)
+        self.follow(pages.section("run.md", "Several commands"))
+        for unit, (_, node) in self.clusters.items():
+            self.restart_each(unit)
+            self.machines["a"].run(f"duckduckgoose set promise {PROMISE_S}s {node}; "
+                                   f"duckduckgoose set replace-after 7m {node}")
+        self.until_all_run(4)
 
     def fastest(self, service, text):
         """Moves the service three times by a command on its machine. Returns the shortest time for
@@ -152,52 +255,75 @@ class Upgrade(machines.NamesTest):
                 "crash": self.fastest("worker", machines.KILL_NODE),
                 "handover of a name": self.fastest("mailer", "duckduckgoose handover --name mail")}
 
-    def replace(self, package):
-        """Installs this package on all machines, and restarts everything as docs/upgrading.md
-        says.
-        """
-        before, settings = self.beats.all_starts(), [*self.settings()]
-        shutil.copy(package, self.package)
-        for output in self.on_each("apt install --yes --allow-downgrades ./duckduckgoose_*.deb"):
-            self.assertIn("systemctl restart duckduckgoose && duckduckgoose wait", output)
-        self.assertEqual(self.beats.all_starts(), before, "the package restarts nothing")
-
-        for unit, (command, _) in UNITS.items():
-            self.restart_each(unit)
-            pond.until(f"{command} moves", lambda it=command: len(
-                self.beats.starts(it)) > len(before[it]))
-            self.assertLess(self.beats.away(command), PROMISE_S)
-            before[command].append(self.beats.starts(command)[-1][0])
-        self.assertEqual(self.beats.all_starts(), before, "only the geese move, and only once")
-
-        for machine in self.machines.values():
-            machine.run("systemctl restart 'duckduckgoose@*'")
-            machine.until_printed(["mail ... 3", "web ... 3"], "duckduckgoose status")
-        self.machines["a"].run("duckduckgoose spread")
-        version = self.machines["a"].run("dpkg-query --show duckduckgoose").split()[1]
-        for output in self.on_each("duckduckgoose members --json"):
-            self.assertEqual({it["version"] for it in json.loads(output)["members"]}, {version})
-        self.assertEqual([*self.settings()], settings)
-        self.assertEqual(self.on_each("systemctl --failed --quiet"), [""] * 3)
-
     def test_is_noticed_by_nobody(self):
         speed, complaints = self.measure(), self.complaints()
-        self.replace(next(machines.PACKAGES.glob(self.package_files)))
+        self.replace(machines.PACKAGES)
         present = self.measure()
         print(f"seconds without the service, earlier: {speed}\nand now: {present}")
         for what, seconds in speed.items():
             self.assertLess(present[what], 2 * seconds + 0.5, what)
-        self.replace(self.earlier)
+        self.replace(self.packages)
         self.assertLessEqual(self.complaints(), complaints)
-        for service in self.beats.heard:
-            starts = self.beats.starts(service)
-            self.assertEqual(len({it for it, *_ in starts}), len(starts), "never two at once")
-            tokens = [token for (_, _, token), *_ in starts]
-            self.assertEqual(tokens, sorted(tokens), service)
+        self.assert_none_ran_twice()
+
+
+class WithEachKindOfService(Upgrade):
+    """UNIT=, CMD=, a warm command, a command with a store, and a program with the library."""
+
+    commit = "72929cdfccb3920457e7388fae3c03bf6a20b90a"
+    names = "linked", "mail", "warm", "web"
+
+    def setUp(self):
+        super().setUp()
+        self.machines["a"].run(f"duckduckgoose set promise {PROMISE_S}s")
+        for file, text in ("warm", WARM), ("linked", LINKED), ("store", STORE):
+            (self.shared / "package" / file).write_text(text)
+        self.copy_library(self.packages)
+        self.on_each(KINDS)
+        self.until_all_run(5)
+
+    def copy_library(self, folder):
+        library = self.shared / "package/library"
+        shutil.rmtree(library, ignore_errors=True)
+        library.mkdir()
+        for it in folder.glob("library/*.deb"):
+            shutil.copy(it, library)
+
+    def restarts(self, service, text):
+        """Types this on the machine of the service, which must then begin anew somewhere."""
+        starts = self.beats.starts(service)
+        self.machines[starts[-1][0][0]].run(text)
+        pond.until(f"{service} begins anew", lambda: len(self.beats.starts(service)) > len(starts))
+
+    def move_each(self):
+        self.on_each("systemctl start nginx")  # Only one machine may obey.
+        self.restarts("nginx", "systemctl restart nginx")
+        for service, name in ("nginx", "web"), ("warm", "warm"), ("linked", "linked"):
+            self.restarts(service, f"duckduckgoose handover --name {name}")
+        self.restarts("stored", "duckduckgoose handover --name stored "
+                                "--elector script:/usr/local/bin/store")
+
+    def restart_runners(self):
+        """The runners of the other version call the installed program, and speak to its node."""
+        self.move_each()
+        super().restart_runners()
+        self.on_each("apt install --yes --allow-downgrades ./library/*.deb")
+        for machine in self.machines.values():
+            machine.run("systemctl restart linked")
+            machine.until_printed(["linked ... 3"], "duckduckgoose status")
+        since = time.time()
+        pond.until("all services run", lambda: all(
+            it[-1][0] > since for it in self.beats.heard.values()))
+
+    def test_keeps_each_on_one_machine(self):
+        for folder in machines.PACKAGES, self.packages:
+            self.copy_library(folder)
+            self.replace(folder)
+        self.assert_none_ran_twice()
 
 
 if __name__ == "__main__":
-    Upgrade.packages = building.packaged(building.full_name_of(EARLIER))
-    pages.DOCS = Upgrade.packages.parents[2] / "docs"
-    apart.enter()
-    pond.main()
+    chosen = {it.__name__: it for it in Upgrade.__subclasses__()}[sys.argv[1]]
+    chosen.packages = building.packaged(building.full_name_of(chosen.commit))
+    pages.DOCS = chosen.packages.parents[2] / "docs"
+    machines.main()
