@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "guard/guard.hpp"
 #include "node/self/context.hpp"
 #include "node/self/start.hpp"
 #include "os/earlier_run.hpp"
@@ -15,6 +16,7 @@ namespace duckduckgoose::runner {
 namespace {
 
 constexpr Duration notes_pause_max = std::chrono::seconds{1};
+constexpr Duration warnings_interval = std::chrono::milliseconds{500};
 
 }  // namespace
 
@@ -103,6 +105,11 @@ void Process::begin() {
     program_.emplace(loop_, *permit_, notes_->path() + "/line");
     if (const auto why = program_->listen(); !why.empty()) return end({exit_code::disk, why});
   }
+  if (!settings_.start_socket.empty()) {
+    start_socket_.emplace(loop_, settings_.start_socket, [this] { return may_start_unit(); });
+    const std::string why = start_socket_->listen();
+    if (!why.empty()) log_.warn("name", why + ", so the unit needs the network to start");
+  }
   const std::string last_run =
       os::last_run_in(notes_->run_note().value_or(""));  // work_ replaces it
   work_.emplace(node::WorkContext{.loop = loop_,
@@ -120,6 +127,28 @@ void Process::begin() {
   work_->start();
   keeper_.beat();
   permit_->start(last_run);
+  if (settings_.present_warnings) update_warnings();
+}
+
+/// The keeper ends the work one grace before the turn is over. Nobody would kill a unit that
+/// started after that.
+bool Process::may_start_unit() const {
+  const auto turn = permit_->turn();
+  if (!turn || turn->end || is_stopping_ || permit_->is_undone()) return false;
+  const Duration promise = permit_->promise();
+  const Duration grace = std::min(settings_.job->grace.value_or(guard::grace_default(promise)),
+                                  guard::grace_max(promise));
+  return net::Loop::now() < turn->until - guard::kill_margin(promise) - grace;
+}
+
+void Process::update_warnings() {
+  const auto before = std::exchange(warnings_, settings_.present_warnings());
+  for (const std::string& it : warnings_) {
+    if (std::ranges::find(before, it) == before.end()) log_.warn("settings", it);
+  }
+  if (warnings_ != before) say_state();
+  warnings_timer_ =
+      loop_.timer_at(net::Loop::now() + warnings_interval, [this] { update_warnings(); });
 }
 
 node::WorkWords Process::words() const {
@@ -159,9 +188,11 @@ void Process::tell_what_can_wait() {
 /// Says in one sentence where the name is and what this runner waits for: in the log, and to the
 /// service manager, for which the first one means that this service is ready.
 void Process::say_state() {
+  std::vector<std::string> notes = settings_.job->warnings;
+  notes.insert(notes.end(), warnings_.begin(), warnings_.end());
   permit_->report({.trouble = trouble(),
                    .on_duck_failure = work_ ? work_->shift().hook_failure() : std::nullopt,
-                   .notes = settings_.job->warnings});
+                   .notes = std::move(notes)});
   std::string now = state();
   if (now == said_ || is_stopping_) return;
   said_ = std::move(now);

@@ -14,6 +14,7 @@
 #include "runner/program_line.hpp"
 #include "runner/runner_permit.hpp"
 #include "runner/settings.hpp"
+#include "runner/start_socket.hpp"
 #include "store/directory.hpp"
 #include "store/system_files.hpp"
 
@@ -36,6 +37,8 @@ class Process {
   void take_notes();
   void wait_for_notes();
   void begin();
+  [[nodiscard]] bool may_start_unit() const;
+  void update_warnings();
   void changed();
   void tell_what_can_wait();
   void say_state();
@@ -61,6 +64,8 @@ class Process {
   std::optional<store::Directory> notes_;
   std::optional<ProgramLine> program_;  ///< Set if the command uses the library under --warm.
   std::optional<node::Worker> work_;    ///< Set as soon as there are `notes_`.
+  std::optional<StartSocket> start_socket_;
+  std::vector<std::string> warnings_;  ///< The last Settings::present_warnings.
   std::string holder_;  ///< Why there are no `notes_` yet: another runner of this name has them.
   std::string said_;    ///< The last state() in the log.
   bool is_stopping_ = false;
@@ -70,6 +75,7 @@ class Process {
   Instant last_words_until_;
   Duration notes_pause_ = std::chrono::milliseconds{50};
   net::Timer timer_;
+  net::Timer warnings_timer_;
   net::Timer later_;  ///< For tell_what_can_wait().
 };
 

@@ -41,6 +41,9 @@ struct Settings {
   /// Takes a lock that the keeper holds as well. False: another runner, or its keeper, still has
   /// it. None: the note is only for processes that this runner can see, and kill.
   std::function<bool()> take_lock;
+  std::string start_socket{};  ///< The path of the StartSocket, for a unit. Empty: there is none.
+  /// The risks that may come and go while the runner runs, each as a sentence. Must not block.
+  std::function<std::vector<std::string>()> present_warnings{};
   bool uses_library = false;             ///< The command of --warm hears of its turns by DUCK_LINE.
   std::optional<node::JobSettings> job;  ///< Never none. Without a command it only has the name.
   std::optional<int> keeper;             ///< The end of the line to the keeper.

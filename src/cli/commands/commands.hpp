@@ -21,7 +21,8 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<int> run_name(const ParsedCommand& call);
 /// The commands that nobody types. A name with UNIT= runs `unit follow UNIT GROUP` and `unit end
 /// UNIT GROUP`, and one with --warm runs `turn SOCKET WHAT`. systemd calls the program as a
-/// generator with three folders. None: `words` are another command.
+/// generator with three folders, and as the ExecCondition= that the generator has written. None:
+/// `words` are another command.
 [[nodiscard]] std::optional<int> run_unit(const std::vector<std::string>& words);
 [[nodiscard]] Expected<int> run_init(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_reset(const ParsedCommand& call);

@@ -5,9 +5,12 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -16,6 +19,7 @@
 #include "cli/settings/node_settings.hpp"
 #include "cli/settings/run_elector.hpp"
 #include "cli/settings/unit.hpp"
+#include "cli/settings/unit_notes.hpp"
 #include "cli/words/complain.hpp"
 #include "cli/words/terminal.hpp"
 #include "keeper/keep.hpp"
@@ -87,11 +91,36 @@ std::vector<std::string> folders_for_notes(const Values& values, const std::stri
   return folders;
 }
 
-/// Where the node with this port may listen. If somebody has changed a copy of the unit of an older
-/// release, the node has no folder in /run, and listens in the data directory of the service.
-std::vector<std::string> places_of_node(std::uint16_t port, const std::string& data) {
+/// The unit of the node with this port. That of a second cluster has its settings and its data
+/// under its own name (docs/services.md): /etc/default/report and /var/lib/report. Files of more
+/// than 64 KiB are not read.
+std::string unit_of_node(std::uint16_t port) {
+  if (port == wire::port_default) return "duckduckgoose";
+  constexpr std::uintmax_t bytes_max = 65536;
+  const std::string wanted = "DUCK_PORT=" + std::to_string(port);
+  std::error_code error;
+  for (const auto& it : std::filesystem::directory_iterator{"/etc/default", error}) {
+    const std::string name = it.path().filename();
+    const bool has_data = std::filesystem::exists("/var/lib/" + name, error);
+    if (!has_data || it.file_size(error) > bytes_max) continue;
+    std::ifstream file{it.path()};
+    for (std::string line; std::getline(file, line);) {
+      std::erase_if(line, [](char c) { return std::string_view{" \t\r\"'"}.contains(c); });
+      if (line == wanted) return name;
+    }
+  }
+  return "duckduckgoose";
+}
+
+/// Where the node with this port may listen. Only the usual unit may write to /run/duckduckgoose.
+/// So the node of a second cluster, or of a copy of the unit of an older release, listens in the
+/// data directory of its service.
+std::vector<std::string> places_of_node(std::uint16_t port, const std::string& data,
+                                        const std::string& unit) {
   std::vector<std::string> paths = net::local_paths(port, data);
-  if (port == wire::port_default) paths.emplace_back("/var/lib/duckduckgoose/runners.sock");
+  if (port == wire::port_default || unit != "duckduckgoose") {
+    paths.push_back("/var/lib/" + unit + "/runners.sock");
+  }
   return paths;
 }
 
@@ -141,15 +170,16 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   const bool is_service = call.values.environment().has("INVOCATION_ID");
   const bool is_usual = *port == wire::port_default;
   const std::string key = store ? elector::word_of(store->place) : number;
+  const std::string node_unit = unit_of_node(*port);
   runner::Settings settings{
       .name = name,
       .store = std::move(store),
       .priority = static_cast<std::uint8_t>(*priority),
-      .node_paths = places_of_node(*port, folder),
+      .node_paths = places_of_node(*port, folder, node_unit),
       .node = "port " + number,
       // A node of a release without names may run. `start` would do nothing then.
       .how_to_start_node = is_service
-                               ? "`systemctl restart duckduckgoose`"
+                               ? "`systemctl restart " + shell_word(node_unit) + "`"
                                : "`duckduckgoose" + (is_usual ? "" : " --port " + number) + "`",
       .notes = folders_for_notes(call.values, name, key, folder),
       .take_lock = {},
@@ -181,7 +211,8 @@ Expected<Unit> unit_in(const NameFile& file, const std::string& name, bool has_e
 /// The processes of a unit are no descendants of this one, so the keeper has to know of them. If it
 /// is killed too, the last hook ends them before this machine may take the name again.
 Expected<void> end_with_name(const Unit& unit, const Values& values, bool has_run,
-                             node::JobSettings& settings) {
+                             runner::Settings& runner) {
+  node::JobSettings& settings = *runner.job;
   os::Job& job = settings.job;
   if (job.warm || job.containment.level() == os::Level::pidns) {
     return refuse(exit_code::configuration,
@@ -190,11 +221,13 @@ Expected<void> end_with_name(const Unit& unit, const Values& values, bool has_ru
                       ", and only with the name: leave it out, or write CMD=");
   }
   // The first runner since the boot may find a service that ran before it belonged to a name.
-  if (!has_run) static_cast<void>(systemctl("stop '" + unit.name + "'", stop_seconds_max));
+  if (!has_run) static_cast<void>(systemctl("stop " + shell_word(unit.name), stop_seconds_max));
+  runner.start_socket = start_socket_of(runner.name);
   job.containment.add_service(os::Cgroup::at(unit.group));
   const std::string group = shell_word(unit.group);
-  const std::string end = "[ ! -e " + group + " ] || " + shell_word(program_of_units()) +
-                          " unit end " + shell_word(unit.name) + " " + group;
+  const std::string end =
+      "[ ! -e " + group + " ] && [ ! -e " + shell_word(started_file_of(runner.name)) + " ] || " +
+      shell_word(program_of_units()) + " unit end " + shell_word(unit.name) + " " + group;
   job.on_duck = job.on_duck.empty() ? end : "{ " + end + "; } && {\n" + job.on_duck + "\n}";
   if (!values.find(Opt::stop_timeout)) {
     settings.stop_timeout = std::max(settings.stop_timeout, unit.stop_timeout);
@@ -203,7 +236,8 @@ Expected<void> end_with_name(const Unit& unit, const Values& values, bool has_ru
 }
 
 /// Starts the keeper and the runner, and returns the exit code.
-int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Elector>& elector) {
+int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Elector>& elector,
+        const std::optional<Unit>& unit) {
   // As for a node: neither a log that nobody reads nor a limit for files may end this process.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
@@ -222,6 +256,8 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
     os::show_as(names::runner_process, call.main_words);
     settings.keeper = line;
     settings.pulse = std::move(pulse);
+    std::optional<UnitWatcher> watcher;  // Its thread begins after the fork.
+    if (unit) settings.present_warnings = [&it = watcher.emplace(*unit)] { return it.notes(); };
     return note_end(settings.log, runner::run(settings));
   };
   const auto say = [&words](const std::string& sentence) { words.error("keeper", sentence); };
@@ -274,10 +310,6 @@ Expected<int> run_name(const ParsedCommand& call) {
     if (!found) return std::unexpected(found.error());
     unit = *std::move(found);
     program = {program_of_units(), "unit", "follow", unit->name, unit->group};
-    if (!unit->needs.empty()) {
-      file.warnings.push_back(unit->name + " needs " + unit->needs +
-                              ", which goes on when the name leaves this machine");
-    }
   }
   for (const std::string& it : file.warnings) {
     complain(&call.command, call.values, node::LogLevel::warn, it);
@@ -294,10 +326,10 @@ Expected<int> run_name(const ParsedCommand& call) {
   if (!settings) return std::unexpected(with_place(settings.error(), file, name));
   if (unit) {
     const bool has_run = std::filesystem::exists(settings->notes.front());
-    const auto can = end_with_name(*unit, whole.values, has_run, *settings->job);
+    const auto can = end_with_name(*unit, whole.values, has_run, *settings);
     if (!can) return std::unexpected(can.error());
   }
-  const int exit_code = run(*settings, whole, *elector);
+  const int exit_code = run(*settings, whole, *elector, unit);
   if (exit_code != 0) return std::unexpected(Refusal{exit_code, {}});  // the runner has logged why
   return exit_code::success;
 }

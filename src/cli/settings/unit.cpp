@@ -1,15 +1,13 @@
 #include "cli/settings/unit.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
-#include <cstdio>
 #include <filesystem>
 #include <sstream>
 #include <system_error>
-#include <utility>
 
 #include "cli/settings/name_file.hpp"
 #include "os/cgroup.hpp"
@@ -22,16 +20,10 @@ constexpr Duration stop_timeout_max = std::chrono::minutes{4};
 constexpr int reload_seconds_max = 60;
 constexpr std::string_view service = ".service";
 
-std::string value_of(const UnitProperties& unit, std::string_view key) {
-  const auto found = unit.find(key);
-  return found == unit.end() ? std::string{} : found->second;
-}
-
-/// The words of a list for which `is_wanted` is true, with blanks between them.
-std::string chosen(const std::string& list, auto is_wanted) {
-  std::istringstream words{list};
+/// The words of a property for which `is_wanted` is true, with blanks between them.
+std::string chosen(const UnitProperties& unit, std::string_view key, auto is_wanted) {
   std::string text;
-  for (std::string word; words >> word;) {
+  for (const std::string& word : words_of(unit, {key})) {
     if (is_wanted(word)) text += (text.empty() ? "" : " ") + word;
   }
   return text;
@@ -41,10 +33,17 @@ constexpr std::string_view drop_in = "/zz-duckduckgoose-";  ///< The last one by
 
 /// The drop-in files of names that systemd has read for this unit.
 std::string guards_of(const UnitProperties& unit) {
-  return chosen(value_of(unit, "DropInPaths"), [](const auto& it) { return it.contains(drop_in); });
+  return chosen(unit, "DropInPaths", [](const auto& it) { return it.contains(drop_in); });
 }
 
-/// systemd writes "1min 30s", or "infinity".
+}  // namespace
+
+std::string run_folder_of(std::string_view name) {
+  return "/run/duckduckgoose-names/" + std::string{name};
+}
+
+bool belongs_to_name(const UnitProperties& unit) { return !guards_of(unit).empty(); }
+
 Duration stop_timeout_in(const std::string& text) {
   std::istringstream parts{text};
   Duration sum{0};
@@ -52,32 +51,6 @@ Duration stop_timeout_in(const std::string& text) {
     sum += wire::parse_duration(part).value_or(stop_timeout_max);
   }
   return std::min(sum, stop_timeout_max);
-}
-
-}  // namespace
-
-std::optional<std::string> systemctl(const std::string& words, int seconds) {
-  const std::string command = "timeout " + std::to_string(seconds) + " systemctl " + words;
-  FILE* const pipe = popen(command.c_str(), "re");
-  if (pipe == nullptr) return std::nullopt;
-  std::string output;
-  std::array<char, 4096> part{};
-  while (const std::size_t bytes = std::fread(part.data(), 1, part.size(), pipe)) {
-    output.append(part.data(), bytes);
-  }
-  return pclose(pipe) == 0 ? std::optional{std::move(output)} : std::nullopt;
-}
-
-std::optional<UnitProperties> ask_systemd(const std::string& unit) {
-  const auto output = systemctl("show '" + unit + "'");
-  if (!output) return std::nullopt;
-  UnitProperties properties;
-  std::istringstream lines{*output};
-  for (std::string line; std::getline(lines, line);) {
-    const std::size_t mark = line.find('=');
-    if (mark != std::string::npos) properties[line.substr(0, mark)] = line.substr(mark + 1);
-  }
-  return properties;
 }
 
 std::string program_of_units() {
@@ -96,14 +69,23 @@ std::string why_no_unit_for_names(const UnitProperties& unit) {
   if (state != "loaded") return id + " is " + state + ": `systemctl status " + id + "` says more";
   if (value_of(unit, "Type") == "oneshot" || value_of(unit, "RemainAfterExit") == "yes") {
     const std::string stem = id.substr(0, id.size() - service.size()) + "@";
-    const std::string parts = chosen(value_of(unit, "ConsistsOf"),
-                                     [&stem](const auto& it) { return it.starts_with(stem); });
+    const std::string parts =
+        chosen(unit, "ConsistsOf", [&stem](const auto& it) { return it.starts_with(stem); });
     return id + " has no process that goes on: write " +
            (parts.empty() ? "CMD= and a program that stays, or HOLD=yes and `duckduckgoose only` "
                             "for a job"
                           : "UNIT=" + parts.substr(0, parts.find(' ')));
   }
   const std::string starter = value_of(unit, "TriggeredBy");
+  const auto needed = words_of(unit, {"Requires", "BindsTo"});
+  for (const std::string& it : words_of(unit, {"TriggeredBy"})) {
+    if (std::ranges::find(needed, it) == needed.end()) continue;
+    // systemd refuses to start a unit that requires a masked one.
+    return fmt::format(
+        "{0} is started by {1}, and does not start without it: write CMD= and the "
+        "program, or a unit of your own that does not require {1}",
+        id, it);
+  }
   if (!starter.empty()) {
     return id + " is started by " + starter + ", and not by its name: type `systemctl mask --now " +
            starter + "`, or write CMD= and the program";
@@ -136,7 +118,8 @@ Expected<Unit> find_unit(const std::string& unit, const std::string& name) {
     return refuse(exit_code::configuration,
                   "systemd would start " + unit + " also without " + name +
                       ": make the link /etc/systemd/system-generators/duckduckgoose to " +
-                      program_of_units());
+                      program_of_units() +
+                      ". If there is one, `journalctl -b -g duckduckgoose` says why it has failed");
   }
   if (guards.contains(' ')) {
     return refuse(exit_code::configuration, unit + " belongs to several names (" + guards +
@@ -145,9 +128,7 @@ Expected<Unit> find_unit(const std::string& unit, const std::string& name) {
   return Unit{
       .name = unit,
       .group = os::Cgroup::of_unit(value_of(*found, "Slice"), value_of(*found, "Id")).path(),
-      .stop_timeout = stop_timeout_in(value_of(*found, "TimeoutStopUSec")),
-      .needs = chosen(value_of(*found, "Requires"),
-                      [](const auto& it) { return it.ends_with(service); })};
+      .stop_timeout = stop_timeout_in(value_of(*found, "TimeoutStopUSec"))};
 }
 
 }  // namespace duckduckgoose::cli

@@ -1,11 +1,9 @@
 #pragma once
 
-#include <map>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "cli/settings/systemd.hpp"
 #include "cli/words/refusal.hpp"
 #include "raft/types.hpp"
 
@@ -16,16 +14,24 @@ struct Unit {
   std::string name;
   std::string group;        ///< The path of its control group.
   Duration stop_timeout{};  ///< How long a planned move waits for its end.
-  std::string needs;        ///< Other services that it requires. They go on when it ends.
 };
 
-/// What systemctl(1) prints. None: it failed, or took longer than `seconds`.
-[[nodiscard]] std::optional<std::string> systemctl(const std::string& words, int seconds = 3);
+/// The folder of the files by which the processes of a name with UNIT= know of each other.
+[[nodiscard]] std::string run_folder_of(std::string_view name);
+/// The socket at which the runner of a name answers whether its unit may start.
+[[nodiscard]] inline std::string start_socket_of(std::string_view name) {
+  return run_folder_of(name) + "/start.sock";
+}
+/// This file exists from the start of the unit of a name until all steps of its stop are over.
+[[nodiscard]] inline std::string started_file_of(std::string_view name) {
+  return run_folder_of(name) + "/started";
+}
 
-/// The properties of a unit, as systemd tells them: "ActiveState" and its value.
-using UnitProperties = std::map<std::string, std::string, std::less<>>;
-/// None: systemd does not answer.
-[[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit);
+/// The time of a TimeoutStopUSec, which systemd writes as "1min 30s" or "infinity". 4 min at most.
+[[nodiscard]] Duration stop_timeout_in(const std::string& text);
+
+/// The unit has the drop-in file of a name.
+[[nodiscard]] bool belongs_to_name(const UnitProperties& unit);
 
 /// The path of this program, for commands that systemd or a shell starts.
 [[nodiscard]] std::string program_of_units();
