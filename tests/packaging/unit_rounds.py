@@ -148,8 +148,15 @@ class Faults:
 
     def systemd_hangs_in_a_start(self, victim, service):
         """It has been told that the name is here, and goes on when the name is elsewhere."""
-        victim.call(f"systemctl --no-block restart {service.unit}")
-        pond.until("systemd asks", lambda: Watch.processes(victim, service, "duckduckgoose"))
+        def is_asking():
+            """The question takes a few milliseconds, so this may miss it."""
+            victim.call(f"systemctl --no-block restart {service.unit}")
+            end = time.monotonic() + 2
+            while time.monotonic() < end:
+                if Watch.processes(victim, service, "duckduckgoose"):
+                    return True
+            return False
+        pond.until("systemd asks", is_asking)
         os.kill(victim.first_process(), signal.SIGSTOP)
         self.handover(victim, service)
         os.kill(victim.first_process(), signal.SIGCONT)
