@@ -131,6 +131,8 @@ class RequestReader final : public http::basic_parser<true> {
   // put() refuses chunks before Beast sees them: Beast 1.81 asserts if a trailer is cut off.
   void on_chunk_header_impl(std::uint64_t, beast::string_view, Error&) override {}
   std::size_t on_chunk_body_impl(std::uint64_t, beast::string_view, Error&) override { return 0; }
+  // NOLINTNEXTLINE(*-use-override): only a newer Beast has this function
+  void on_trailer_field_impl(http::field, beast::string_view, beast::string_view, Error&) {}
 
   std::size_t target_bytes_max_;
   RequestHead& head_;

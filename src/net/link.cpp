@@ -132,10 +132,10 @@ Link::Impl::Impl(Loop& on, Stream connection, std::string from, const LinkLimits
 }
 
 void Link::Impl::limit_acknowledgement(Duration time) {
-  using UserTimeout = asio::detail::socket_option::integer<IPPROTO_TCP, TCP_USER_TIMEOUT>;
-  Error ignored;  // the connection may have just ended
   const auto ms = static_cast<int>(time / std::chrono::milliseconds{1});
-  stream.next_layer().socket().set_option(UserTimeout{ms}, ignored);
+  // That fails if the connection has just ended.
+  setsockopt(stream.next_layer().socket().native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms,
+             sizeof ms);
 }
 
 void Link::Impl::read() {

@@ -41,7 +41,7 @@ bool is_unit(const Unit& unit, std::string_view name) {
 }
 
 WireError no_duration(std::string_view text, std::string_view why) {
-  return WireError{quoted(text) + " is no duration: " + std::string{why}};
+  return WireError{wire::quoted(text) + " is no duration: " + std::string{why}};
 }
 
 std::string padded(auto number, std::size_t width) {
@@ -90,7 +90,7 @@ std::expected<Duration, WireError> parse_duration(std::string_view text) {
     }
     return count * unit.length + *more;
   }
-  return std::unexpected(no_duration(text, "the unit " + quoted(name) +
+  return std::unexpected(no_duration(text, "the unit " + wire::quoted(name) +
                                                " is not known; write one number and us, ms, s, m, "
                                                "h or d, as in 1.5s"));
 }
@@ -123,7 +123,7 @@ std::expected<WallTime, WireError> parse_time(std::string_view text) {
   constexpr std::string_view form = "0000-00-00T00:00:00.000Z";
   const auto refused = [&] {
     return std::unexpected(
-        WireError{quoted(text) + " is no time: the form is 2026-11-24T00:06:11.123Z"});
+        WireError{wire::quoted(text) + " is no time: the form is 2026-11-24T00:06:11.123Z"});
   };
   if (text.size() != form.size()) return refused();
   for (std::size_t i = 0; i < form.size(); ++i) {

@@ -15,7 +15,7 @@ namespace duckduckgoose::wire::json {
 
 namespace {
 
-using boost::json::error_code;
+using boost::system::error_code;
 using boost::json::string_view;
 
 /// Builds the tree in few pieces of memory, because a frame has some dozen values. If an object has
@@ -163,7 +163,7 @@ std::expected<boost::json::value, WireError> parse(std::string_view text, std::s
   boost::json::value tree = parser.handler().stack.release();
   if (keys_in(tree) < parser.handler().keys) {
     return std::unexpected(
-        WireError{"the key " + quoted(key_twice_in(text)) + " stands twice in one object"});
+        WireError{"the key " + wire::quoted(key_twice_in(text)) + " stands twice in one object"});
   }
   return tree;
 }

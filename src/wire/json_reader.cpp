@@ -26,7 +26,8 @@ bool Reader::read_integer(const boost::json::value& from, std::uint64_t max, std
     const char* const end = text.data() + text.size();
     std::uint64_t number = 0;
     const auto [rest, failure] = std::from_chars(text.data(), end, number);
-    if (failure != std::errc{} || rest != end) return fail(quoted(text) + " is no whole number");
+    if (failure != std::errc{} || rest != end)
+      return fail(wire::quoted(text) + " is no whole number");
     return read_integer(boost::json::value(number), max, to);
   }
   if (from.is_double()) return fail("must be a whole number below 2^53, without exponent");

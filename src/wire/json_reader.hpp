@@ -166,7 +166,7 @@ bool Reader::read_as(const boost::json::value& from, E& to) {
   if (!from.is_string()) return fail("must be a word");
   const std::string_view word{from.get_string()};
   if (word_value(word, to)) return true;
-  if (!unknown_word<E>) return fail("the word " + quoted(word) + " is not known");
+  if (!unknown_word<E>) return fail("the word " + wire::quoted(word) + " is not known");
   to = *unknown_word<E>;
   return true;
 }

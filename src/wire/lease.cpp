@@ -9,7 +9,7 @@ namespace duckduckgoose::wire {
 namespace {
 
 const boost::json::value* value_at(const boost::json::value& tree, std::string_view path) {
-  boost::json::error_code ignored;
+  boost::system::error_code ignored;
   return tree.find_pointer({path.data(), path.size()}, ignored);
 }
 

@@ -65,7 +65,7 @@ std::expected<NameStatus, WireError> parse_status_of(std::string_view name, std:
 
 std::optional<std::string> flaw_in(const SharedName& name) {
   if (names::is_name(name.name)) return std::nullopt;
-  return "name: " + quoted(name.name) + " breaks the rule for names";
+  return "name: " + wire::quoted(name.name) + " breaks the rule for names";
 }
 
 std::string trouble_with(const SharedName& name) {

@@ -42,7 +42,7 @@ std::optional<WireError> misspelt_node(std::string_view json, std::string_view k
   if (has_key(json, key)) return std::nullopt;
   const std::string typed = in_small_letters(json);
   if (!has_key(typed, "to") && !has_key(typed, "node")) return std::nullopt;
-  return WireError{"names a node, but not with the key " + quoted(key)};
+  return WireError{"names a node, but not with the key " + wire::quoted(key)};
 }
 
 }  // namespace

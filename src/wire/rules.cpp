@@ -43,7 +43,7 @@ bool is_printable(std::string_view text) {
 
 Flaw flaw_in_word(std::string_view key, std::string_view text, std::size_t bytes_max) {
   return unless(!text.empty() && text.size() <= bytes_max && is_printable(text),
-                std::string{key} + ": " + quoted(text) + " is not 1 to " +
+                std::string{key} + ": " + wire::quoted(text) + " is not 1 to " +
                     std::to_string(bytes_max) + " printable ASCII characters without blanks");
 }
 
@@ -59,12 +59,12 @@ bool has_control_characters(std::string_view text) {
 }
 
 Flaw flaw_in_because(std::string_view text) {
-  return first_of(
-      {unless(!text.empty() && text.size() <= because_bytes_max,
-              "because: " + std::to_string(text.size()) + " bytes are not 1 to " +
-                  std::to_string(because_bytes_max)),
-       unless(!has_control_characters(text),
-              "because: " + quoted(text) + " has a control character, such as the end of a line")});
+  return first_of({unless(!text.empty() && text.size() <= because_bytes_max,
+                          "because: " + std::to_string(text.size()) + " bytes are not 1 to " +
+                              std::to_string(because_bytes_max)),
+                   unless(!has_control_characters(text),
+                          "because: " + wire::quoted(text) +
+                              " has a control character, such as the end of a line")});
 }
 
 Flaw flaw_in_voters(std::int64_t voters) {
@@ -92,7 +92,7 @@ Flaw flaw_in_body(std::string_view body) {
 
 Flaw flaw_in_name(const std::string& name) {
   if (names::is_name(name)) return {};
-  return "name: " + quoted(name) + " is not 1 to " + std::to_string(names::name_bytes_max) +
+  return "name: " + wire::quoted(name) + " is not 1 to " + std::to_string(names::name_bytes_max) +
          " letters, digits, '.', '_' or '-', or does not begin with a letter or a digit";
 }
 
@@ -175,9 +175,9 @@ Flaw flaw_in(const Invite& invite) { return flaw_in_address(invite.address); }
 Flaw flaw_in(const Call& call) {
   constexpr std::array<std::string_view, 3> methods{"GET", "POST", "DELETE"};
   return first_of({unless(std::ranges::find(methods, call.method) != methods.end(),
-                          "method: " + quoted(call.method) + " is not GET, POST or DELETE"),
+                          "method: " + wire::quoted(call.method) + " is not GET, POST or DELETE"),
                    unless(call.target.starts_with('/') && call.target.size() <= target_bytes_max,
-                          "target: " + quoted(call.target) + " is not '/' and up to " +
+                          "target: " + wire::quoted(call.target) + " is not '/' and up to " +
                               std::to_string(target_bytes_max) + " bytes in all"),
                    flaw_in_body(call.body)});
 }

@@ -61,7 +61,7 @@ std::expected<Status, WireError> parse_status(std::string_view json) {
 std::optional<std::string> flaw_in(const Figures& figures) {
   for (const auto& all : {figures.names, figures.ill_names}) {
     const auto wrong = std::ranges::find_if_not(all, names::is_name);
-    if (wrong != all.end()) return quoted(*wrong) + " breaks the rule for names";
+    if (wrong != all.end()) return wire::quoted(*wrong) + " breaks the rule for names";
   }
   return std::nullopt;
 }

@@ -367,6 +367,14 @@ def no_macros(tree):
 
 
 @rule
+def no_private_interface(tree):
+    for path, lines in tree.cpp(*HOMES):
+        for number, line in enumerate(lines, 1):
+            if re.search(r"\bdetail::|namespace detail|#include <.*(detail/|-inl\.h)", line):
+                yield path, number, "a private interface of a library, which changes at any time"
+
+
+@rule
 def no_friends_and_no_shared_owners(tree):
     for path, lines in tree.cpp(*HOMES):
         if folder_of(path) in NO_SHARING:

@@ -60,6 +60,7 @@ BREAKS = [
     ("links_lead_somewhere", "docs/votes.md", "# Votes\n\n[absent](votes.md#absent)\n"),
     ("links_lead_somewhere", "src/raft/vote.cpp", "// docs/absent.md says why\n"),
     ("no_path_of_one_machine", "scripts/build", "cd /ro" + "ot/duck\n"),
+    ("no_private_interface", "src/raft/vote.cpp", "using Option = asio::detail::option;\n"),
     ("no_macros", "src/raft/vote.cpp", "#define VOTE 1\n"),
     ("no_friends_and_no_shared_owners", "src/raft/vote.cpp", "std::shared_ptr<int> shared;\n"),
     ("no_friends_and_no_shared_owners", "src/raft/vote.cpp", "  friend class Test;\n"),

@@ -1,6 +1,7 @@
 #include "cli/ask/status_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

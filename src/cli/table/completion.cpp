@@ -1,6 +1,7 @@
 #include "cli/table/completion.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/commands/commands.hpp"
 #include "cli/table/table.hpp"

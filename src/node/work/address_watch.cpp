@@ -1,6 +1,7 @@
 #include "node/work/address_watch.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/socket.h>
 
 #include <atomic>
