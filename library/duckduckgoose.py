@@ -29,7 +29,10 @@ class _Options(ctypes.Structure):
                 ("reserved", ctypes.c_ssize_t * 4)]
 
 
-_library = ctypes.CDLL("libduckduckgoose.so.0", use_errno=True)
+# pip puts the C library beside this file. Otherwise it is that of the system.
+_beside = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libduckduckgoose.so")
+_is_packaged = __file__.endswith("__init__.py") and os.path.exists(_beside)
+_library = ctypes.CDLL(_beside if _is_packaged else "libduckduckgoose.so.0", use_errno=True)
 _library.ddg_join.restype = ctypes.c_void_p
 for _name, *_types in (("join", ctypes.c_char_p, ctypes.POINTER(_Options)),
                        ("wait", ctypes.c_void_p, ctypes.c_int, ctypes.POINTER(ctypes.c_uint64)),

@@ -13,3 +13,4 @@ foreach(name examples programs turns warm)
   ddg_add_process_test(library.${name} ${name}_test.py LABEL slow
     ARGS $<TARGET_FILE:duckduckgoose> $<TARGET_FILE:duckduckgoose_library>)
 endforeach()
+ddg_add_process_test(library.pip pip_test.py LABEL slow)
