@@ -1,8 +1,19 @@
 cmake_minimum_required(VERSION 3.25)
+
+# Without a word from the user this builds the program as it is released. CXXFLAGS and LDFLAGS count.
+set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, RelWithDebInfo, Debug or None")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG" CACHE STRING "Flags of the C++ compiler for Release")
+set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile several files as one, which takes half the time")
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 16 CACHE STRING "So many files are compiled as one")
+set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON CACHE BOOL "The installed program finds its OpenSSL")
+
 project(duckduckgoose VERSION 0.1.0 LANGUAGES C CXX)
 
-option(DDG_TESTS "Build the tests" ON)
+option(BUILD_TESTING "The usual name of DDG_TESTS" OFF)
+option(DDG_TESTS "Build the quick tests and the simulator" ${BUILD_TESTING})
 option(DDG_UNIT_TESTS "Build the tests of parts too, not only those of whole programs" ON)
+option(DDG_ALL_TESTS "Add the slow tests, which need root and scripts/bootstrap" OFF)
+option(DDG_WERROR "Take warnings for errors" OFF)
 set(DDG_SANITIZE "" CACHE STRING "Sanitizers for everything, as -fsanitize= takes them")
 
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -22,9 +33,14 @@ include(folders)
 
 add_subdirectory(src)
 add_subdirectory(packaging)
-add_subdirectory(simulator)
+
+# Only developers need these programs, so they are built by their names, or with the tests.
+if(NOT DDG_TESTS)
+  set(by_name EXCLUDE_FROM_ALL)
+endif()
+add_subdirectory(simulator ${by_name})
 if(NOT DDG_SANITIZE)
-  add_subdirectory(bench)
+  add_subdirectory(bench ${by_name})
 endif()
 
 if(DDG_TESTS)

@@ -3,20 +3,33 @@
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and a scanned file is never joined to others.
 
-find_program(DDG_CCACHE ccache)
-mark_as_advanced(DDG_CCACHE)
+option(DDG_FAST_TOOLS "Use ccache and lld, if they are there" OFF)
+if(DDG_FAST_TOOLS)
+  find_program(DDG_CCACHE ccache)
+  find_program(DDG_LLD ld.lld)
+  mark_as_advanced(DDG_CCACHE DDG_LLD)
+endif()
 if(DDG_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/cached_compiler ${PROJECT_SOURCE_DIR})
 endif()
 
 find_package(Threads REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED)
+find_package(fmt 9 REQUIRED)
+find_package(CLI11 2.1 REQUIRED)
+find_package(OpenSSL 3.0 REQUIRED)
 
+# All targets find the same headers, wherever the libraries lie, because they share precompiled
+# ones. tests/tidy/tree.py says which folder may include which library.
 add_library(ddg_options INTERFACE)
 target_include_directories(ddg_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
-target_link_libraries(ddg_options INTERFACE Threads::Threads)
+target_include_directories(ddg_options SYSTEM INTERFACE ${OPENSSL_INCLUDE_DIR})
+target_link_libraries(ddg_options INTERFACE Threads::Threads Boost::headers fmt::fmt-header-only)
 target_compile_options(ddg_options INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wcast-qual -Wformat=2 -Werror
+  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wcast-qual -Wformat=2
+  $<$<BOOL:${DDG_WERROR}>:-Werror>
   $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor -Wold-style-cast -Woverloaded-virtual>)
 
 # No program names the folder of the clone. cached_compiler has the same option.
@@ -51,10 +64,11 @@ if(DDG_SANITIZE)
     -fsanitize=${DDG_SANITIZE} -fno-sanitize=vptr,object-size -fno-sanitize-recover=all
     -fno-omit-frame-pointer)
   target_link_options(ddg_options INTERFACE -fsanitize=${DDG_SANITIZE})
+else()
+  target_compile_options(ddg_options INTERFACE -ffunction-sections -fdata-sections)
+  target_link_options(ddg_options INTERFACE LINKER:--gc-sections LINKER:--as-needed)
 endif()
 
-find_program(DDG_LLD ld.lld)
-mark_as_advanced(DDG_LLD)
 if(DDG_LLD)
   target_link_options(ddg_options INTERFACE -fuse-ld=lld)
 endif()
@@ -65,9 +79,12 @@ link_libraries(ddg_options)
 # uses those of OTHER, which must have the same compiler options and an own call of this function.
 # Each file still includes all headers that it needs. The preset `tidy` compiles without this
 # function, to check that.
+#
+# No file needs <iomanip>. But newer standard libraries include it in <chrono>, and then a call of
+# our own quoted() may find std::quoted. With this header our older one has that error, too.
 set(ddg_common_headers
-  <algorithm> <array> <chrono> <cstdint> <expected> <functional> <map> <memory> <optional> <ranges>
-  <set> <span> <string> <string_view> <utility> <variant> <vector>)
+  <algorithm> <array> <chrono> <cstdint> <expected> <functional> <iomanip> <map> <memory> <optional>
+  <ranges> <set> <span> <string> <string_view> <utility> <variant> <vector>)
 function(ddg_precompile name)
   cmake_parse_arguments(arg "" "FROM" "" ${ARGN})
   if(arg_FROM)

@@ -59,10 +59,12 @@ endfunction()
 # start before the tests that compute.
 function(ddg_add_process_test name script)
   cmake_parse_arguments(arg "" "LABEL;TIMEOUT" "ARGS" LABEL quick TIMEOUT 900 ${ARGN})
-  # The Python of Debian, because Debian's modules belong to it.
   add_test(NAME ${name} COMMAND
-    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${arg_ARGS})
+    ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${arg_ARGS})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL} COST 100)
+  if(arg_LABEL STREQUAL "slow" AND NOT DDG_ALL_TESTS)
+    set_tests_properties(${name} PROPERTIES DISABLED TRUE)
+  endif()
 endfunction()
 
 # ddg_add_fuzzer(NAME SOURCE LIB...)

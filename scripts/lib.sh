@@ -35,6 +35,24 @@ jobs_that_fit() {
   echo $((cores < by_memory ? cores : by_memory))
 }
 
+generator() { if command -v ninja >/dev/null; then echo Ninja; else echo 'Unix Makefiles'; fi; }
+
+# Reads the output of a build, and says each tenth of its way.
+show_progress() {
+  local line percent shown=0
+  while IFS= read -r line; do
+    if [[ $line =~ ^\[([0-9]+)/([0-9]+)\] ]]; then
+      percent=$((100 * BASH_REMATCH[1] / BASH_REMATCH[2]))
+    elif [[ $line =~ ^\[\ *([0-9]+)%\] ]]; then
+      percent=${BASH_REMATCH[1]}
+    fi
+    if ((${percent:-0} / 10 > shown / 10 && percent < 100)); then
+      say "  $percent % built after $SECONDS s"
+      shown=$percent
+    fi
+  done
+}
+
 # Differs as soon as somebody else has configured build/PRESET: by hand, in an editor, or before the
 # folder was moved.
 fingerprint() { { pwd -P && cat CMakePresets.json "build/$1/CMakeCache.txt"; } 2>&1 | sha256sum; }
@@ -62,7 +80,7 @@ configure() {
   if is_configured "$1" && [[ $(head -n 1 "$mark") == "$*" ]]; then fresh=(); fi
   rm -f "$mark"
   forget_other_versions "$1"
-  cmake --preset "$@" "${fresh[@]}" || return
+  cmake --preset "$@" -G "$(generator)" "${fresh[@]}" || return
   printf '%s\n' "$*" "$(fingerprint "$1")" >"$mark"
 }
 
@@ -88,6 +106,9 @@ build_preset() (
   cmake --build --preset "$preset" --parallel "$(jobs_that_fit)" "${targets[@]}"
 )
 
+# A warning of the user's compiler must not stop the user's build.
+for_users=(-DDDG_WERROR=OFF -DDDG_ALL_TESTS=OFF)
+
 # build_programs PRESET TARGET...: builds programs for users, without the packages that the tests
 # need. Tests that are configured stay so, because a scripts/test in another terminal may be about
 # to run them.
@@ -99,9 +120,9 @@ build_programs() {
   if ! (
     lock "$preset" || exit
     forget_other_versions "$preset"
-    is_configured "$preset" || configure "$preset" -DDDG_TESTS=OFF || exit
+    is_configured "$preset" || configure "$preset" "${for_users[@]}" -DDDG_TESTS=OFF || exit
     cmake --build --preset "$preset" --parallel "$(jobs_that_fit)" --target "$@"
-  ) >"$log" 2>&1; then
+  ) 2>&1 | tee "$log" | show_progress; then
     tail -n 40 "$log" >&2
     die "the build failed; all of its output lies in $log"
   fi

@@ -1,4 +1,6 @@
 find_package(GTest 1.12 REQUIRED)
+# The Python of the system comes first, because the modules of its packages belong to it.
+find_program(Python3_EXECUTABLE python3 HINTS /usr/bin REQUIRED)
 
 file(GLOB present CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
 list(TRANSFORM present REPLACE "/CMakeLists.txt" "")
@@ -10,6 +12,10 @@ elseif(DDG_SANITIZE)
   list(REMOVE_ITEM present mutants)
 else()
   list(REMOVE_ITEM present fuzz tidy)
+endif()
+
+if(NOT DDG_ALL_TESTS)
+  list(REMOVE_ITEM present fuzz mutants packaging page tidy versions)
 endif()
 
 # The mutants build the tests of other folders again.

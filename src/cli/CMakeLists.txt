@@ -1,5 +1,3 @@
-find_package(CLI11 2.1 REQUIRED)
-
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/(main|static_names).cpp")
 add_library(ddg_cli STATIC ${sources})
@@ -14,11 +12,28 @@ target_compile_options(ddg_cli PRIVATE $<$<CONFIG:Release>:-Os>)
 add_executable(duckduckgoose main.cpp)
 target_link_libraries(duckduckgoose PRIVATE ddg_cli)
 
-if(NOT DDG_SANITIZE)
-  target_link_options(duckduckgoose PRIVATE -static-libstdc++ -static-libgcc)
+if(DDG_SANITIZE)
+  return()
+endif()
 
-  # The same program for systems that have other libraries, or none.
-  add_executable(duckduckgoose-static main.cpp static_names.cpp)
-  target_link_libraries(duckduckgoose-static PRIVATE ddg_cli)
-  target_link_options(duckduckgoose-static PRIVATE -static-pie)
+# A shared libstdc++ would cost each process a megabyte. Some systems have no other one.
+include(CheckLinkerFlag)
+check_linker_flag(CXX "-static-libstdc++;-static-libgcc" DDG_HAS_STATIC_LIBSTDCXX)
+if(DDG_HAS_STATIC_LIBSTDCXX)
+  target_link_options(duckduckgoose PRIVATE -static-libstdc++ -static-libgcc)
+endif()
+
+# The same program for systems that have other libraries, or none.
+add_executable(duckduckgoose-static main.cpp static_names.cpp)
+target_link_libraries(duckduckgoose-static PRIVATE ddg_cli)
+target_link_options(duckduckgoose-static PRIVATE -static-pie)
+if(NOT (DDG_TESTS AND DDG_ALL_TESTS))
+  set_target_properties(duckduckgoose-static PROPERTIES EXCLUDE_FROM_ALL TRUE)
+endif()
+# The OpenSSL of Debian 13 can compress, and a static library does not bring what it needs.
+find_library(DDG_ZLIB libz.a)
+find_library(DDG_ZSTD libzstd.a)
+mark_as_advanced(DDG_ZLIB DDG_ZSTD)
+if(OPENSSL_VERSION VERSION_GREATER_EQUAL 3.2 AND DDG_ZLIB AND DDG_ZSTD)
+  target_link_libraries(duckduckgoose-static PRIVATE ssl crypto z zstd)
 endif()

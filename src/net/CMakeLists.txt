@@ -1,18 +1,15 @@
-find_package(Boost 1.81 REQUIRED)
-find_package(fmt REQUIRED)  # its headers: fmt.cpp has the functions
-
 # Beast is included by http_parser.cpp and link.cpp alone: it takes a minute of compiling elsewhere.
 
 # All that needs no socket: for the fuzz targets, and for nodes in the simulator.
 add_library(ddg_http STATIC
-  address.cpp browser_rules.cpp fmt.cpp http.cpp http_parser.cpp http_text.cpp redial.cpp)
-target_link_libraries(ddg_http PUBLIC ddg_raft ddg_wire PRIVATE Boost::headers)
+  address.cpp browser_rules.cpp http.cpp http_parser.cpp http_text.cpp redial.cpp)
+target_link_libraries(ddg_http PUBLIC ddg_raft ddg_wire)
 
 add_library(ddg_net STATIC
   connect.cpp crowd.cpp dialer.cpp exchange.cpp here.cpp link.cpp local.cpp loop.cpp packets.cpp
   resolver.cpp server.cpp session.cpp stream.cpp)
 target_link_libraries(ddg_net
-  PUBLIC ddg_http ddg_raft ddg_os ddg_trust ddg_wire PRIVATE Boost::headers)
+  PUBLIC ddg_http ddg_raft ddg_os ddg_trust ddg_wire)
 if(DDG_SANITIZE MATCHES address)
   target_compile_definitions(ddg_net PRIVATE DDG_FINDS_LEAKS)
 endif()

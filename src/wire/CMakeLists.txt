@@ -1,5 +1,3 @@
-find_package(Boost 1.81 REQUIRED)
-
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_library(ddg_wire STATIC ${sources})
-target_link_libraries(ddg_wire PUBLIC ddg_names ddg_raft PRIVATE Boost::headers)
+target_link_libraries(ddg_wire PUBLIC ddg_names ddg_raft)

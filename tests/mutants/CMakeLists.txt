@@ -18,7 +18,7 @@ list(TRANSFORM sources PREPEND ${woven_dir}/ OUTPUT_VARIABLE woven)
 list(APPEND woven ${woven_dir}/mutant.hpp)  # the names of all mutants
 add_custom_command(
   OUTPUT ${woven}
-  COMMAND /usr/bin/python3 ${weave} ${listing} ${PROJECT_SOURCE_DIR}/src ${woven_dir} ${sources}
+  COMMAND ${Python3_EXECUTABLE} ${weave} ${listing} ${PROJECT_SOURCE_DIR}/src ${woven_dir} ${sources}
   DEPENDS ${weave} ${listing} ${originals}
   COMMENT "Weaving the mutants"
   VERBATIM)
@@ -144,6 +144,6 @@ foreach(name elector runner node os net cli)
 endforeach()
 
 # With a mutant its tests must fail. Without one they must pass: mutants.none above.
-execute_process(COMMAND /usr/bin/python3 -B ${weave} ${listing}
+execute_process(COMMAND ${Python3_EXECUTABLE} -B ${weave} ${listing}
   OUTPUT_VARIABLE tests COMMAND_ERROR_IS_FATAL ANY)
 cmake_language(EVAL CODE "${tests}")

@@ -1,5 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-
 foreach(name history overlap watch)
   add_test(NAME outside.${name}
     COMMAND ${Python3_EXECUTABLE} -B -m unittest ${name}_test

@@ -4,9 +4,9 @@ usage: bare.py README FOLDER [NAME]; needs root, debootstrap and Debian's packag
 
 A machine is a folder of FOLDER with the base system, its own mounts and its own processes. It has
 the network of this system, to install packages. It gets a copy of the sources, without git, in a
-folder whose name has a blank. The first machine belongs to root, who types the commands in the
-order of the README, and then the first ones once more. On the second machine a user with sudo types
-them the other way round.
+folder whose name has a blank. The first machine has Debian 13 and belongs to root, who types the
+commands in the order of the README, and then the first ones once more. On the second machine, with
+Debian 12, a user with sudo types them the other way round.
 
 Both machines take packages and compiled files from FOLDER/cache. So everything is downloaded and
 compiled once, also if an earlier run was interrupted. Remove that folder to measure what a user
@@ -72,15 +72,15 @@ def processor_seconds():
 
 
 class Machine:
-    def __init__(self, name):
+    def __init__(self, name, suite):
         self.root = FOLDER / name
         shutil.rmtree(self.root, ignore_errors=True)
         debian.output_of("debootstrap", "--variant=minbase", f"--cache-dir={FOLDER / 'cache/base'}",
-                         debian.SUITE, str(self.root), debian.mirror())
+                         suite, str(self.root), debian.mirror())
         (self.root / "var/cache/ccache").mkdir()
         (self.root / "etc/ccache.conf").write_text("cache_dir = /var/cache/ccache\numask = 000\n")
         apt = self.root / "etc/apt"
-        (apt / "sources.list").write_text(debian.sources_list())
+        (apt / "sources.list").write_text(debian.sources_list().replace(debian.SUITE, suite))
         (apt / "apt.conf.d/proxies").write_text(debian.proxies())
         shutil.copy("/etc/resolv.conf", self.root / "etc")
         (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost {socket.gethostname()}\n")
@@ -115,10 +115,10 @@ class Bare(unittest.TestCase):
             self.assertEqual(code, 0, f"{command}: see {machine.root}.log")
 
     def test_root_types_them_in_order(self):
-        self.follow(Machine("root"), "root", commands() + commands()[:2])
+        self.follow(Machine("root", "trixie"), "root", commands() + commands()[:2])
 
     def test_user_types_them_backwards(self):
-        machine = Machine("user")
+        machine = Machine("user", "bookworm")
         self.assertEqual(machine.run("bash", "-euc", ADD_USER), 0)
         self.follow(machine, "anna",
                     [it.replace("apt ", "sudo apt ") for it in reversed(commands())])

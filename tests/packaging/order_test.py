@@ -50,7 +50,7 @@ endforeach()
 # The steps bootstrap, clang-tidy, chaos, nodes with and without names, stores, and leftovers, three
 # builds, and the tests of dev, release and tsan.
 ALL_PASSED = f"{7 + 3 + (2 + 1 + 2)} passed, 0 failed"
-# The steps bootstrap and leftovers, one build, and the tests of dev.
+# The steps bootstrap and leftovers, one build, and the tests with those of parts.
 QUICK_PASSED = f"{2 + 1 + 2} passed, 0 failed"
 OTHER_SETTINGS = ("-DDDG_TESTS=OFF", "-DDDG_UNIT_TESTS=ON", "-DDDG_SANITIZE=address",
                   "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS=-DLEFT_BEHIND")
@@ -122,6 +122,34 @@ class Clone(unittest.TestCase):
         self.run_it("cmake", "--preset", "release")
         self.run_it("cmake", "--build", "--preset", "release")
         self.assertIn("out of 1\n", self.call("ctest", "--preset", "release").stdout)
+
+    def test_warning_stops_only_our_own_build(self):
+        with open(self.root / "src/main.cpp", "a", encoding="ascii") as source:
+            source.write("static int unused;\n")
+        self.run_demo()
+        self.run_quick_tests()
+        self.make_package()
+        self.assertIn("-Werror=unused-variable", self.call("scripts/build").stdout)
+
+    def test_is_an_ordinary_project_that_takes_the_flags_of_a_distribution(self):
+        flags = "env", "CXXFLAGS=-DLEFT_BEHIND", "LDFLAGS=-Wl,-z,origin"
+        self.run_it(*flags, "cmake", "-B", "flags")
+        self.assertIn("set by an earlier command", self.call("cmake", "--build", "flags").stderr)
+        self.assertIn("-z,origin", next(self.root.glob("flags/src/**/link.txt")).read_text())
+        self.run_it("cmake", "-B", "plain", "-DBUILD_TESTING=ON")
+        self.run_it("cmake", "--build", "plain")
+        self.assertIn("0 tests failed out of 2", self.call("ctest", "--test-dir", "plain").stdout)
+        self.run_it("cmake", "--install", "plain", "--prefix", "there")
+        self.assertEqual(self.run_it("there/bin/duckduckgoose", "hi"), "duckduckgoose 0.1.0 hi")
+
+    def test_goes_on_or_names_what_is_missing_on_another_linux(self):
+        (self.root / "os-release").write_text("ID=fedora\nVERSION_ID=43\n")
+        elsewhere = "env", "DDG_OS_RELEASE=./os-release"
+        self.assertEqual(self.run_it(*elsewhere, "scripts/test"), QUICK_PASSED)
+        (self.root / "hide.cmake").write_text("set(CMAKE_DISABLE_FIND_PACKAGE_CLI11 ON)\n")
+        done = self.call(*elsewhere, f"CMAKE_TOOLCHAIN_FILE={self.root}/hide.cmake", "scripts/demo")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "newer ones: CLI11 2.1.\n.*install cli11-devel\n.*-S cli11\n")
 
     def test_can_be_moved(self):
         self.run_demo()

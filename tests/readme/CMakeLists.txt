@@ -1,5 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-
 add_test(NAME readme.readme_test COMMAND ${Python3_EXECUTABLE} -B readme_test.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(readme.readme_test PROPERTIES TIMEOUT 60 LABELS quick)

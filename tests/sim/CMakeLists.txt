@@ -29,6 +29,8 @@ else()
   add_sim_test(stores quick 600 stores --seeds 500 --from 100001)
   add_sim_test(chaos quick 600 chaos --seeds 2000 --from 100001)
   add_sim_test(chaos_names quick 600 chaos --names --seeds 600 --from 100001)
+endif()
+if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 600 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
   set_tests_properties(sim.graphs PROPERTIES COST 200)  # takes longest: is begun first

@@ -1,5 +1,4 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-find_program(DDG_CLANG_FORMAT clang-format REQUIRED)
+find_program(DDG_CLANG_FORMAT clang-format-19 REQUIRED)
 find_program(DDG_SHELLCHECK shellcheck REQUIRED)
 
 set(python ${Python3_EXECUTABLE} -B)

@@ -1,5 +1,3 @@
-find_package(OpenSSL 3.0 REQUIRED)
-
 ddg_add_tests(trust_tests
   SOURCES access_test.cpp certificate_test.cpp digest_test.cpp secret_file_test.cpp secret_test.cpp
     secret_watch_test.cpp tls_test.cpp

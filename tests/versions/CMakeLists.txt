@@ -9,15 +9,14 @@ set_source_files_properties(${originals} ${PROJECT_SOURCE_DIR}/src/wire/protocol
   TARGET_DIRECTORY ddg_wire ddg_node ddg_store PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_custom_command(
   OUTPUT ${woven}
-  COMMAND /usr/bin/python3 -B ${weave} ${PROJECT_SOURCE_DIR}/src ${woven_dir}
+  COMMAND ${Python3_EXECUTABLE} -B ${weave} ${PROJECT_SOURCE_DIR}/src ${woven_dir}
   DEPENDS ${weave} ${originals}
   COMMENT "Weaving the next release"
   VERBATIM)
 
-find_package(Boost 1.81 REQUIRED)
 add_executable(next_release next_release.cpp ${PROJECT_SOURCE_DIR}/src/cli/main.cpp ${woven})
 target_include_directories(next_release PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(next_release PRIVATE ddg_version ddg_cli Boost::headers)
+target_link_libraries(next_release PRIVATE ddg_version ddg_cli)
 set_source_files_properties(${woven}
   PROPERTIES COMPILE_OPTIONS -Wno-unused-parameter)  # the changes leave some unused
 set_target_properties(next_release PROPERTIES EXPORT_COMPILE_COMMANDS OFF)  # some are in two targets

@@ -16,7 +16,6 @@ add_dependencies(quick_tests wire_frames_tool)
 if(NOT DDG_UNIT_TESTS)
   return()
 endif()
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME wire.schema COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/schema_test.py
   $<TARGET_FILE:wire_frames_tool> ${PROJECT_SOURCE_DIR}/docs)
 set_tests_properties(wire.schema PROPERTIES TIMEOUT 600 LABELS quick)
