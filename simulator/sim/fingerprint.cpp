@@ -28,8 +28,10 @@ class Fingerprint {
   void see(std::uint64_t number) { hash_ = stirred(hash_ ^ number); }
   void see(bool flag) { see(std::uint64_t{flag}); }
   template <class Enum>
-  requires std::is_enum_v<Enum>
-  void see(Enum value) { see(static_cast<std::uint64_t>(value)); }
+    requires std::is_enum_v<Enum>
+  void see(Enum value) {
+    see(static_cast<std::uint64_t>(value));
+  }
   template <class Tag>
   void see(Strong<Tag> number) {
     see(number.value);
@@ -204,11 +206,8 @@ class Fingerprint {
 }  // namespace
 
 std::uint64_t fingerprint(const Raft& core, Instant now, const Renaming& names) {
-  return std::apply(
-      [&](const auto&... parts) {
-        return Fingerprint{names, now}.of(parts...);
-      },
-      core.state());
+  return std::apply([&](const auto&... parts) { return Fingerprint{names, now}.of(parts...); },
+                    core.state());
 }
 
 std::uint64_t fingerprint(const Message& message, const Renaming& names) {

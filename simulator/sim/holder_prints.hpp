@@ -64,7 +64,8 @@ class Print {
   void mix(std::uint64_t number) { sum_ = stirred(sum_ ^ number); }
 
   template <class T>
-  requires(std::integral<T> || std::is_enum_v<T>) void add_one(T value) {
+    requires(std::integral<T> || std::is_enum_v<T>)
+  void add_one(T value) {
     mix(static_cast<std::uint64_t>(value));
   }
   template <class Tag>
@@ -89,16 +90,16 @@ class Print {
     add(value.first, value.second);
   }
   template <class List>
-  requires requires(const List& it) {
-    it.begin();
-    it.size();
-  }
+    requires requires(const List& it) {
+      it.begin();
+      it.size();
+    }
   void add_one(const List& list) {
     mix(list.size());
     for (const auto& it : list) add_one(it);
   }
   template <class T>
-  requires requires(const T& it) { parts(it); }
+    requires requires(const T& it) { parts(it); }
   void add_one(const T& value) {
     std::apply([this](const auto&... members) { this->add(members...); }, parts(value));
   }

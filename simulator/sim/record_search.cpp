@@ -28,7 +28,7 @@ void replace(RecordState& state, const elector::Record& record) {
 }
 
 /// Somebody changes one word of the record.
-bool edit(RecordState& state, std::string elector::Record::*word, std::string value) {
+bool edit(RecordState& state, std::string elector::Record::* word, std::string value) {
   if (!state.store.record || state.store.record->holder.empty()) return false;
   elector::Record record = *state.store.record;
   record.*word = std::move(value);

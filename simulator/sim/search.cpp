@@ -12,7 +12,7 @@ namespace duckduckgoose::sim {
 namespace {
 
 /// The number in the tally that counts such moves. Null if they are not limited.
-std::uint8_t Tally::*counter_of(Move::Kind kind) {
+std::uint8_t Tally::* counter_of(Move::Kind kind) {
   switch (kind) {
     case Move::Kind::deliver:
     case Move::Kind::tick:
@@ -172,7 +172,7 @@ void Search::go_on_from(StateIndex index, std::size_t place) {
 void Search::try_move(StateIndex index, std::size_t place, Move move) {
   if (violation_) return;
   const State& state = states_[index];
-  std::uint8_t Tally::*const counter = counter_of(move.kind);
+  std::uint8_t Tally::* const counter = counter_of(move.kind);
   const bool is_edit = move.kind == Move::Kind::edit;  // limited by the list of edits
   if (counter != nullptr && !is_edit && state.tally.*counter >= world_.limits.*counter) return;
   auto next = after(state, place, move);
@@ -208,7 +208,7 @@ std::optional<Search::State> Search::after(const State& before, std::size_t plac
   }
   state.move = move;
   state.place = static_cast<std::uint8_t>(place);
-  if (std::uint8_t Tally::*const counter = counter_of(move.kind)) ++(state.tally.*counter);
+  if (std::uint8_t Tally::* const counter = counter_of(move.kind)) ++(state.tally.*counter);
   if (step->campaigns) ++state.tally.elections;
   if (step->violation && !violation_) violation_ = step->violation;
   check(before, state, place);

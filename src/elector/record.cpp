@@ -65,8 +65,7 @@ bool take(Record& record, std::string_view key, std::string_view value) {
 
 std::string word_of(std::string_view text) {
   std::string word{text.substr(0, word_bytes_max)};
-  std::ranges::replace_if(
-      word, [](char c) { return !is_permitted(c); }, '-');
+  std::ranges::replace_if(word, [](char c) { return !is_permitted(c); }, '-');
   return word;
 }
 

@@ -191,7 +191,7 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
 
   /// Another process may have put its own socket there.
   [[nodiscard]] bool is_there() const {
-    struct stat now {};
+    struct stat now{};
     return lstat(path.c_str(), &now) == 0 && now.st_dev == device && now.st_ino == file;
   }
 
@@ -233,7 +233,7 @@ std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
     close(*other);
     return failed(EADDRINUSE);
   }
-  struct stat old {};
+  struct stat old{};
   if (lstat(path.c_str(), &old) == 0 && S_ISSOCK(old.st_mode)) unlink(path.c_str());
   const int fd = open_socket();
   if (fd < 0) return failed(errno);
@@ -241,7 +241,7 @@ std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
   if (bind(fd, any(*address), sizeof *address) != 0) return failed(errno);
   impl->path = path;
   auto server = std::make_unique<LocalServer>(impl);  // it removes the socket if more fails
-  struct stat made {};
+  struct stat made{};
   if (lstat(path.c_str(), &made) != 0) return failed(errno);
   impl->device = made.st_dev;
   impl->file = made.st_ino;
@@ -260,7 +260,7 @@ LocalServer::~LocalServer() {
 }
 
 std::optional<std::uint32_t> owner_of(const std::string& path) {
-  struct stat its {};
+  struct stat its{};
   if (stat(path.c_str(), &its) != 0 || its.st_uid == unknown_user()) return std::nullopt;
   return its.st_uid;
 }

@@ -112,7 +112,7 @@ Cgroup Cgroup::of_unit(std::string_view slice, const std::string& unit) {
 /// The C library does not know of this fork. In a process with more threads the child might wait
 /// for ever for a lock that another thread had.
 std::optional<pid_t> Cgroup::fork_into() const {
-  struct stat threads {};
+  struct stat threads{};
   constexpr nlink_t links_of_one = 3;  // a folder has two links, and one for each folder in it
   if (stat("/proc/self/task", &threads) != 0 || threads.st_nlink != links_of_one) return {};
   const Descriptor group{open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};

@@ -95,7 +95,7 @@ bool is_in_group_of(pid_t process, const std::string& run_id) {
 
 /// True if the one who has told of the run might kill this process itself.
 bool may_be_killed(pid_t process, const RunNote& note) {
-  struct stat its {};
+  struct stat its{};
   const std::string folder = "/proc/" + std::to_string(process);
   return note.teller.value_or(0) == 0 ||
          (stat(folder.c_str(), &its) == 0 && its.st_uid == *note.teller);

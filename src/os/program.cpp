@@ -36,7 +36,7 @@ bool is_ours_alone(std::string_view name) {
 }
 
 bool is_folder(const std::string& path) {
-  struct stat here {};
+  struct stat here{};
   return stat(path.c_str(), &here) == 0 && S_ISDIR(here.st_mode);
 }
 
@@ -272,7 +272,7 @@ void set_variable(std::vector<std::string>& entries, const std::string& name,
 }
 
 void add_unless_ignored(int signal, sigset_t& set) {
-  struct sigaction now {};
+  struct sigaction now{};
   const bool is_ignored = sigaction(signal, nullptr, &now) == 0 && now.sa_handler == SIG_IGN;
   if (!is_ignored) sigaddset(&set, signal);
 }

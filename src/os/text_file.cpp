@@ -14,7 +14,7 @@ namespace duckduckgoose::os {
 std::expected<TextFile, int> read_text_file(const std::string& path, std::size_t bytes_max) {
   // With O_NONBLOCK a pipe cannot stop this process until another one writes to it.
   const Descriptor file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)};
-  struct stat found {};
+  struct stat found{};
   if (!file.is_open() || fstat(file.get(), &found) != 0) return std::unexpected(errno);
   if (!S_ISREG(found.st_mode)) return std::unexpected(0);
   const bool is_ours = found.st_uid == 0 || found.st_uid == geteuid();

@@ -14,10 +14,10 @@ namespace duckduckgoose::os {
 /// An address that moves between machines, and the interface that gets it. The functions below need
 /// CAP_NET_ADMIN and CAP_NET_RAW.
 struct VirtualAddress {
-  std::string text{};        ///< "10.0.0.5"
-  std::string interface {};  ///< "eth0"
-  int family = 0;            ///< AF_INET or AF_INET6.
-  std::string bytes{};       ///< 4 or 16 bytes in network order.
+  std::string text{};       ///< "10.0.0.5"
+  std::string interface{};  ///< "eth0"
+  int family = 0;           ///< AF_INET or AF_INET6.
+  std::string bytes{};      ///< 4 or 16 bytes in network order.
   /// The prefix of the network to which the address brings a route: 24 in "10.0.0.5/24@eth0". None:
   /// it brings no route.
   std::optional<int> prefix{};

@@ -115,14 +115,14 @@ struct Effects {
 
 /// The functions that perform() needs of its host. Only `persist` may fail.
 template <class H>
-concept Host = requires(H& host, const Tenure& tenure, const Record& record,
-                        const Effects& effects) {
-  typename H::Error;
-  { host.withdraw(tenure) } -> std::same_as<void>;
-  { host.persist(record) } -> std::same_as<std::expected<void, typename H::Error>>;
-  { host.send(effects) } -> std::same_as<void>;
-  { host.announce(effects) } -> std::same_as<void>;
-};
+concept Host =
+    requires(H& host, const Tenure& tenure, const Record& record, const Effects& effects) {
+      typename H::Error;
+      { host.withdraw(tenure) } -> std::same_as<void>;
+      { host.persist(record) } -> std::same_as<std::expected<void, typename H::Error>>;
+      { host.send(effects) } -> std::same_as<void>;
+      { host.announce(effects) } -> std::same_as<void>;
+    };
 
 /// Carries out the effects of one step in the only safe order: withdraw, persist, send, announce.
 /// If the disk refuses, nothing is sent: if an unsaved vote left the node, the node could vote

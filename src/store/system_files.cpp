@@ -54,7 +54,7 @@ int flags_of(Mode mode) {
 /// and must read what root has written with `duckduckgoose recover`. Some file systems refuse this;
 /// then the file stays root's.
 void give_to_owner(int directory, int file) {
-  struct stat found {};
+  struct stat found{};
   if (::geteuid() != 0 || ::fstat(directory, &found) != 0) return;
   std::ignore = ::fchown(file, found.st_uid, found.st_gid);
 }
@@ -62,7 +62,7 @@ void give_to_owner(int directory, int file) {
 /// Root must not follow a link that the owner of the directory has put there: the command of the
 /// goose runs as that user, and could have root write into any file.
 int flags_for_writing(int directory) {
-  struct stat found {};
+  struct stat found{};
   const bool is_of_others =
       ::geteuid() == 0 && ::fstat(directory, &found) == 0 && found.st_uid != 0;
   return is_of_others ? O_NOFOLLOW : 0;
@@ -130,13 +130,13 @@ Result<void> SystemFiles::sync(Handle handle) { return done(::fsync(number(handl
 Result<void> SystemFiles::sync_data(Handle file) { return done(::fdatasync(number(file))); }
 
 Result<Status> SystemFiles::status(Handle file) {
-  struct stat found {};
+  struct stat found{};
   const int result = ::fstat(number(file), &found);
   return status_of(result, found);
 }
 
 Result<Status> SystemFiles::status(Handle directory, const std::string& name) {
-  struct stat found {};
+  struct stat found{};
   const int result = ::fstatat(number(directory), name.c_str(), &found, AT_SYMLINK_NOFOLLOW);
   return status_of(result, found);
 }

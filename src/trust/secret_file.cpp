@@ -53,7 +53,7 @@ std::expected<SecretFile, std::string> read_secret_file(const std::string& path)
         "the name of the secret file is a secret itself: write it into a file, and give the path "
         "of that file");
   }
-  struct stat found {};
+  struct stat found{};
   if (!file.is_open() || fstat(file.get(), &found) != 0) return failed("read", path, errno);
   if (!S_ISREG(found.st_mode)) {
     return std::unexpected("cannot read the secret file " + path + ": it is no regular file");

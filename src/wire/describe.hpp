@@ -34,7 +34,8 @@ inline constexpr bool is_optional<std::optional<T>> = true;
 /// its value.
 struct Anything {
   template <class T>
-  requires(!is_optional<T>) operator T() const;  // NOLINT(google-explicit-constructor)
+    requires(!is_optional<T>)
+  operator T() const;  // NOLINT(google-explicit-constructor)
 };
 
 template <class T, std::size_t... I>
@@ -87,9 +88,7 @@ struct Mirror;
 
 /// T has a Mirror.
 template <class T>
-concept Mirrored = requires {
-  typename Mirror<T>::Text;
-};
+concept Mirrored = requires { typename Mirror<T>::Text; };
 
 /// Types that are only shown and decide nothing. If a newer program writes an unknown word into an
 /// optional member of such a type, the reader takes the member as missing.

@@ -15,8 +15,8 @@ namespace duckduckgoose::wire::json {
 
 namespace {
 
-using boost::system::error_code;
 using boost::json::string_view;
+using boost::system::error_code;
 
 /// Builds the tree in few pieces of memory, because a frame has some dozen values. If an object has
 /// a key twice, Boost keeps the last value, and another reader might take the first. So this counts

@@ -41,7 +41,8 @@ void write(std::string& out, Strong<Tag> number) {
 }
 
 template <std::integral T>
-requires(!std::same_as<T, bool>) void write(std::string& out, T number) {
+  requires(!std::same_as<T, bool>)
+void write(std::string& out, T number) {
   write_integer(out, static_cast<std::uint64_t>(number));
 }
 

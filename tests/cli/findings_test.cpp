@@ -168,18 +168,14 @@ const std::vector<Trouble> troubles{
      "short_lease: b:4001 nearly lost its lease within the last hour: 299 ms were left of 1.0 s $ "
      "duckduckgoose set promise 2000ms"},
     {"fatal_host",
-     [](auto& /*a*/, auto& of_b, auto& /*c*/) {
-       of_b.fatal_host = wire::FatalHost{"rack1", 2};
-     },
+     [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::FatalHost{"rack1", 2}; },
      "fatal_host: rack1 has 2 of 3 votes: if that machine fails, there is no goose. Start a node "
      "on another one $ DUCK_JOIN=b:4001 duckduckgoose"},
     {"old_version", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.version = "0.1.10"; },
      "other_version: c:4001 runs version 0.1.10, and a:4001 runs 0.2.0 [on c] $ apt install "
      "./duckduckgoose_*.deb && systemctl restart duckduckgoose"},
     {"other_command",
-     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
-       of_c.job = {{"command=77b0", "vip=10.0.0.5"}};
-     },
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.job = {{"command=77b0", "vip=10.0.0.5"}}; },
      "other_job: c:4001 was started with another job than a:4001: compare a command [on c] $ "
      "systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
     {"no_job",

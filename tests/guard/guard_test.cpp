@@ -67,9 +67,8 @@ std::string watched(Sight::State state, int share, Duration end) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(100ms, as_goose(1080ms));
-  keeper.sees([state, share](Instant now) {
-    return Sight{state, 1h + (now - at(100ms)) * share / 100};
-  });
+  keeper.sees(
+      [state, share](Instant now) { return Sight{state, 1h + (now - at(100ms)) * share / 100}; });
   keeper.give(100ms, Tick{});
   return keeper.run(end);
 }

@@ -147,7 +147,9 @@ TEST(Server, finishes_answers_under_way_before_it_stops) {
   EXPECT_EQ(answer->body, "done");
   EXPECT_EQ(answer->fields.at("connection"), "close");
   EXPECT_TRUE(busy.ends());
-  { const RawClient gone = std::move(busy); }
+  {
+    const RawClient gone = std::move(busy);
+  }
   stopped.get_future().get();
 }
 

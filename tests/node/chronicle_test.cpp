@@ -67,9 +67,8 @@ TEST(Chronicle, names_recover_if_a_majority_is_silent_for_long) {
   pond.kill("c");
   const std::string way_out = "`duckduckgoose recover`";
   EXPECT_TRUE(pond.until([&] { return pond.status("a").cause.contains(way_out); }));
-  EXPECT_TRUE(pond.until([&] {
-    return !lines_with(pond.log("a"), {"event=no_goose", way_out}).empty();
-  }));
+  EXPECT_TRUE(
+      pond.until([&] { return !lines_with(pond.log("a"), {"event=no_goose", way_out}).empty(); }));
 }
 
 TEST(Chronicle, says_nothing_of_a_missing_goose_while_there_is_one) {

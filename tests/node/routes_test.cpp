@@ -28,8 +28,7 @@ class OneRoute : public OneMachine {
     const std::size_t before = dialled.size();
     std::vector<Goal> goals{goal};
     goals.insert(goals.end(), more.begin(), more.end());
-    routes.set(
-        goals, [](NodeId) { return false; }, need);
+    routes.set(goals, [](NodeId) { return false; }, need);
     ASSERT_TRUE(until([&] { return dialled.size() == before + 1; }));
   }
 

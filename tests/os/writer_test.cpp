@@ -78,7 +78,9 @@ TEST(Writer, never_waits_and_reports_lost_lines_in_their_place) {
 
 TEST(Writer, writes_the_last_lines_before_it_ends) {
   Pipe pipe;
-  { Writer{pipe.in.get()}.write("last words\n", loss_of); }
+  {
+    Writer{pipe.in.get()}.write("last words\n", loss_of);
+  }
   fcntl(pipe.out.get(), F_SETFL, O_NONBLOCK);
   EXPECT_EQ(pipe.read_until("last words\n"), "last words\n");
 }
@@ -86,7 +88,9 @@ TEST(Writer, writes_the_last_lines_before_it_ends) {
 TEST(Writer, does_not_wait_for_ever_to_write_the_last_lines) {
   Pipe pipe;
   const Instant began = now();
-  { Writer{pipe.in.get()}.write(std::string(10'000, 'x') + "\n", loss_of); }
+  {
+    Writer{pipe.in.get()}.write(std::string(10'000, 'x') + "\n", loss_of);
+  }
   EXPECT_GE(now() - began, Writer::last_words_time);
   pipe.read_until("x\n");  // lets the thread end
 }

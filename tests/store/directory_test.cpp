@@ -39,7 +39,7 @@ class OnDisk : public testing::Test {
   }
 
   static int mode_of(const std::string& path) {
-    struct stat status {};
+    struct stat status{};
     EXPECT_EQ(stat(path.c_str(), &status), 0);
     return static_cast<int>(status.st_mode & 0777U);
   }
@@ -286,7 +286,7 @@ TEST_F(OnDisk, root_follows_no_link_in_a_directory_of_another_user) {
   const auto opened = Directory::open(files_, data_);
   ASSERT_FALSE(opened);
   EXPECT_THAT(opened.error().sentence, HasSubstr("symbolic links"));
-  struct stat found {};
+  struct stat found{};
   ASSERT_EQ(stat(victim.c_str(), &found), 0);
   EXPECT_EQ(found.st_uid, 0U);
 }

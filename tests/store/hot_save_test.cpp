@@ -313,11 +313,11 @@ class HotSaveOnDisk : public testing::Test {
 
 TEST_F(HotSaveOnDisk, stays_in_its_file_until_more_changes) {
   Directory directory = saved_once(files_, data_);
-  struct stat first {};
+  struct stat first{};
   ASSERT_EQ(stat(record_.c_str(), &first), 0);
   for (std::uint64_t saves = 2; saves < 30; ++saves) {
-    struct stat before {};
-    struct stat after {};
+    struct stat before{};
+    struct stat after{};
     ASSERT_EQ(stat(record_.c_str(), &before), 0);
     ASSERT_TRUE(directory.save(saved_record(saves)));
     ASSERT_EQ(stat(record_.c_str(), &after), 0);

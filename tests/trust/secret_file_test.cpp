@@ -41,7 +41,7 @@ TEST_F(SecretFileTest, is_created_with_its_folder_for_its_owner_only) {
   const std::string deep = folder_ + "/etc/duckduckgoose/secret";
   const auto made = make_secret_file(deep);
   ASSERT_TRUE(made) << made.error();
-  struct stat found {};
+  struct stat found{};
   ASSERT_EQ(stat(deep.c_str(), &found), 0);
   EXPECT_EQ(found.st_mode & 0777U, 0600U);
   const auto read = read_secret_file(deep);

@@ -61,9 +61,8 @@ StatusAnswers ask_at_all(const Record& record) {
   const auto twice = std::ranges::unique(addresses);
   addresses.erase(twice.begin(), twice.end());
   std::vector<std::optional<Expected<StatusAnswer>>> answers(addresses.size());
-  ask_at_once(addresses, [&](std::size_t i) {
-    answers[i] = ask_status({addresses[i], question_time});
-  });
+  ask_at_once(addresses,
+              [&](std::size_t i) { answers[i] = ask_status({addresses[i], question_time}); });
   StatusAnswers found;
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     found.emplace(addresses[i], *std::move(answers[i]));

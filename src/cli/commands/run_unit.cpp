@@ -81,7 +81,7 @@ bool waits_in_vain(const UnitProperties& unit, const os::Cgroup& group) {
 /// The command of a name with UNIT=: it lasts as long as the unit runs, and stops it on SIGTERM.
 /// `systemctl restart` does not end it. If systemd hangs, the keeper kills the unit.
 int follow(const std::string& unit, const os::Cgroup& group) {
-  struct sigaction on_end {};
+  struct sigaction on_end{};
   on_end.sa_handler = [](int) { is_told_to_end = 1; };
   on_end.sa_flags = SA_RESTART;  // poll(2) returns all the same
   sigaction(SIGTERM, &on_end, nullptr);

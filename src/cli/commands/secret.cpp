@@ -28,7 +28,7 @@ Expected<int> make_file(const std::string& path) {
 /// Warns if standard output is a file that others can read. `secret --for operator >operator.pem`
 /// makes such a file, unless the umask forbids it.
 void warn_if_others_can_read_output() {
-  struct stat output {};
+  struct stat output{};
   if (fstat(STDOUT_FILENO, &output) != 0 || !S_ISREG(output.st_mode)) return;
   if ((output.st_mode & (S_IRGRP | S_IROTH)) == 0) return;
   print_error("other users can read the file with this key; type: chmod go-r FILE");

@@ -152,7 +152,7 @@ Expected<std::optional<std::string>> host_name(const Values& values) {
 /// (systemd.exec(5), JOURNAL_STREAM).
 bool is_journal(int file_descriptor, const Environment& environment) {
   const auto stream = environment.find("JOURNAL_STREAM");
-  struct stat here {};
+  struct stat here{};
   return stream && fstat(file_descriptor, &here) == 0 &&
          *stream == std::to_string(here.st_dev) + ":" + std::to_string(here.st_ino);
 }

@@ -96,7 +96,7 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
 
 /// Differs when the file or the folder has been made anew.
 auto identity_of(const std::string& path) {
-  struct stat file {};
+  struct stat file{};
   stat(path.c_str(), &file);
   return std::tuple{file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec};
 }

@@ -128,10 +128,8 @@ void Joining::ask(const std::string& target) {
                 link.finish();
                 hear(*answer);
               },
-          .on_failed =
-              [this, target](const std::string& why) {
-                hear(TargetSilent{target, why});
-              }});
+          .on_failed = [this,
+                        target](const std::string& why) { hear(TargetSilent{target, why}); }});
 }
 
 void Joining::hear(membership::Heard heard) {

@@ -383,8 +383,7 @@ void Peers::drop_links_of_search() {
 
 void Peers::redial() {
   if (closing_) return;
-  routes_.set(
-      goals_, [this](NodeId id) { return reaches(id); }, need_);
+  routes_.set(goals_, [this](NodeId id) { return reaches(id); }, need_);
 }
 
 void Peers::send(NodeId to, const Message& message, const wire::AboutNames& about_names) {

@@ -66,7 +66,7 @@ HistoryFile::~HistoryFile() {
 std::string HistoryFile::path() const { return shared_->path(); }
 
 std::optional<wire::WallTime> HistoryFile::time() const {
-  struct stat file {};
+  struct stat file{};
   if (stat(path().c_str(), &file) != 0) return std::nullopt;
   const auto since_1970 =
       std::chrono::seconds{file.st_mtim.tv_sec} + std::chrono::nanoseconds{file.st_mtim.tv_nsec};
