@@ -19,6 +19,7 @@ import sys
 import threading
 import time
 
+import debian
 import machines
 import pages
 import pond  # machines has added its folder to the path
@@ -324,6 +325,7 @@ class WithEachKindOfService(Upgrade):
 
 if __name__ == "__main__":
     chosen = {it.__name__: it for it in Upgrade.__subclasses__()}[sys.argv[1]]
+    debian.mirror()  # This ends the test on a newer Debian, where the old commits do not compile.
     chosen.packages = building.packaged(building.full_name_of(chosen.commit))
     pages.DOCS = chosen.packages.parents[2] / "docs"
     machines.main()
