@@ -14,22 +14,24 @@
 #include <utility>
 #include <vector>
 
+#include "os/netlink.hpp"
 #include "os/nftables.hpp"
+#include "os/processes.hpp"
 
 /// `nft list ruleset` shows for 10.0.0.5, with the sets `guarded` and `open` in each table:
 ///
 ///     table ip duckduckgoose_10.0.0.5 {
 ///       chain in_500ms {
 ///         type filter hook prerouting priority -500
-///         iif "lo" ip daddr 10.0.0.5 ip protocol 254 update @guarded { ip daddr timeout 10s }
-///           update @open { ip daddr timeout 500ms } drop
+///         iif "lo" ip daddr 10.0.0.5 ip saddr 0.0.1.244 ip protocol 254
+///           update @guarded { ip daddr timeout 10s } update @open { ip daddr timeout 500ms } drop
 ///         ip daddr @guarded ip daddr != @open fib daddr type local drop
 ///       }
 ///     }
 ///     table arp duckduckgoose_10.0.0.5 {
 ///       chain in_500ms {
 ///         type filter hook input priority -500
-///         iif "lo" arp daddr ip 10.0.0.5 arp htype 256 update @guarded ... update @open ... drop
+///         iif "lo" arp daddr ip 10.0.0.5 arp saddr ip 0.0.1.244 arp htype 256 update ... drop
 ///       }
 ///       chain out {
 ///         type filter hook output priority -500
@@ -85,7 +87,14 @@ std::string name_of(const VirtualAddress& address) {
   return name;
 }
 
-/// The name has the time, so that is_set() notices rules that were saved under another promise.
+/// A saved firewall may bring back the rules of another promise, which would open the address for
+/// too long or too short a time. So the time stands in the sender of each frame that opens, and in
+/// the name of the chain. Such rules then take no frame, and is_set() does not count them.
+std::string sender_for(Duration opens_for, std::size_t size) {
+  const auto milliseconds = static_cast<std::uint32_t>(opens_for / std::chrono::milliseconds{1});
+  return std::string(size - sizeof milliseconds, '\0')
+      .append(NetlinkRequest::bytes_of(htonl(milliseconds)));
+}
 std::string chain_for(Duration opens_for) {
   return "in_" + std::to_string(opens_for / std::chrono::milliseconds{1}) + "ms";
 }
@@ -98,15 +107,19 @@ std::string is_closed(const std::string& address) {
 nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const std::string& name) {
   const std::size_t size = address.bytes.size();
   const std::string in = chain_for(opens_for);
+  const bool is_here = is_set(address);
   nft::Batch batch{name};
   for (const Layout& its : layouts_of(address)) {
     const std::string to = nft::network_header(its.to, size);
+    const std::string from = nft::network_header(its.from, size);
     batch.add_table(its.family);
     batch.add_set("guarded", size);
     batch.add_set("open", size);
-    batch.put(address.bytes, "guarded", guarded_for);
+    // An earlier run may have left the address here. Otherwise it is not ours before open().
+    if (is_here) batch.put(address.bytes, "guarded", guarded_for);
     batch.add_chain(in, nft::Hook::in);
-    batch.add_rule(in, nft::is_from_loopback() + to + nft::is(address.bytes) +
+    batch.add_rule(in, nft::is_from_loopback() + to + nft::is(address.bytes) + from +
+                           nft::is(sender_for(opens_for, size)) +
                            nft::network_header(its.mark, its.own_mark.size()) +
                            nft::is(its.own_mark) + to + nft::put_into("guarded", guarded_for) + to +
                            nft::put_into("open", opens_for) + nft::drop());
@@ -119,7 +132,7 @@ nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const st
     const std::string is_answer =
         its.family == nft::Family::ip6 ? nft::has_protocol(IPPROTO_ICMPV6) : "";
     batch.add_chain("out", nft::Hook::out);
-    batch.add_rule("out", is_answer + is_closed(nft::network_header(its.from, size)) + nft::drop());
+    batch.add_rule("out", is_answer + is_closed(from) + nft::drop());
   }
   return batch;
 }
@@ -143,9 +156,10 @@ void add_checksum(std::string& header) {
 }
 
 /// A header without content. The kernel checks a few of its fields before any rule sees it.
-std::string frame_that_opens(const VirtualAddress& address, const Layout& its) {
+std::string frame_that_opens(const VirtualAddress& address, const Layout& its, Duration opens_for) {
   std::string frame(its.to + address.bytes.size(), '\0');
   frame.replace(its.to, address.bytes.size(), address.bytes);
+  frame.replace(its.from, address.bytes.size(), sender_for(opens_for, address.bytes.size()));
   frame.replace(its.mark, its.own_mark.size(), its.own_mark);
   if (its.family == nft::Family::arp) {
     frame.at(offsetof(arphdr, ar_hln)) = ETH_ALEN;
@@ -169,6 +183,10 @@ AddressGuard::AddressGuard(VirtualAddress address, Duration opens_for)
 
 bool AddressGuard::works_for(const VirtualAddress& address) {
   if (address.interface == "lo") return false;
+  // Then the kernel would take the rules, and drop each frame that opens the address.
+  const bool has_lo_without_six =
+      contents_of("/proc/sys/net/ipv6/conf/lo/disable_ipv6").starts_with('1');
+  if (address.family == AF_INET6 && has_lo_without_six) return false;
   const std::string trial = "duckduckgoose_trial";
   const bool works = rules_for(address, guarded_for, trial).commit();
   remove_rules(address, trial);
@@ -193,7 +211,7 @@ void AddressGuard::remove() const { remove_rules(address_, name_of(address_)); }
 
 void AddressGuard::open() const {
   for (const Layout& its : layouts_of(address_)) {
-    const std::string frame = frame_that_opens(address_, its);
+    const std::string frame = frame_that_opens(address_, its, opens_for_);
     sockaddr_ll place{};
     place.sll_family = AF_PACKET;
     place.sll_protocol = htons(its.type);

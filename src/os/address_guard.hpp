@@ -20,7 +20,7 @@ class AddressGuard {
   /// which a router leads that asks no neighbours.
   [[nodiscard]] static bool works_for(const VirtualAddress& address);
 
-  /// Sets the rules. From now on the address is closed until the first open(). The rules have no
+  /// Sets the rules. If the address is here, it is closed until the first open(). The rules have no
   /// effect any more 10 s after the last one. This may take some milliseconds.
   [[nodiscard]] bool set() const;
   /// False: somebody has removed the rules, as `nft flush ruleset` does, or has loaded saved ones

@@ -116,7 +116,6 @@ class Guard(AddressTest):
         self.assertNotIn(SHARED[0], text_of("ip -n duck1 address"))
 
     def test_of_a_duck_lets_it_reach_the_address_on_another_machine(self):
-        """For the first 10 s of a node the address counts as guarded and closed there."""
         first = self.holder()
         duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
         pond.until("its rules are there", lambda: text_of(
@@ -136,6 +135,29 @@ class Guard(AddressTest):
                        text_of(f"ip -n duck2 neighbour show {it}"))
             dial = f"import socket; socket.create_connection(('{ip}', {PORT}), {pond.LIMIT})"
             self.assertEqual(start_in(duck, dial).wait(), 0)
+
+    def test_of_a_duck_closes_nothing(self):
+        """The duck may answer by proxy ARP, or have the address on another link."""
+        first = self.holder()
+        duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
+        rules = "nsenter --net=/run/netns/duck2 nft list ruleset"
+        pond.until("its rules are there", lambda: "table ip6" in text_of(rules) and duck.status())
+        self.assertNotIn("elements", text_of(rules), "nothing is guarded there")
+
+    def test_is_not_believed_in_if_lo_has_no_ipv6(self):
+        switch = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.lo.disable_ipv6="
+        apart.do(f"{switch}1")
+        self.addCleanup(apart.do, f"{switch}0")
+        host = self.first_alone(DUCK_VIP=f"{SHARED[1]}@pond")
+        self.assertFalse(host.status()["frees_vip"])
+
+    def test_saved_under_another_promise_opens_nothing(self):
+        host = self.holder()
+        saved = text_of(f"{NFT} list ruleset")
+        self.assertEqual(host.command("set", "promise", "4s")[0], 0)
+        pond.until("the rules are new", lambda: "in_1000ms" not in text_of(f"{NFT} list ruleset"))
+        nft(saved.replace("timeout 1s", "timeout 1h").replace("priority -500", "priority -501"))
+        self.assert_closes(host, [(it, "pond") for it in SHARED])
 
     def test_in_a_saved_firewall_loads_at_boot_and_is_replaced(self):
         host = self.holder()
