@@ -104,7 +104,7 @@ Claim::Write Claim::taking(Token wall_clock) {
   if (last.holder != settings_.me) {
     const bool was_freed = last.wait == Duration{0} || !last.heir.empty();
     is_late_ = last.holder.empty() ? !was_freed : !is_mine();
-    if (!last.holder.empty()) write.record.why = is_late_ ? "was-silent" : "has-restarted";
+    if (!last.holder.empty()) write.record.why = is_late_ ? was_silent : "has-restarted";
     if (!last.holder.empty()) write.record.from = last.holder;
   }
   return write;

@@ -38,6 +38,8 @@ struct Record {
 };
 
 inline constexpr std::string_view anybody = "any";
+/// The `why` of a record that was taken because its time was over, and not because it was free.
+inline constexpr std::string_view was_silent = "was-silent";
 
 /// The text has letters, digits and `. _ - = ,`. So it needs no quotes in a shell, in SQL or in
 /// JSON.

@@ -190,9 +190,10 @@ void Process::tell_what_can_wait() {
 void Process::say_state() {
   std::vector<std::string> notes = settings_.job->warnings;
   notes.insert(notes.end(), warnings_.begin(), warnings_.end());
-  permit_->report({.trouble = trouble(),
-                   .on_duck_failure = work_ ? work_->shift().hook_failure() : std::nullopt,
-                   .notes = std::move(notes)});
+  permit_->report(
+      {.trouble = trouble(),
+       .on_duck_failure = work_ && !program_ ? work_->shift().any_hook_failure() : std::nullopt,
+       .notes = std::move(notes)});
   std::string now = state();
   if (now == said_ || is_stopping_) return;
   said_ = std::move(now);

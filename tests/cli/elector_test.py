@@ -101,6 +101,12 @@ class ElectorTest(RunTest):
             return sum(it.startswith("start ") for it in self.lines()) == 2
         pond.until("the other machine runs the command", has_moved)
 
+    def test_fails_handover_if_the_on_duck_hook_fails(self):
+        self.two(SHORT, ["--on-duck", self.hook("! grep -q start $BOOK")])
+        answer = pond.call("handover", "--elector", self.store.elector, "--name", "mail")
+        self.assert_refused(answer, 1, "has not confirmed its stop. If its on-duck hook has failed")
+        self.started(2)
+
     def test_frees_the_record_of_a_dead_runner_when_the_store_is_back(self):
         first, _, _ = self.two(2 * LEASE)
         self.store.is_away = True

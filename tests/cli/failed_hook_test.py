@@ -15,10 +15,12 @@ class FailedHook(RunnersTest):
         self.assertEqual(code, 1, out + err)
         self.assertIn(f"{hook} has failed on {node.address} (exit code 3)", err)
 
-    def service_on_first(self):
+    def service_on_first(self, *options):
         """Returns the node that has the service, and the one that waits for it."""
         first, second, _ = self.cluster(3, DUCK_PROMISE="2s")
-        self.run_at(first.port, *self.hook_words)
+        self.run_at(first.port, *self.hook_words, *options)
+        pond.until("the first has it", lambda: f"is on {first.address}" in
+                   second.command("status", "--name", self.name)[1])
         self.started()
         self.run_at(second.port)
         pond.until("the second waits", lambda: f"{second.address} waits" in
@@ -31,6 +33,13 @@ class FailedHook(RunnersTest):
         self.assert_told(answer, f"hook of {self.name}", first)
         self.assertIn(f"is on {second.address}", answer[1])
         self.started(2)
+
+    def test_of_a_warm_command_fails_handover(self):
+        self.hook_words = "--on-duck", self.hook("! grep -q promoted $BOOK || exit 3")
+        first, second = self.service_on_first("--warm", "--on-goose",
+                                              self.hook("echo promoted >>$BOOK"))
+        self.until_line("promoted")
+        self.assert_told(second.command("handover", "--name", self.name), f"of {self.name}", first)
 
     def test_of_a_service_fails_cordon(self):
         first, second = self.service_on_first()

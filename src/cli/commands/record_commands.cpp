@@ -58,10 +58,19 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
   if (from.empty()) return refuse(exit_code::no, record_text(name, *before));
   if (from == to) return name + " is on " + to + " already";
   auto now = before;
+  bool has_begun_to_stop = false;
   for (bool is_asked = false; net::Loop::now() < end; now = store.read()) {
     if (!now) return std::unexpected(now.error());
     const std::string machine = machine_in(*now);
     const bool is_over = !machine.empty() && now->record->holder != before->record->holder;
+    if (is_over && has_begun_to_stop && now->record->why == elector::was_silent) {
+      return refuse(
+          exit_code::no,
+          fmt::format("{} is on {}, but {} has not confirmed its stop. If its on-duck hook "
+                      "has failed, what that undoes may be on both machines: look at {} at once",
+                      name, machine, from, from));
+    }
+    has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->heir.empty());
     if (is_over && (to == elector::anybody || machine == to)) {
       return fmt::format("{} is on {}", name, machine);
     }

@@ -318,7 +318,9 @@ void Shift::on(const guard::PartEnded& part) {
       return check_ended(part.exit_code);
     case guard::Part::on_duck:
       hook_failure_ = failure_of_hook(part.exit_code, part.killed_after);
+      if (!hook_failure_) warm_failure_.reset();
       if (!is_warm() || !is_told_ || !hook_failure_) return;
+      warm_failure_ = hook_failure_;
       say(LogLevel::warn, "hook",
           words_.last_hook + " failed (" + *hook_failure_ + "), so the command has to end");
   }

@@ -197,6 +197,11 @@ class Shift {
   [[nodiscard]] bool is_warm() const { return job_ != nullptr && job_->job.warm; }
   /// How the on-duck hook failed last. None: it has not failed, or has succeeded since.
   [[nodiscard]] const HookFailure& hook_failure() const { return failure_; }
+  /// The same, also if a warm command was stopped for it. This machine is clean then, but the hook
+  /// may have had more to undo than the work of the command.
+  [[nodiscard]] const HookFailure& any_hook_failure() const {
+    return failure_ ? failure_ : warm_failure_;
+  }
 
   /// The health command and the on-duck hook have not failed, or have succeeded since; what was
   /// killed is dead, and this machine has not given up the work. A machine that has no permit runs
@@ -350,6 +355,7 @@ class Shift {
   bool is_hook_in_turn_ = false;  ///< It was asked for while this machine had the permit.
   HookFailure hook_failure_;      ///< Of the present run.
   HookFailure failure_;
+  HookFailure warm_failure_;
   bool is_hook_disturbed_ = false;
   bool is_interrupted_ = false;  ///< The hook was stopped, so it may have undone nothing.
   Duration hook_pause_ = hook_pause_min;
