@@ -11,7 +11,6 @@
 #include <climits>
 #include <cstdlib>
 #include <filesystem>
-#include <iterator>
 #include <sstream>
 #include <string_view>
 #include <system_error>
@@ -281,8 +280,13 @@ bool stays_in_shell(const std::vector<std::string>& words) {
   if (words.empty() || words != by_shell(words.back()) || simple_command(words.back()))
     return false;
   std::istringstream text{words.back()};
-  const std::istream_iterator<std::string> end;
-  return std::find(std::istream_iterator<std::string>{text}, end, "exec") == end;
+  bool is_replaced = false;
+  for (std::string word, before; text >> word; before = word) {
+    // `exec 2>&1` starts no program, and in a pipe or the background `exec` replaces another shell.
+    if (before == "exec" && word.find_first_of("<>") == std::string::npos) is_replaced = true;
+    if (word == "|" || word == "&") is_replaced = false;
+  }
+  return !is_replaced;
 }
 
 void become(const Program& program, const sigset_t& mask) {

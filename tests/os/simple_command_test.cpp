@@ -5,6 +5,7 @@
 #include <string>
 
 #include "os/command_line.hpp"
+#include "os/program.hpp"
 
 /// Which commands need no shell. Their words are those that the shell of this machine makes of the
 /// same text.
@@ -18,6 +19,15 @@ std::string printed_by_shell(const std::string& arguments) {
   for (int it = fgetc(shell.get()); it != EOF; it = fgetc(shell.get()))
     text += static_cast<char>(it);
   return text;
+}
+
+TEST(Shell, stays_the_first_process_unless_one_program_replaces_it) {
+  for (const char* const text : {"worker -q mail", "cd /srv && exec worker $QUEUE 2>&1"}) {
+    EXPECT_FALSE(stays_in_shell(by_shell(text))) << text;
+  }
+  for (const char* const text : {"worker $QUEUE", "exec 2>&1; worker", "exec worker | cat"}) {
+    EXPECT_TRUE(stays_in_shell(by_shell(text))) << text;
+  }
 }
 
 TEST(SimpleCommand, has_the_words_that_a_shell_makes_of_it) {

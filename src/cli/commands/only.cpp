@@ -19,6 +19,7 @@
 #include "cli/settings/secret_file.hpp"
 #include "cli/words/terminal.hpp"
 #include "guard/guard.hpp"
+#include "net/address.hpp"
 #include "net/loop.hpp"
 #include "os/containment.hpp"
 #include "os/descriptor.hpp"
@@ -305,6 +306,13 @@ Expected<int> run_only(const ParsedCommand& call) {
   }
   if (!asked) return std::unexpected(asked.error());
   if (!*is_lab && !asked->credentials && !is_on_this_machine(*asked)) {
+    if (net::is_here(wire::parse_address(asked->address)->host)) {
+      return refuse(
+          exit_code::unauthorised,
+          asked->address +
+              " is no loopback address, so `only` needs the secret there: run it as a user who can "
+              "read the secret file, or let the node listen on all addresses (DUCK_LISTEN=::)");
+    }
     return refuse(exit_code::unauthorised,
                   asked->address +
                       " is on another machine, and without the secret its answer could be forged: "

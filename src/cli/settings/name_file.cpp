@@ -176,7 +176,7 @@ bool is_foreign_variable(std::string_view key) {
 
 /// A store hardly needs a variable of this name, so its writer has probably meant something else.
 bool looks_like_setting(const std::string& key) {
-  return key == "USER" || key == "GROUP" || key == "ENVIRONMENT" ||
+  return key == "USER" || key == "GROUP" || key == "ENVIRONMENT" || key == "KILLMODE" ||
          is_for_names(std::string{duck_prefix} + key);
 }
 
