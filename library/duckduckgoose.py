@@ -17,10 +17,11 @@ import os
 import select
 import sys
 import time
-from types import FrameType
+from types import CodeType, FrameType
 from typing import Callable, Iterator, Optional, Union
 
 _INT_MAX = 2**31 - 1
+_GENERATORS = 0x20 | 0x200  # inspect.CO_GENERATOR and CO_ASYNC_GENERATOR
 
 
 class _Options(ctypes.Structure):
@@ -99,6 +100,12 @@ def _is_in_for(frame: Optional[FrameType]) -> bool:
     return False
 
 
+def _is_at_work(frame: Optional[FrameType], code: CodeType) -> bool:
+    """Whether the frame runs this code, and does not rest at a `yield`."""
+    return (frame is not None and frame.f_code is code
+            and dis.opname[code.co_code[frame.f_lasti]] not in ("YIELD_VALUE", "RESUME"))
+
+
 class Turn:
     """The time for which this program has the name. At its end all its work must have ended."""
 
@@ -130,14 +137,15 @@ class _Turns:
     def __init__(self, election: "Election") -> None:
         self._election = election
         self._turn: Optional[Turn] = None
-        self._is_in_for = False
+        self._for: Optional[CodeType] = None  # The code whose `for` has asked for the turn.
 
     def __iter__(self) -> "_Turns":
         return self
 
     def __next__(self) -> Turn:
         self.close()
-        self._is_in_for = _is_in_for(sys._getframe().f_back)
+        frame = sys._getframe().f_back
+        self._for = frame.f_code if frame and _is_in_for(frame) else None
         self._turn = self._election._next_turn(None)
         if not self._turn:
             raise StopIteration
@@ -150,7 +158,10 @@ class _Turns:
     def __del__(self, is_finalizing: Callable[[], bool] = sys.is_finalizing) -> None:
         # A `for` drops its iterator when break, return or an exception ends its pass. After
         # next(iter(election)) the iterator is dropped, too, but there the work has just begun.
-        if self._is_in_for and not is_finalizing():
+        # So it has if the collector drops a generator that has passed the turn on by `yield`.
+        if not self._for or is_finalizing():
+            return
+        if not self._for.co_flags & _GENERATORS or _is_at_work(sys._getframe().f_back, self._for):
             self.close()
 
 

@@ -53,6 +53,17 @@ class NameStays(MemoryTest):
         turn = next(iter(self.join()))
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
 
+    def test_if_a_generator_has_passed_the_turn_on(self):
+        turn = next(it for it in self.join())
+        self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
+
+    def test_only_until_a_generator_leaves_its_loop(self):
+        def work(mail):
+            for turn in mail:
+                break
+            yield turn
+        self.assertFalse(next(work(self.join())).goes_on())
+
     def test_if_the_program_takes_one_turn_by_unpacking(self):
         turn, = itertools.islice(self.join(), 1)
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
