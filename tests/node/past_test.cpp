@@ -75,7 +75,7 @@ TEST_F(Past, goose_that_has_just_started_hears_why_the_last_one_is_gone) {
   EXPECT_EQ(pond.status("c").cause, cause) << "it is the same goose";
 }
 
-TEST_F(Past, goose_that_was_cut_off_guesses_when_the_next_one_came) {
+TEST_F(Past, goose_that_was_cut_off_learns_when_the_next_one_came) {
   pond.found({"a", "b", "c"}, 3);
   pond.cut_off("a", true);
   ASSERT_TRUE(pond.until([&] {
@@ -87,8 +87,9 @@ TEST_F(Past, goose_that_was_cut_off_guesses_when_the_next_one_came) {
   ASSERT_TRUE(pond.until([&] { return pond.agree(); }));
   const auto by_old = seen_by("a");
   const auto by_new = seen_by(pond.goose());
-  EXPECT_TRUE(by_old[0].is_guess("gap_ms"));
-  EXPECT_GT(by_old[0].gap_ms, 4000U);
+  EXPECT_FALSE(by_old[0].is_guess("gap_ms") || by_old[0].is_guess("from"));
+  EXPECT_EQ(by_old[0].gap_ms, by_new[0].gap_ms);
+  EXPECT_GT(by_old[0].lasted_ms, 4000U);
   EXPECT_FALSE(by_new[0].is_guess("gap_ms"));
   EXPECT_LT(by_new[0].gap_ms, 1500U);
   EXPECT_EQ(by_old[1].about, std::nullopt) << "it knows how long it led itself";
