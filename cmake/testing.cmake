@@ -1,5 +1,5 @@
 # All programs that the quick tests need.
-add_custom_target(quick_tests DEPENDS duckduckgoose duckduckgoose-sim)
+add_custom_target(quick_tests DEPENDS duckduckgoose duckduckgoose-sim duckduckgoose_library)
 
 # ddg_use_googletest(NAME): compiles the program NAME like a test, with few optimisations, because
 # there are many tests and they need not be fast. The headers are parsed once for all of them.

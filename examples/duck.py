@@ -24,7 +24,9 @@ import socket as sockets
 import ssl
 
 import websockets
+from websockets.legacy.client import connect
 from websockets.legacy.http import read_headers
+from websockets.legacy.server import WebSocketServerProtocol, serve
 
 from election import nonce_of
 from frames import FRAME_BYTES_MAX, MESSAGES, fault_in
@@ -47,7 +49,7 @@ class Link:
         return self.theirs["incarnation"]
 
 
-class Port(websockets.WebSocketServerProtocol):
+class Port(WebSocketServerProtocol):
     """One connection to the port. The websockets library reads only GET requests, but keepers send
     POST.
     """
@@ -284,7 +286,7 @@ class Duck:
         attempts = []
         try:
             while True:
-                attempts.append(asyncio.ensure_future(websockets.connect(
+                attempts.append(asyncio.ensure_future(connect(
                     f"{'wss' if self.options.certificate else 'ws'}://{address}/peer",
                     ssl=trusting(self.options.certificate, ssl.PROTOCOL_TLS_CLIENT),
                     compression=None, open_timeout=2, ping_interval=15,
@@ -384,12 +386,12 @@ class Duck:
         loop = asyncio.get_running_loop()
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self.ended.set)
-        async with websockets.serve(lambda socket, _path: quietly(self.greet(socket, False)),
-                                    "localhost", self.options.port, compression=None,
-                                    ssl=trusting(self.options.certificate, ssl.PROTOCOL_TLS_SERVER),
-                                    ping_interval=15, ping_timeout=15, max_size=FRAME_BYTES_MAX,
-                                    create_protocol=functools.partial(Port, self),
-                                    close_timeout=1):
+        async with serve(lambda socket, _path: quietly(self.greet(socket, False)),
+                         "localhost", self.options.port, compression=None,
+                         ssl=trusting(self.options.certificate, ssl.PROTOCOL_TLS_SERVER),
+                         ping_interval=15, ping_timeout=15, max_size=FRAME_BYTES_MAX,
+                         create_protocol=functools.partial(Port, self),
+                         close_timeout=1):
             tasks = [asyncio.ensure_future(it) for it in (self.keep_time(), self.keep_dialling())]
             ended = asyncio.ensure_future(self.ended.wait())
             done, _ = await asyncio.wait([*tasks, ended], return_when=asyncio.FIRST_COMPLETED)

@@ -4,3 +4,11 @@ add_library(ddg_trust STATIC ${sources})
 target_link_libraries(ddg_trust PUBLIC ddg_raft ddg_os PRIVATE ddg_wire ssl crypto)
 cmake_path(GET OPENSSL_SSL_LIBRARY PARENT_PATH openssl_folder)
 target_link_directories(ddg_trust PUBLIC ${openssl_folder})
+
+# The OpenSSL of Debian 13 can compress, and a static library does not bring what it needs.
+find_library(DDG_ZLIB libz.a)
+find_library(DDG_ZSTD libzstd.a)
+mark_as_advanced(DDG_ZLIB DDG_ZSTD)
+if(OPENSSL_VERSION VERSION_GREATER_EQUAL 3.2 AND DDG_ZLIB AND DDG_ZSTD)
+  target_link_libraries(ddg_trust PRIVATE z zstd)
+endif()

@@ -29,7 +29,7 @@ if(NOT DDG_SANITIZE)
     cmake_path(GET source STEM name)
     add_library(${name} MODULE ${source})
     target_link_libraries(${name} PRIVATE ${CMAKE_DL_LIBS})
-    ddg_add_process_test(cli.${name} ${name}_test.py
+    ddg_add_process_test(cli.${name} ${name}_test.py LABEL slow
       ARGS $<TARGET_FILE:duckduckgoose> $<TARGET_FILE:${name}>)
   endforeach()
 endif()
