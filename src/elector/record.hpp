@@ -40,6 +40,9 @@ struct Record {
 inline constexpr std::string_view anybody = "any";
 /// The `why` of a record that was taken because its time was over, and not because it was free.
 inline constexpr std::string_view was_silent = "was-silent";
+/// The `why` of a record whose holder has let its time run out, because its on-duck hook had
+/// failed.
+inline constexpr std::string_view not_undone = "has-not-undone-its-work";
 
 /// The text has letters, digits and `. _ - = ,`. So it needs no quotes in a shell, in SQL or in
 /// JSON.

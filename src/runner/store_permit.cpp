@@ -144,7 +144,7 @@ void StorePermit::work_ended(bool well) {
 void StorePermit::end_turn() {
   const ReleaseReason why =
       std::exchange(ends_, std::nullopt).value_or(ReleaseReason::lease_ran_low);
-  claim_->turn_is_over(why_over(why));
+  claim_->turn_is_over(is_undone_ ? std::string{elector::not_undone} : why_over(why));
   had_turn_ = false;
   is_undone_ = false;
   on_answer_ = {};

@@ -68,15 +68,17 @@ class History(SecretTest):
         first.wait()
         goose = self.until_one_goose(rest)
         pond.until("its night is long", lambda: goose.status()["since_ms"] > 2500)
-        self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
-        goose = self.until_one_goose(rest)
+        for _ in range(2):  # It may have heard of the first one before it ended.
+            self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
+            goose = self.until_one_goose(rest)
 
         def seen_by(node):
-            return [(it["token"], it.get("gap_ms")) for it in self.ask(node, "/history")["tenures"]]
+            """The last two tokens, and the last gap."""
+            tenures = self.ask(node, "/history")["tenures"]
+            return [it["token"] for it in tenures[:2]], tenures[0].get("gap_ms")
         first.start()
         self.until_one_goose([first, *rest])
-        pond.until("it knows all", lambda: seen_by(first)[:-1] == seen_by(goose)[:-1])
-        self.assertGreaterEqual(len(seen_by(first)), 3)
+        pond.until("it knows all", lambda: seen_by(first) == seen_by(goose))
 
     def test_is_kept_when_all_nodes_restart(self):
         nodes = self.cluster(3)

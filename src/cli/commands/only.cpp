@@ -306,18 +306,14 @@ Expected<int> run_only(const ParsedCommand& call) {
   }
   if (!asked) return std::unexpected(asked.error());
   if (!*is_lab && !asked->credentials && !is_on_this_machine(*asked)) {
-    if (net::is_here(wire::parse_address(asked->address)->host)) {
-      return refuse(
-          exit_code::unauthorised,
-          asked->address +
-              " is no loopback address, so `only` needs the secret there: run it as a user who can "
-              "read the secret file, or let the node listen on all addresses (DUCK_LISTEN=::)");
-    }
-    return refuse(exit_code::unauthorised,
-                  asked->address +
-                      " is on another machine, and without the secret its answer could be forged: "
-                      "run `only` as a user who can read the secret file, or ask the node on this "
-                      "machine; --insecure is for closed labs");
+    const bool is_here = net::is_here(wire::parse_address(asked->address)->host);
+    return refuse(
+        exit_code::unauthorised,
+        fmt::format("{} is {}, and without the secret its answer could be forged: run `only` as a "
+                    "user who can read the secret file, or {}; --insecure is for closed labs",
+                    asked->address, is_here ? "no loopback address" : "on another machine",
+                    is_here ? "let the node listen on all addresses (DUCK_LISTEN=::)"
+                            : "ask the node on this machine"));
   }
   Hold hold{*std::move(asked), name->value_or("")};
   const auto is_held = hold.take();

@@ -63,7 +63,9 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
     if (!now) return std::unexpected(now.error());
     const std::string machine = machine_in(*now);
     const bool is_over = !machine.empty() && now->record->holder != before->record->holder;
-    if (is_over && has_begun_to_stop && now->record->why == elector::was_silent) {
+    // After a failed hook the holder frees the record at the end of its time, or the heir is first.
+    const std::string_view why = is_over ? std::string_view{now->record->why} : "";
+    if (why == elector::not_undone || (why == elector::was_silent && has_begun_to_stop)) {
       return refuse(
           exit_code::no,
           fmt::format("{} is on {}, but {} has not confirmed its stop. If its on-duck hook "

@@ -37,7 +37,7 @@ void Worker::start() {
     note_this_run();
   }
   if (context_.job) {
-    for (const std::string& it : context_.job->warnings) context_.log.warn("settings", it);
+    for (const std::string& it : context_.job->warnings) context_.log.warn("setting", it);
   }
   if (addresses_) {
     if (!os::frees_addresses(context_.job->job)) {
