@@ -203,7 +203,7 @@ TEST_F(Room, is_freed_when_all_processes_are_dead) {
   EXPECT_EQ(in(acts(a_, 6s)).holder, "a.1") << "the command is still ending";
   a_.turn_is_over("stopped");
   const auto freed = acts(a_, 7s);
-  EXPECT_EQ(*freed, (Record{.token = clock_now, .nonce = nonce_, .why = "stopped", .from = "a.1"}));
+  EXPECT_EQ(freed, (Record{.token = clock_now, .nonce = nonce_, .why = "stopped", .from = "a.1"}));
   EXPECT_EQ(in(acts(b_, 7s)).holder, "b.1");
   EXPECT_FALSE(acts(a_, 7s)) << "the record is not its own any more";
 }

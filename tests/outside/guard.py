@@ -6,6 +6,7 @@ usage: guard.py PROGRAM; needs root
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -156,7 +157,8 @@ class Guard(AddressTest):
         saved = text_of(f"{NFT} list ruleset")
         self.assertEqual(host.command("set", "promise", "4s")[0], 0)
         pond.until("the rules are new", lambda: "in_1000ms" not in text_of(f"{NFT} list ruleset"))
-        nft(saved.replace("timeout 1s", "timeout 1h").replace("priority -500", "priority -501"))
+        first = re.sub(r"(?s)(chain in_.*?priority) -500", r"\1 -501", saved)
+        nft(first.replace("timeout 1s", "timeout 1h"))
         self.assert_closes(host, [(it, "pond") for it in SHARED])
 
     def test_in_a_saved_firewall_loads_at_boot_and_is_replaced(self):

@@ -17,7 +17,7 @@ import unittest
 
 ROOT = pathlib.Path(sys.argv.pop(1)).resolve()
 COPIED = ("scripts", "cmake", "library", "packaging", "docs", ".clang-tidy", "CMakeLists.txt",
-          "CMakePresets.json", "LICENSE", "README.md", "CHANGELOG.md", "SECURITY.md")
+          "CMakePresets.json", "LICENSE", "README.md", "CHANGELOG.md", "SECURITY.md", "examples")
 TINY = {
     "bench/CMakeLists.txt": "",
     "simulator/CMakeLists.txt": "",

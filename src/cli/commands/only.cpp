@@ -289,20 +289,14 @@ bool ignores_secret(const Values& values, Asked asked) {
   return known && !known->status.secure.value_or(false);
 }
 
-}  // namespace
-
-Expected<int> run_only(const ParsedCommand& call) {
-  const auto on_duck = exit_code_on_duck(call.values);
-  if (!on_duck) return std::unexpected(on_duck.error());
-  const auto name = call.values.name();
-  if (!name) return std::unexpected(name.error());
-  if (auto can = check_program(call.program.front()); !can) return std::unexpected(can.error());
-  auto asked = node_asked(call.values, first_question_max);
+/// The node to ask. Error: somebody else could answer in its place.
+Expected<Asked> trusted_node(const Values& values) {
+  auto asked = node_asked(values, first_question_max);
   if (!asked) return std::unexpected(asked.error());
-  const auto is_lab = call.values.is_on(Opt::insecure);
+  const auto is_lab = values.is_on(Opt::insecure);
   if (!is_lab) return std::unexpected(is_lab.error());
-  if (!*is_lab && !ignores_secret(call.values, *asked)) {
-    asked = inside_tls(call.values, *std::move(asked));
+  if (!*is_lab && !ignores_secret(values, *asked)) {
+    asked = inside_tls(values, *std::move(asked));
   }
   if (!asked) return std::unexpected(asked.error());
   if (!*is_lab && !asked->credentials && !is_on_this_machine(*asked)) {
@@ -315,6 +309,19 @@ Expected<int> run_only(const ParsedCommand& call) {
                     is_here ? "let the node listen on all addresses (DUCK_LISTEN=::)"
                             : "ask the node on this machine"));
   }
+  return asked;
+}
+
+}  // namespace
+
+Expected<int> run_only(const ParsedCommand& call) {
+  const auto on_duck = exit_code_on_duck(call.values);
+  if (!on_duck) return std::unexpected(on_duck.error());
+  const auto name = call.values.name();
+  if (!name) return std::unexpected(name.error());
+  if (auto can = check_program(call.program.front()); !can) return std::unexpected(can.error());
+  auto asked = trusted_node(call.values);
+  if (!asked) return std::unexpected(asked.error());
   Hold hold{*std::move(asked), name->value_or("")};
   const auto is_held = hold.take();
   if (!is_held) return std::unexpected(is_held.error());
