@@ -144,7 +144,7 @@ bool Process::may_start_unit() const {
 void Process::update_warnings() {
   const auto before = std::exchange(warnings_, settings_.present_warnings());
   for (const std::string& it : warnings_) {
-    if (std::ranges::find(before, it) == before.end()) log_.warn("settings", it);
+    if (std::ranges::find(before, it) == before.end()) log_.warn("setting", it);
   }
   if (warnings_ != before) say_state();
   warnings_timer_ =
