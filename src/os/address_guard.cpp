@@ -104,6 +104,17 @@ std::string is_closed(const std::string& address) {
   return address + nft::is_in("guarded") + address + nft::is_not_in("open");
 }
 
+std::string rule_that_opens(const VirtualAddress& address, const Layout& its, Duration opens_for) {
+  const std::size_t size = address.bytes.size();
+  const std::string to = nft::network_header(its.to, size);
+  const std::string is_our_frame =
+      nft::is_from_loopback() + to + nft::is(address.bytes) + nft::network_header(its.from, size) +
+      nft::is(sender_for(opens_for, size)) + nft::network_header(its.mark, its.own_mark.size()) +
+      nft::is(its.own_mark);
+  return is_our_frame + to + nft::put_into("guarded", guarded_for) + to +
+         nft::put_into("open", opens_for) + nft::drop();
+}
+
 nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const std::string& name) {
   const std::size_t size = address.bytes.size();
   const std::string in = chain_for(opens_for);
@@ -118,11 +129,7 @@ nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const st
     // An earlier run may have left the address here. Otherwise it is not ours before open().
     if (is_here) batch.put(address.bytes, "guarded", guarded_for);
     batch.add_chain(in, nft::Hook::in);
-    batch.add_rule(in, nft::is_from_loopback() + to + nft::is(address.bytes) + from +
-                           nft::is(sender_for(opens_for, size)) +
-                           nft::network_header(its.mark, its.own_mark.size()) +
-                           nft::is(its.own_mark) + to + nft::put_into("guarded", guarded_for) + to +
-                           nft::put_into("open", opens_for) + nft::drop());
+    batch.add_rule(in, rule_that_opens(address, its, opens_for));
     if (its.family != nft::Family::arp) {
       batch.add_rule(in, is_closed(to) + nft::is_for_this_machine() + nft::drop());
     }
