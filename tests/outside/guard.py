@@ -44,7 +44,7 @@ class Guard(AddressTest):
             apart.do(f"nsenter --net=/run/netns/{host.link} nft flush ruleset")
 
     def holder(self, addresses=BOTH):
-        host = self.first_alone(DUCK_VIP=addresses, DUCK_PROMISE="2s")
+        host = self.first_alone(DUCK_VIP=addresses)
         pond.until("it has the addresses", lambda: host.status()["has_vip"])
         self.assertTrue(host.status()["frees_vip"])
         self.serve(host)
@@ -156,9 +156,9 @@ class Guard(AddressTest):
         host = self.holder()
         saved = text_of(f"{NFT} list ruleset")
         self.assertEqual(host.command("set", "promise", "4s")[0], 0)
-        pond.until("the rules are new", lambda: "in_1000ms" not in text_of(f"{NFT} list ruleset"))
+        pond.until("the rules are new", lambda: "in_500ms" not in text_of(f"{NFT} list ruleset"))
         first = re.sub(r"(?s)(chain in_.*?priority) -500", r"\1 -501", saved)
-        nft(first.replace("timeout 1s", "timeout 1h"))
+        nft(first.replace("timeout 500ms", "timeout 1h"))
         self.assert_closes(host, [(it, "pond") for it in SHARED])
 
     def test_in_a_saved_firewall_loads_at_boot_and_is_replaced(self):
