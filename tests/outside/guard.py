@@ -158,7 +158,10 @@ class Guard(AddressTest):
         self.assertEqual(host.command("set", "promise", "4s")[0], 0)
         pond.until("the rules are new", lambda: "in_500ms" not in text_of(f"{NFT} list ruleset"))
         first = re.sub(r"(?s)(chain in_.*?priority) -500", r"\1 -501", saved)
-        nft(first.replace("timeout 500ms", "timeout 1h"))
+        nft(first.replace("timeout 500ms", "timeout 1h") + """table ip watch { chain in {
+            type filter hook prerouting priority -502; ip protocol 254 counter; }; }""")
+        pond.until("the keeper has opened the address twice since", lambda: not re.search(
+            "counter packets [01] ", text_of(f"{NFT} list table ip watch")))
         self.assert_closes(host, [(it, "pond") for it in SHARED])
 
     def test_in_a_saved_firewall_loads_at_boot_and_is_replaced(self):
