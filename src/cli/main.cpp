@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include <csignal>
 #include <cstdio>
 #include <string>
@@ -20,6 +22,11 @@ namespace exit_code = duckduckgoose::exit_code;
 using duckduckgoose::node::LogLevel;
 
 namespace {
+
+/// The linker keeps the first copy of each function of fmt, and that must be the one of this file.
+/// The copies in ddg_cli are compiled for size and call ceil(3). For that call each node would load
+/// libm, and lock 0.8 MB more in its memory.
+[[gnu::used]] std::string first_use_of_fmt(int number) { return fmt::format("{}", number); }
 
 /// A full disk may have cut what was printed, for example a key that is written to a file.
 int success_if_printed() {

@@ -4,6 +4,7 @@ usage: hardening_test.py STATIC-PROGRAM FOLDER-OF-THE-PACKAGES
 """
 
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -42,7 +43,10 @@ class Hardening(unittest.TestCase):
         self.assertTrue(b"this->_M_is_engaged()" in path.read_bytes(), "no _GLIBCXX_ASSERTIONS")
 
     def test_program_of_the_package(self):
-        self.check_program(self.unpacked("duckduckgoose_*.deb", "usr/bin/duckduckgoose"))
+        program = self.unpacked("duckduckgoose_*.deb", "usr/bin/duckduckgoose")
+        self.check_program(program)
+        needed = re.findall(r"Shared library: \[lib(\w+)", readelf(program))
+        self.assertEqual(sorted(needed), ["c", "crypto", "ssl"], f"it loads {needed}")
 
     def test_static_program(self):
         self.check_program(STATIC)
