@@ -6,7 +6,7 @@ shares services between them, as docs/services.md says, and lets nodes, services
 usage: machines.py FOLDER-OF-THE-PACKAGE; needs root, systemd-nspawn and debootstrap
 
 Each machine is a container with a Debian of its own (debian.py), and boots with all enabled units.
-What it writes stays in memory. Of this system it sees only the folder of the test, as /shared. Only
+Its writes stay in memory. Of this system it sees only the folder of the test, as /shared. Only
 `scp` is replaced: the test copies the files to the other machine.
 """
 

@@ -69,8 +69,8 @@ std::string list_of_units(const std::vector<std::string>& units) {
   return fmt::format("{} and {} more", text, units.size() - named_units_max);
 }
 
-/// What to do so that the boot does not start the unit. `starters`: the units of the boot that pull
-/// it in. Empty: the boot does not start it.
+/// The advice that keeps the boot from starting the unit. `starters`: the units of the boot that
+/// pull it in. Empty: the boot does not start it.
 std::string how_to_disable(const UnitProperties& unit, const std::vector<std::string>& starters) {
   const std::string id = value_of(unit, "Id");
   const std::string state = value_of(unit, "UnitFileState");
