@@ -154,7 +154,7 @@ void Dial::Impl::lose(const std::string& why) {
 }
 
 void Dial::Impl::fail(Kind kind, const std::string& why) {
-  finish(std::unexpected{DialError{kind, address + " " + why}});
+  finish(std::unexpected{DialError{kind, address, why}});
 }
 
 void Dial::Impl::finish(std::expected<Link, DialError> result) {

@@ -95,7 +95,7 @@ std::expected<std::string, LeaseError> ask(const LeasePlace& place, std::string_
   request.credentials = &*credentials;
   request.token = token;
   const auto reply = net::exchange(request, request_limit);
-  if (!reply) return fail(exit_code::try_again, "the API server " + reply.error().text);
+  if (!reply) return fail(exit_code::try_again, "the API server " + reply.error().text());
   const bool is_conflict = reply->status == 409;  // another write was earlier
   if (reply->status != 200 && !is_conflict) return refused(place, verb, *reply);
   return reply->body;

@@ -154,7 +154,7 @@ void Connect::State::secure(Connected plain) {
 }
 
 void Connect::State::fail(DialError::Kind kind, std::string_view why) {
-  finish(std::unexpected{DialError{kind, fmt::format("{} {}", address, why)}});
+  finish(std::unexpected{DialError{kind, address, std::string{why}}});
 }
 
 void Connect::State::finish(std::expected<Connected, DialError> result) {
@@ -174,7 +174,7 @@ Connect::Connect(Loop& loop, std::string_view address, DialOptions options, OnDo
   const auto parsed = wire::parse_address(address);
   if (!parsed) {
     loop.post([state = state_, reason = parsed.error().reason] {
-      state->finish(std::unexpected{DialError{DialError::Kind::bad_address, reason}});
+      state->finish(std::unexpected{DialError{DialError::Kind::bad_address, {}, reason}});
     });
     return;
   }

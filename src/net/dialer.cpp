@@ -25,8 +25,7 @@ struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
     dial_link(loop, std::move(result->stream), std::move(result->remote), address, options.link,
               [dial = shared_from_this()](std::expected<Link, std::string> link) {
                 if (link) return dial->finish(std::move(*link));
-                dial->fail({DialError::Kind::not_a_peer,
-                            fmt::format("{} {}", dial->address, link.error())});
+                dial->fail({DialError::Kind::not_a_peer, dial->address, link.error()});
               });
   }
 

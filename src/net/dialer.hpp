@@ -43,8 +43,12 @@ struct DialError {
     cut_off,  ///< The connection ended in the middle: the process may have died.
   };
   Kind kind = Kind::no_answer;
-  std::string
-      text;  ///< One sentence that names the address: "localhost:4002 refused the connection".
+  std::string address{};  ///< The address that was dialled. Empty if it is not host:port.
+  std::string clause{};   ///< The words that follow the address: "refused the connection".
+
+  [[nodiscard]] std::string text() const {
+    return address.empty() ? clause : address + " " + clause;
+  }
 };
 
 /// One attempt to reach a peer. Destroying it gives up, and `done` is never called.

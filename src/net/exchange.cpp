@@ -116,7 +116,7 @@ class Exchange {
   void succeed() { finish(Reply{parser_.status(), std::move(parser_.body())}); }
 
   void fail(DialError::Kind kind, std::string_view clause) {
-    finish(std::unexpected{DialError{kind, fmt::format("{} {}", address_, clause)}});
+    finish(std::unexpected{DialError{kind, std::string{address_}, std::string{clause}}});
   }
 
   void finish(Result result) {

@@ -103,13 +103,13 @@ std::string text_of(const WaitingToFound& it) {
   return "this node " + (it.sentence.empty() ? "waits for a cluster to join" : it.sentence);
 }
 
-std::string text_of(const NoMajority& it) {
+std::string text_of(const NoMajority& it, bool names_voters = true) {
   const auto with_reason = [](const Unreachable& node) {
     return node.name + " (" + node.why + ")";
   };
   return std::to_string(it.unreachable.size()) + " of " + std::to_string(it.voters) +
-         (it.voters == 1 ? " voter" : " voters") +
-         " unreachable: " + joined(it.unreachable, with_reason) +
+         (it.voters == 1 ? " voter" : " voters") + " unreachable" +
+         (names_voters ? ": " + joined(it.unreachable, with_reason) : "") +
          (it.may_be_for_ever ? "; if they never come back, stop a voter that is left, run "
                                "`duckduckgoose recover` on its data, and start it again"
                              : "");
@@ -184,6 +184,16 @@ std::string_view code_of(const NoGoose& why) { return no_goose_codes.at(why.inde
 
 std::string sentence_of(const NoGoose& why) {
   return std::visit([](const auto& it) { return text_of(it); }, why);
+}
+
+std::string summary_of(const NoGoose& why) {
+  const auto* const minority = std::get_if<NoMajority>(&why);
+  return minority != nullptr ? text_of(*minority, false) : sentence_of(why);
+}
+
+bool is_about_this_node(const NoGoose& why) {
+  return !std::holds_alternative<NoMajority>(why) && !std::holds_alternative<Electing>(why) &&
+         !std::holds_alternative<DiskFailed>(why);
 }
 
 }  // namespace duckduckgoose::wire

@@ -98,5 +98,8 @@ using NoGoose = std::variant<WaitingToFound, NoMajority, Promised, ForeignCluste
 /// "standing_aside", "hook_failed", "cleaning_up", "electing".
 [[nodiscard]] std::string_view code_of(const NoGoose& why);
 [[nodiscard]] std::string sentence_of(const NoGoose& why);
+/// The sentence without the list of the voters that are unreachable.
+[[nodiscard]] std::string summary_of(const NoGoose& why);
+[[nodiscard]] bool is_about_this_node(const NoGoose& why);
 
 }  // namespace duckduckgoose::wire

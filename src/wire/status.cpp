@@ -24,14 +24,15 @@ BOOST_DESCRIBE_STRUCT(Slowness, (), (all, slow))
 BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
 BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
 BOOST_DESCRIBE_STRUCT(Figures, (), (saves, timers, round_trips, names, ill_names, notes))
+BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
                        lease_slack_ms, goose, members, voters, voters_connected, tolerates,
-                       tolerates_hosts, fatal_host, observers, config, cause, cause_code, since,
-                       since_ms, was_goose_ms, sequence, healthy, on_duck_failure, draining,
-                       guarded, containment, job, has_vip, frees_vip, vip_trouble, undone, insecure,
-                       secure, promise_ms, protocol, version, started, starts, figures, held_for_ms,
-                       confirmed))
+                       tolerates_hosts, fatal_host, observers, config, cause, cause_code,
+                       cause_parts, since, since_ms, was_goose_ms, sequence, healthy,
+                       on_duck_failure, draining, guarded, containment, job, has_vip, frees_vip,
+                       vip_trouble, undone, insecure, secure, promise_ms, protocol, version,
+                       started, starts, figures, held_for_ms, confirmed))
 BOOST_DESCRIBE_STRUCT(MembersPage, (), (members, next))
 BOOST_DESCRIBE_STRUCT(Done, (), (in_force, detail))
 BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
@@ -46,6 +47,19 @@ template <>
 inline constexpr bool mostly_usual<&Figures::notes> = true;
 
 }  // namespace json
+
+CauseParts cause_parts_of(const Status& status) {
+  if (status.cause_parts) return *status.cause_parts;
+  const std::string& cause = status.cause;
+  CauseParts parts{.summary = cause};
+  const auto list = status.cause_code == "no_majority" ? cause.find(": ") : std::string::npos;
+  if (list != std::string::npos) parts.summary.erase(list, cause.find("; if they never") - list);
+  if (const auto own = cause.rfind("this node "); own != std::string::npos) {
+    const auto separator = cause.rfind("; ", own);
+    parts.own = cause.substr(separator == std::string::npos ? 0 : separator + 2);
+  }
+  return parts;
+}
 
 const MemberStatus* Status::find(NodeId member) const {
   const auto found = std::ranges::find(members, member, &MemberStatus::id);

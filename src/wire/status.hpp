@@ -111,6 +111,13 @@ struct Figures {
 /// The names become parts of commands that somebody types, so they must keep the rule for names.
 [[nodiscard]] std::optional<std::string> flaw_in(const Figures& figures);
 
+/// Two parts of Status::cause, for a reader that shows the rest in another place.
+struct CauseParts {
+  std::string summary{};  ///< The cause without the list of the voters that are unreachable.
+  std::string own{};      ///< The part about the node that answers. Empty: there is none.
+  bool operator==(const CauseParts&) const = default;
+};
+
 /// The answer to GET /status (docs/api.md). The members have the names and the order of the JSON
 /// keys. None means unknown: the key is left out, except `goose`, which is null then.
 struct Status {
@@ -137,6 +144,8 @@ struct Status {
   std::optional<Stamp> config{};
   std::string cause{};
   std::string cause_code{};
+  /// None: this node is healthy and knows a goose, or its program is older. See cause_parts_of().
+  std::optional<CauseParts> cause_parts{};
   std::optional<WallTime> since{};
   std::optional<std::uint64_t> since_ms{};
   /// How long ago this node stopped being the goose. None: it was not the goose since its start.
@@ -197,6 +206,10 @@ struct Status {
 /// The environment variables for a program that runs on the goose, each as "NAME=value"
 /// (docs/services.md).
 [[nodiscard]] std::vector<std::string> variables_of(const Status& status);
+
+/// The parts of the cause of a node that is not healthy, or knows no goose. An older node sends
+/// only the sentence. This is the one function that cuts such a sentence up.
+[[nodiscard]] CauseParts cause_parts_of(const Status& status);
 
 /// The answer to GET /members: the members with the next higher ids after the given one, ascending,
 /// up to the given limit.

@@ -303,13 +303,14 @@ TEST(Environment, names_unknown_settings_and_similar_known_ones) {
                                  {"DUCK_PORT", "4001"},
                                  {"DUCK_NODE", "a:1"},
                                  {"OTHER", "x"}}};
-  EXPECT_THAT(environment.unknown(),
-              ElementsAre(HasSubstr("DUCK_COLOUR is no setting"),
-                          "DUCK_JION is no setting of this version: ignored; did you mean "
-                          "DUCK_JOIN?"));
-  const Environment small{{{"duck_join", "a:1"}, {"duck_of_a_game", "x"}}};
-  EXPECT_THAT(small.unknown(), ElementsAre("duck_join is no setting of this version: ignored; did "
-                                           "you mean DUCK_JOIN?"));
+  const auto unknown = environment.unknown();
+  ASSERT_EQ(unknown.size(), 2U);
+  EXPECT_EQ(unknown[0].warning(), "DUCK_COLOUR is no setting of this version: ignored");
+  EXPECT_EQ(unknown[1].warning(),
+            "DUCK_JION is no setting of this version: ignored; did you mean DUCK_JOIN?");
+  const auto small = Environment{{{"duck_join", "a:1"}, {"duck_of_a_game", "x"}}}.unknown();
+  ASSERT_EQ(small.size(), 1U);
+  EXPECT_EQ(small[0].meant, "DUCK_JOIN");
 }
 
 // Kubernetes sets the first two kinds for a Service named duck. A node sets the others for its

@@ -53,7 +53,7 @@ TEST(Dial, reaches_localhost_by_ipv6_and_ipv4) {
   for (const std::string host : {"localhost", "::1", "127.0.0.1"}) {
     Pond pond{on(host)};
     const auto link = pond.dial(pond.address());
-    EXPECT_TRUE(link) << host << ": " << link.error().text;
+    EXPECT_TRUE(link) << host << ": " << link.error().text();
   }
 }
 
@@ -70,7 +70,7 @@ TEST(Dial, says_that_the_port_is_refused) {
   const auto link = pond.dial("localhost:" + port.port());
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::refused);
-  EXPECT_EQ(link.error().text,
+  EXPECT_EQ(link.error().text(),
             "localhost:" + port.port() + " refused the connection: nobody listens there");
 }
 
@@ -88,8 +88,8 @@ TEST(Dial, says_that_the_name_does_not_exist) {
   const auto link = pond.dial("no-such-name.invalid:4001");
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_resolved);
-  EXPECT_TRUE(link.error().text.starts_with("no-such-name.invalid:4001 is not known: "))
-      << link.error().text;
+  EXPECT_TRUE(link.error().text().starts_with("no-such-name.invalid:4001 is not known: "))
+      << link.error().text();
 }
 
 TEST(Dial, gives_up_if_the_upgrade_is_not_answered) {
@@ -100,8 +100,8 @@ TEST(Dial, gives_up_if_the_upgrade_is_not_answered) {
   const auto link = pond.dial("127.0.0.1:" + port.port(), limits);
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
-  EXPECT_TRUE(link.error().text.ends_with("did not answer the upgrade in time"))
-      << link.error().text;
+  EXPECT_TRUE(link.error().text().ends_with("did not answer the upgrade in time"))
+      << link.error().text();
 }
 
 TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
@@ -116,7 +116,7 @@ TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
   const auto link = pond.dial("127.0.0.1:" + port.port(), limits);
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::no_answer);
-  EXPECT_EQ(link.error().text, "127.0.0.1:" + port.port() + " does not answer within 50 ms");
+  EXPECT_EQ(link.error().text(), "127.0.0.1:" + port.port() + " does not answer within 50 ms");
 }
 
 // The kernel repeats a lost packet only after a second, but a network may be back earlier.
@@ -148,7 +148,7 @@ TEST(Dial, says_how_the_upgrade_was_refused) {
   const auto link = pond.dial(pond.address());
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
-  EXPECT_EQ(link.error().text, pond.address() + " answered 414 to the upgrade");
+  EXPECT_EQ(link.error().text(), pond.address() + " answered 414 to the upgrade");
 }
 
 TEST(Dial, may_be_given_up) {

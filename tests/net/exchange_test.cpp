@@ -29,7 +29,7 @@ TEST(Exchange, gets_the_answer_with_any_status) {
   }};
   for (const std::string host : {"localhost", "127.0.0.1", "[::1]"}) {
     const auto answer = request(at(server, host), "GET", "/status?x=1", "", 10s);
-    ASSERT_TRUE(answer) << answer.error().text;
+    ASSERT_TRUE(answer) << answer.error().text();
     EXPECT_EQ(answer->status, 503U);
     EXPECT_EQ(answer->body, "/status?x=1");
   }
@@ -69,7 +69,7 @@ TEST(Exchange, says_that_no_process_listens) {
   const auto answer = request("localhost:" + std::to_string(port), "GET", "/status", "", 10s);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().kind, DialError::Kind::refused);
-  EXPECT_EQ(answer.error().text,
+  EXPECT_EQ(answer.error().text(),
             "localhost:" + std::to_string(port) + " refused the connection: nobody listens there");
 }
 
@@ -80,14 +80,14 @@ TEST(Exchange, waits_only_so_long) {
   const auto answer = request(at(server), "GET", "/status", "", 50ms);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().kind, DialError::Kind::timeout);
-  EXPECT_EQ(answer.error().text, at(server) + " gave no whole answer within 50 ms");
+  EXPECT_EQ(answer.error().text(), at(server) + " gave no whole answer within 50 ms");
 }
 
 TEST(Exchange, says_what_is_wrong_with_an_address) {
   const auto answer = request("localhost", "GET", "/status", "", 10s);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().kind, DialError::Kind::bad_address);
-  EXPECT_TRUE(answer.error().text.contains("localhost:4001")) << answer.error().text;
+  EXPECT_TRUE(answer.error().text().contains("localhost:4001")) << answer.error().text;
 }
 
 TEST(Exchange, says_that_a_name_does_not_exist) {

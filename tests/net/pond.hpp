@@ -94,7 +94,7 @@ class Pond {
   std::pair<LinkSide*, LinkSide*> link(DialOptions options = {}) {
     const std::size_t before = accepted.size();
     const auto side = dial(address(), std::move(options));
-    if (!side) throw std::runtime_error{side.error().text};
+    if (!side) throw std::runtime_error{side.error().text()};
     if (!until([&] { return accepted.size() > before; })) {
       throw std::runtime_error{"nothing was accepted"};
     }

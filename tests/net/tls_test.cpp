@@ -239,7 +239,7 @@ TEST(TlsLink, may_be_refused_by_its_certificate) {
   std::string why;
   const Dial dial{loop, address, with(Credentials::of_operator(secrets())),
                   [&](const std::expected<Link, DialError>& link) {
-                    why = link ? "" : link.error().text;
+                    why = link ? "" : link.error().text();
                     loop.stop();
                   }};
   loop.run();
@@ -252,7 +252,7 @@ TEST(TlsDial, says_that_the_other_side_has_another_secret) {
   const auto link = pond.dial(pond.address(), with(node_credentials()));
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
-  EXPECT_EQ(link.error().text, pond.address() + " shows a certificate of another secret");
+  EXPECT_EQ(link.error().text(), pond.address() + " shows a certificate of another secret");
 }
 
 // In TLS 1.3 the client learns this only after its handshake.
@@ -263,7 +263,7 @@ TEST(TlsDial, says_that_the_other_side_does_not_trust_the_new_secret) {
       trust::Secrets::parse(trust::Secret::draw().text() + "\n" + secrets().first().text() + "\n");
   const auto link = pond.dial(pond.address(), with(Credentials::of_node(*both, NodeId{2}, {})));
   ASSERT_FALSE(link);
-  EXPECT_EQ(link.error().text,
+  EXPECT_EQ(link.error().text(),
             pond.address() + " does not trust the first line of our secret file");
 }
 
@@ -271,7 +271,7 @@ TEST(TlsDial, says_that_the_other_side_has_no_secret) {
   Pond pond;
   const auto link = pond.dial(pond.address(), with(node_credentials()));
   ASSERT_FALSE(link);
-  EXPECT_EQ(link.error().text, pond.address() + " has no secret");
+  EXPECT_EQ(link.error().text(), pond.address() + " has no secret");
 }
 
 // The nodes of a test cluster may get their secret one after the other.
@@ -289,13 +289,13 @@ TEST(TlsExchange, works_like_a_plain_one) {
   const std::string address = "localhost:" + std::to_string(server.port());
   const auto reply =
       exchange({.address = address, .target = "/x", .credentials = &node_credentials()}, 60s);
-  ASSERT_TRUE(reply) << reply.error().text;
+  ASSERT_TRUE(reply) << reply.error().text();
   EXPECT_EQ(reply->body, "/x");
   const auto stranger = Credentials::of_operator(any_secrets());
   const auto refused = exchange({.address = address, .credentials = &stranger}, 60s);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, DialError::Kind::not_a_peer);
-  EXPECT_THAT(refused.error().text, HasSubstr("another secret"));
+  EXPECT_THAT(refused.error().text(), HasSubstr("another secret"));
 }
 
 }  // namespace

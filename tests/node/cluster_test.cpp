@@ -95,6 +95,7 @@ TEST(Cluster, goose_without_a_majority_becomes_a_duck_and_says_why) {
   ASSERT_TRUE(pond.until([&] { return pond.status("a").cause_code == "no_majority"; }));
   EXPECT_THAT(pond.status("a").cause, HasSubstr("2 of 3 voters unreachable"));
   EXPECT_THAT(pond.status("a").cause, HasSubstr("(refused)"));
+  EXPECT_EQ(pond.status("a").cause_parts, wire::CauseParts{.summary = "2 of 3 voters unreachable"});
   pond.restart("b");
   ASSERT_TRUE(pond.until([&] { return pond.agree(); }));
 }

@@ -110,7 +110,7 @@ class WatchingDucks {
     Duck& duck = ducks_.emplace_back();
     duck.dial = net::Dial{pond_.loop(), address, net::DialOptions{},
                           [&duck](std::expected<net::Link, net::DialError> done) {
-                            ASSERT_TRUE(done) << done.error().text;
+                            ASSERT_TRUE(done) << done.error().text();
                             duck.link = std::move(*done);
                             duck.link.start([&duck](std::string_view text) { hear(duck, text); },
                                             [](net::LinkEnd, std::string_view) {});

@@ -95,7 +95,7 @@ class OneNode : public OneMachine {
     other.dial = net::Dial{
         loop, "localhost:" + std::to_string(server->port()), net::DialOptions{},
         [&other, id, starts, link](std::expected<net::Link, net::DialError> done) {
-          ASSERT_TRUE(done) << done.error().text;
+          ASSERT_TRUE(done) << done.error().text();
           other.link = std::move(*done);
           other.link.start([&other](std::string_view text) { other.heard.emplace_back(text); },
                            [&other](net::LinkEnd, std::string_view text) {

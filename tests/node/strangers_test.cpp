@@ -26,7 +26,7 @@ class Stranger {
   Stranger(Pond& pond, const std::string& name) : pond_{pond} {
     dial_ = net::Dial{pond.loop(), pond[name].address(), net::DialOptions{},
                       [this](std::expected<net::Link, net::DialError> done) {
-                        ASSERT_TRUE(done) << done.error().text;
+                        ASSERT_TRUE(done) << done.error().text();
                         link_ = std::move(*done);
                         link_.start([this](std::string_view text) { heard_.emplace_back(text); },
                                     [this](net::LinkEnd, std::string_view text) { end_ = text; });

@@ -115,6 +115,17 @@ TEST(Status, has_the_answers_to_hold_and_confirm_last) {
   EXPECT_EQ(parse_status(json), status);
 }
 
+TEST(Status, has_the_parts_of_its_cause_also_if_an_older_node_sends_only_the_sentence) {
+  Status status{.cause = "2 of 3 voters unreachable: b (refused), c (refused); if they never come",
+                .cause_code = "no_majority"};
+  EXPECT_EQ(cause_parts_of(status),
+            CauseParts{.summary = "2 of 3 voters unreachable; if they never come"});
+  status = {.cause = "a handed over to b; this node stays a duck", .cause_code = "handover"};
+  EXPECT_EQ(cause_parts_of(status).own, "this node stays a duck");
+  status.cause_parts = {.summary = "in short", .own = "other words"};
+  EXPECT_EQ(cause_parts_of(*parse_status(to_json(status))), status.cause_parts);
+}
+
 TEST(Status, of_a_newer_program_is_read_without_its_new_words) {
   std::string json = example_json;
   const auto replace = [&](std::string_view from, std::string_view to) {

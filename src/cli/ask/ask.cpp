@@ -130,12 +130,13 @@ Expected<std::string> address_called(const Values& values, const std::string& na
       return std::unexpected(meant.error());
     }
     if (!meant) {
-      const Refusal why = no_node_but_name(*own, name, meant.error());
-      const bool is_service = why != meant.error();
+      const auto service = no_node_but_name(*own, name, meant.error());
       // Another name that leads somewhere may be the host of another cluster.
       const bool is_host = !net::numbers_of(name, lookups_max).empty();
       const auto there = asked_at(values, address_there, own_question_max);
-      if (!is_host || (is_service && !(there && ask_status(*there)))) return std::unexpected(why);
+      if (!is_host || (service && !(there && ask_status(*there)))) {
+        return std::unexpected(service.value_or(meant.error()));
+      }
     }
     const auto it = meant ? std::ranges::find(known->members, *meant, &wire::MemberStatus::id)
                           : known->members.end();
@@ -230,7 +231,7 @@ Expected<net::Reply> ask(const Asked& asked, std::string_view method, std::strin
                                .credentials = asked.credentials ? &*asked.credentials : nullptr},
                               asked.timeout);
   if (answer) return *std::move(answer);
-  std::string sentence = answer.error().text;
+  std::string sentence = answer.error().text();
   sentence += trust::advice_about_secret(sentence);
   const Kind kind = answer.error().kind;
   if (kind == Kind::not_resolved || kind == Kind::name_unanswered) {
@@ -243,7 +244,9 @@ Expected<net::Reply> ask(const Asked& asked, std::string_view method, std::strin
         "; asked with the secret of this machine, or of --secret-file. --insecure asks without "
         "TLS, which is for closed labs";
   }
-  return refuse(exit_code_for(kind), std::move(sentence));
+  return std::unexpected(Refusal{.exit_code = exit_code_for(kind),
+                                 .sentence = std::move(sentence),
+                                 .no_answer = answer.error().text()});
 }
 
 Refusal not_understood(const Asked& asked, std::string_view why) {

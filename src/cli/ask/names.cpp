@@ -81,9 +81,9 @@ std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& nam
   return stuck == names.end() ? std::nullopt : stuck->cause;
 }
 
-Refusal no_node_but_name(Asked asked, const std::string& word, Refusal why) {
+std::optional<Refusal> no_node_but_name(Asked asked, const std::string& word, Refusal why) {
   const auto found = name_like(std::move(asked), word);
-  if (!found) return why;
+  if (!found) return std::nullopt;
   why.sentence = found->name + " is no node but a name" +
                  (found->goose ? ", which is on " + place_of(*found->goose) : "") +
                  ". Commands take a name behind --name, as in `duckduckgoose status --name " +

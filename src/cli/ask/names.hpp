@@ -18,8 +18,9 @@ namespace duckduckgoose::cli {
 [[nodiscard]] std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names);
 
 /// `why` says that there is no node `word`. If a service of the cluster is called like that, the
-/// result says how to type it, because people write `status mail`.
-[[nodiscard]] Refusal no_node_but_name(Asked asked, const std::string& word, Refusal why);
+/// result says how to type it, because people write `status mail`. None: no service is.
+[[nodiscard]] std::optional<Refusal> no_node_but_name(Asked asked, const std::string& word,
+                                                      Refusal why);
 
 /// `why` says that the cluster does not know `name`. If it knows one that differs only in small and
 /// capital letters, the result says to type that. For a `name` with capitals this is error 2.

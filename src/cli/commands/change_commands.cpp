@@ -145,7 +145,7 @@ Expected<NodeId> find_node(const Values& values, const Asked& asked, const std::
   if (!known) return std::unexpected(known.error());
   auto meant = node_meant(word, known->members, known->lack);
   if (meant || meant.error().exit_code == exit_code::usage) return meant;
-  return std::unexpected(no_node_but_name(asked, word, meant.error()));
+  return std::unexpected(no_node_but_name(asked, word, meant.error()).value_or(meant.error()));
 }
 
 Expected<int> run_remove(const ParsedCommand& call) {

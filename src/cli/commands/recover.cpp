@@ -72,7 +72,7 @@ StatusAnswers ask_at_all(const Record& record) {
 
 /// The sentence without its advice, which is for a node that should answer.
 std::string reason_in(const Refusal& refusal) {
-  return refusal.sentence.substr(0, refusal.sentence.find(';'));
+  return refusal.no_answer.empty() ? refusal.sentence : refusal.no_answer;
 }
 
 Poll ask_others(const Record& record) {

@@ -127,10 +127,7 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
 /// Names the file if the error is about one of its settings. Otherwise people would look for it in
 /// /etc/default/duckduckgoose.
 Refusal with_place(Refusal why, const NameFile& file, const std::string& name) {
-  const auto is_about = [&why](const auto& setting) {
-    return why.sentence.starts_with(setting.first);
-  };
-  if (std::ranges::any_of(file.settings, is_about)) {
+  if (file.settings.contains(why.setting)) {
     why.sentence = std::string{names_folder} + "/" + name + ": " + why.sentence;
   }
   return why;

@@ -59,15 +59,17 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
       return std::unexpected(bad_value(given, wire::quoted(word) + " " + address.error()));
     }
     if (const auto can = check_join(values, *address); !can) return std::unexpected(can.error());
+    const auto refuse_address = [&](int code, const std::string& why) {
+      return std::unexpected(Refusal{code, given.source + " " + word + ": " + why, given.source});
+    };
     if (const auto can = os::check_virtual_address(*address); !can) {
-      return refuse(exit_code::configuration, given.source + " " + word + ": " + can.error());
+      return refuse_address(exit_code::configuration, can.error());
     }
     // While the machine boots, the interface may still be missing. With this exit code the service
     // manager tries again.
     if (!os::has_interface(*address)) {
-      return refuse(
-          exit_code::try_again,
-          given.source + " " + word + ": this machine has no interface " + address->interface);
+      return refuse_address(exit_code::try_again,
+                            "this machine has no interface " + address->interface);
     }
     address->is_guarded = os::AddressGuard::works_for(*address);
     addresses.push_back(*std::move(address));

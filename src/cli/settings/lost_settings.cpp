@@ -108,27 +108,28 @@ std::string why_lines_are_ignored(const Environment& environment, std::string_vi
   return why_ignored(os::text_of_file(std::string{settings_file}, os::settings_bytes_max), option);
 }
 
-std::string why_join_is_lost(const Environment& environment) {
-  const std::vector<std::string> unknown = environment.unknown();
-  const auto misspelt = std::ranges::find_if(
-      unknown, [](const std::string& it) { return it.ends_with(" DUCK_JOIN?"); });
-  return misspelt != unknown.end() ? *misspelt : why_lines_are_ignored(environment, "JOIN");
+std::optional<std::string> why_join_is_lost(const Environment& environment) {
+  for (const Environment::UnknownVariable& it : environment.unknown()) {
+    if (it.meant == spec_of(Opt::join).variable) return it.warning();
+  }
+  const std::string why = why_lines_are_ignored(environment, "JOIN");
+  return why.empty() ? std::nullopt : std::optional{why + "."};
 }
 
 std::string how_to_name_cluster(const Environment& environment) {
-  const std::string why = why_join_is_lost(environment);
+  const auto why = why_join_is_lost(environment);
   const std::string nodes = " its nodes into " + std::string{settings_file} +
                             ", like DUCK_JOIN=a:4001,b:4001,c:4001 and DUCK_EXPECT=3, or ";
   const std::string alone =
       "DUCK_ALONE=yes if this node is to be alone; a container gets these with --env";
-  if (why.empty()) return "write" + nodes + alone;
-  return why + (why.ends_with('?') ? " " : ". ") + "Write" + nodes + "remove that line and write " +
-         alone;
+  if (!why) return "write" + nodes + alone;
+  return *why + " Write" + nodes + "remove that line and write " + alone;
 }
 
 void warn_of_ignored_settings(const ParsedCommand& call) {
   const Environment& environment = call.values.environment();
-  std::vector<std::string> sentences = environment.unknown();
+  std::vector<std::string> sentences;
+  for (const auto& it : environment.unknown()) sentences.push_back(it.warning());
   sentences.push_back(why_lines_are_ignored(environment));
   const auto hosts = call.values.find(Opt::allowed_hosts);
   if (hosts && hosts->text.contains('*')) {

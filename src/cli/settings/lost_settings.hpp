@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,8 +22,8 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
                                                 std::string_view option = "");
 
 /// Why a DUCK_JOIN that somebody has written did not arrive: it is misspelt, or systemd ignores its
-/// line. Empty: there is none.
-[[nodiscard]] std::string why_join_is_lost(const Environment& environment);
+/// line. The message ends with a full stop or a question mark. None: no DUCK_JOIN is lost.
+[[nodiscard]] std::optional<std::string> why_join_is_lost(const Environment& environment);
 
 /// For a node that belongs to a cluster which no setting names: why that may be, and what to write.
 [[nodiscard]] std::string how_to_name_cluster(const Environment& environment);

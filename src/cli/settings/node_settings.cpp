@@ -116,7 +116,7 @@ Expected<bool> may_be_alone(const Values& values) {
   const Environment& environment = values.environment();
   if (!values.find(Opt::alone)) return !environment.has(spec_of(Opt::alone).variable);
   const auto is_on = values.is_on(Opt::alone);
-  return is_on && *is_on ? why_join_is_lost(environment).empty() : is_on;
+  return is_on && *is_on ? !why_join_is_lost(environment) : is_on;
 }
 
 Expected<std::optional<std::string>> cluster_name(const Values& values) {

@@ -81,25 +81,6 @@ Remedy log_of(const Case& it, const std::string& address) {
                         "journalctl -u duckduckgoose -n 30");
 }
 
-/// ": the on-duck hook of this node ...", which is the part of the cause about the node that tells
-/// it. The rest is about the last goose. Empty: there is no such part.
-std::string own_cause(const wire::Status& status) {
-  constexpr std::string_view mark = "; ";
-  const auto at = status.cause.rfind("this node ");
-  if (at == std::string::npos) return {};
-  const auto before = status.cause.rfind(mark, at);
-  return ": " + status.cause.substr(before == std::string::npos ? 0 : before + mark.size());
-}
-
-/// Why there is no goose, without the names of the nodes that are missing. They have a finding of
-/// their own.
-std::string short_cause(const wire::Status& status) {
-  std::string cause = status.cause;
-  const auto names = status.cause_code == "no_majority" ? cause.find(": ") : std::string::npos;
-  if (names != std::string::npos) cause.erase(names, cause.find("; if they never") - names);
-  return cause;
-}
-
 /// Nodes that answer at an address of the cluster, but are not in it.
 Members strangers_in(const Case& it) {
   Members strangers;
@@ -161,8 +142,8 @@ void find_no_goose(const Case& it, Findings& found) {
   if (code == "promised" || code == "electing") remedy = {"duckduckgoose wait"};
   // The nodes that are missing come next, each with its command.
   if (code == "no_majority" || code == "waiting_to_found") remedy = {};
-  found.add("no_goose", witness->address, "knows no goose: " + short_cause(*witness->status),
-            remedy);
+  found.add("no_goose", witness->address,
+            "knows no goose: " + wire::cause_parts_of(*witness->status).summary, remedy);
 }
 
 /// How much of the work `undone` the node would do as the goose.
@@ -369,7 +350,8 @@ void find_cut_links(const Case& it, Findings& found) {
 void find_unhealthy(const Case& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     if (member->status->healthy || found.blames(member->id)) continue;
-    found.blame(*member, "unhealthy", "cannot do its work" + own_cause(*member->status),
+    const std::string why = wire::cause_parts_of(*member->status).own;
+    found.blame(*member, "unhealthy", "cannot do its work" + (why.empty() ? "" : ": " + why),
                 log_of(it, member->address));
   }
 }

@@ -22,7 +22,7 @@ using SteadyClock = std::chrono::steady_clock;
 using Kind = net::DialError::Kind;
 
 Silence silence_of(const net::DialError& error) {
-  if (!trust::advice_about_secret(error.text).empty()) return Silence::other_secret;
+  if (!trust::advice_about_secret(error.text()).empty()) return Silence::other_secret;
   switch (error.kind) {
     case Kind::refused:
       return Silence::refused;
@@ -46,15 +46,12 @@ struct Failure {
   std::string why;
 };
 
-Failure failure_of(const net::DialError& error, const std::string& address) {
+Failure failure_of(const net::DialError& error) {
   // The limit is the same for all nodes, so its length says nothing about this one.
   if (error.kind == Kind::timeout) {
     return {Silence::stuck, "takes connections, but does not answer"};
   }
-  std::string_view why = error.text;
-  if (why.starts_with(address + " ")) why.remove_prefix(address.size() + 1);
-  if (error.kind == Kind::no_answer) why = why.substr(0, why.find(" within "));
-  return {silence_of(error), std::string{why}};
+  return {silence_of(error), error.kind == Kind::no_answer ? "does not answer" : error.clause};
 }
 
 /// Asks one node several questions, which have one limit together.
@@ -72,7 +69,7 @@ class Interview {
                                  .credentials = asked_.credentials ? &*asked_.credentials : nullptr,
                                  .connect_limit = left - left / 10},
                                 left);
-    if (!answer) return std::unexpected(failure_of(answer.error(), asked_.address));
+    if (!answer) return std::unexpected(failure_of(answer.error()));
     if (answer->status == 200) return std::move(answer->body);
     return std::unexpected(
         Failure{Silence::strange, "refused the question: " + refusal_in(asked_, *answer).sentence});

@@ -65,21 +65,25 @@ Environment Environment::changed(const std::vector<std::string_view>& without,
   return other;
 }
 
-std::vector<std::string> Environment::unknown() const {
+std::string Environment::UnknownVariable::warning() const {
+  return name + " is no setting of this version: ignored" +
+         (meant.empty() ? "" : "; did you mean " + std::string{meant} + "?");
+}
+
+std::vector<Environment::UnknownVariable> Environment::unknown() const {
   std::vector<std::string_view> known;
   for (const OptionSpec& option : all_options()) {
     if (!option.variable.empty()) known.push_back(option.variable);
   }
-  std::vector<std::string> sentences;
+  std::vector<UnknownVariable> unknown;
   for (const auto& [name, value] : variables_) {
     const std::string typed = wire::in_capital_letters(wire::plain(name));
     if (!typed.starts_with(prefix) || value.empty() || is_known(name)) continue;
     const std::string_view meant = closest(typed, known);
     if (meant.empty() && !name.starts_with(prefix)) continue;  // duck_count of another program
-    sentences.push_back(name + " is no setting of this version: ignored" +
-                        (meant.empty() ? "" : "; did you mean " + std::string{meant} + "?"));
+    unknown.push_back({name, meant});
   }
-  return sentences;
+  return unknown;
 }
 
 }  // namespace duckduckgoose::cli

@@ -30,11 +30,16 @@ class Environment {
   /// One sentence for each value that was ignored, such as a DUCK_PORT of Kubernetes.
   [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
-  /// One sentence for each DUCK_* variable that this version does not know, because a misspelt
-  /// setting would otherwise be ignored without a word. There is none for the variables that
-  /// Kubernetes sets for a Service named duck (DUCK_SERVICE_*, DUCK_PORT_*), nor for those that a
-  /// node sets for its commands.
-  [[nodiscard]] std::vector<std::string> unknown() const;
+  /// A DUCK_* variable that this version does not know.
+  struct UnknownVariable {
+    std::string name;
+    std::string_view meant;  ///< The known variable with a similar name. Empty: there is none.
+    [[nodiscard]] std::string warning() const;
+  };
+  /// A misspelt setting would be ignored without a word, so the program warns of these variables.
+  /// The list leaves out those that Kubernetes sets for a Service named duck (DUCK_SERVICE_*,
+  /// DUCK_PORT_*), and those that a node sets for its commands.
+  [[nodiscard]] std::vector<UnknownVariable> unknown() const;
 
  private:
   Variables variables_;

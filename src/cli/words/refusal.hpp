@@ -13,6 +13,10 @@ namespace duckduckgoose::cli {
 struct Refusal {
   int exit_code = 1;
   std::string sentence;
+  /// The option or variable whose value is refused: "DUCK_VIP". Empty: the error is about none.
+  std::string setting{};
+  /// If a node gave no answer: the beginning of `sentence`, without the advice. Otherwise empty.
+  std::string no_answer{};
   bool operator==(const Refusal&) const = default;
 };
 

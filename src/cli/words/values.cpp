@@ -52,7 +52,8 @@ Refusal bad_value(const Sourced& value, std::string_view rule) {
   return {
       .exit_code = exit_code::usage,
       .sentence = value.source + ": " +
-                  (mistake.empty() ? std::string{rule} : wire::quoted(value.text) + " " + mistake)};
+                  (mistake.empty() ? std::string{rule} : wire::quoted(value.text) + " " + mistake),
+      .setting = value.source};
 }
 
 std::unexpected<Refusal> refuse_value(const Sourced& value, std::string_view flaw) {

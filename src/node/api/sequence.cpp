@@ -10,6 +10,7 @@ std::uint64_t Sequence::number_of(wire::Status state) {
   state.since_ms.reset();
   state.was_goose_ms.reset();
   state.cause.clear();
+  state.cause_parts.reset();
   if (state.goose) state.goose->heard_ms.reset();
   for (wire::MemberStatus& it : state.members) {
     it.heard_ms.reset();

@@ -373,6 +373,7 @@ wire::Status status_of(const Facts& facts, Instant now) {
   if (was_goose && status.mode == wire::Mode::duck) status.was_goose_ms = ms_of(now - *was_goose);
   status.draining = facts.draining;
   status.healthy = facts.work.is_healthy();
+  if (!status.healthy || !status.goose) status.cause_parts = std::move(why.parts);
   status.on_duck_failure = facts.work.shift().hook_failure();
   const auto& job = facts.context.settings.job;
   status.containment = job ? os::to_text(job->job.containment.level()) : "none";

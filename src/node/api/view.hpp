@@ -67,6 +67,7 @@ struct Facts {
 struct Why {
   std::string sentence;
   std::string code;
+  wire::CauseParts parts{};
 };
 [[nodiscard]] Why why_of(const Facts& facts, Instant now);
 

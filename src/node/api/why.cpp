@@ -211,54 +211,72 @@ std::string silent_voters_text(const Facts& facts, Instant now) {
   return away.unreachable.empty() ? "" : wire::sentence_of(away);
 }
 
+namespace {
+
+Why why_of(const wire::NoGoose& none) {
+  const std::string sentence = wire::sentence_of(none);
+  return {
+      sentence,
+      std::string{wire::code_of(none)},
+      {.summary = wire::summary_of(none), .own = wire::is_about_this_node(none) ? sentence : ""}};
+}
+
+Why own_trouble(const std::string& sentence, std::string code) {
+  return {sentence, std::move(code), {.summary = sentence, .own = sentence}};
+}
+
+}  // namespace
+
 Why why_of(const Facts& facts, Instant now) {
   const Raft& raft = facts.engine.raft();
   const bool leads = facts.engine.leads(now);
   const Leadership leadership = raft.leadership();
-  const NodeId me = raft.self().id;
   if (const std::string& what = facts.observed.disk_failure; !what.empty()) {
-    const wire::NoGoose failed = wire::DiskFailed{what};
-    return {wire::sentence_of(failed), std::string{wire::code_of(failed)}};
+    return why_of(wire::DiskFailed{what});
   }
-  if (const auto by = raft.record().config.removed_by(me)) {
-    return {
+  if (const auto by = raft.record().config.removed_by(raft.self().id)) {
+    return own_trouble(
         *by == RemovedBy::upkeep
             ? "the cluster replaced this node after a long silence; it joins again under a new id"
             : "this node was removed from the cluster by an operator; " +
                   reset_command(facts.context) + " makes it a new node",
-        "removed"};
+        "removed");
   }
   if (facts.work.shift().is_undying()) {
     const bool has_vip = facts.work.has_addresses().has_value();
-    return {std::string{"a process that this node started survives SIGKILL"} +
-                (has_vip ? ", or an address of --vip cannot be removed" : "") +
-                "; until that is over no other node can be the goose",
-            "undying"};
+    return own_trouble(std::string{"a process that this node started survives SIGKILL"} +
+                           (has_vip ? ", or an address of --vip cannot be removed" : "") +
+                           "; until that is over no other node can be the goose",
+                       "undying");
   }
-  if (leads || (leadership.leader && raft.leader() == nullptr)) {
-    Why why{cause_text(facts.observed, leadership.leader->id, ShownNames{facts}),
-            std::string{wire::code_of(facts.observed.cause)}};
-    if (const auto other = foreigner(facts, now)) why.sentence += "; " + wire::sentence_of(*other);
-    if (const auto alone = why_alone(facts.context.settings, raft.record())) {
-      why.sentence += "; " + *alone;
-    }
-    if (const Member* const old = predecessor(facts)) why.sentence += "; " + succession_text(*old);
-    if (const HookFailure& how = facts.work.shift().hook_failure()) {
-      const wire::NoGoose failed = wire::HookFailed{*how};
-      why.sentence += "; " + wire::sentence_of(failed);
-      why.code = wire::code_of(failed);
-    }
-    if (const auto* work = facts.work.shift().stayed_in_vain(now); work != nullptr && leads) {
-      why.sentence += "; this node cannot do the work, because " + work->why +
-                      ", and no other node can be the goose";
-    } else if (const auto* aside = facts.work.shift().aside(now)) {
-      why.sentence += "; this node stays a duck for " + wire::rough_text(aside->until - now) +
-                      ", because " + aside->why;
-    }
-    return why;
+  if (!leads && (!leadership.leader || raft.leader() != nullptr))
+    return why_of(why_none(facts, now));
+
+  Why why{cause_text(facts.observed, leadership.leader->id, ShownNames{facts}),
+          std::string{wire::code_of(facts.observed.cause)}};
+  const auto add_own = [&why](const std::string& part) {
+    why.sentence += "; " + part;
+    why.parts.own = part;
+  };
+  if (const auto other = foreigner(facts, now)) why.sentence += "; " + wire::sentence_of(*other);
+  if (const auto alone = why_alone(facts.context.settings, raft.record())) {
+    why.sentence += "; " + *alone;
   }
-  const wire::NoGoose none = why_none(facts, now);
-  return {wire::sentence_of(none), std::string{wire::code_of(none)}};
+  if (const Member* const old = predecessor(facts)) why.sentence += "; " + succession_text(*old);
+  if (const HookFailure& how = facts.work.shift().hook_failure()) {
+    const wire::NoGoose failed = wire::HookFailed{*how};
+    add_own(wire::sentence_of(failed));
+    why.code = wire::code_of(failed);
+  }
+  if (const auto* work = facts.work.shift().stayed_in_vain(now); work != nullptr && leads) {
+    add_own("this node cannot do the work, because " + work->why +
+            ", and no other node can be the goose");
+  } else if (const auto* aside = facts.work.shift().aside(now)) {
+    add_own("this node stays a duck for " + wire::rough_text(aside->until - now) + ", because " +
+            aside->why);
+  }
+  why.parts.summary = why.sentence;
+  return why;
 }
 
 }  // namespace duckduckgoose::node

@@ -21,7 +21,7 @@ std::string short_text(const net::DialError& error) {
     case Kind::not_a_peer:
     case Kind::timeout:
     case Kind::cut_off:
-      return error.text;
+      return error.text();
   }
   std::unreachable();
 }
