@@ -67,12 +67,12 @@ class Flock {
     auto started = node::Node::start(loop_, settings);
     if (!started) return give_up(started.error());
     duck.node.emplace(std::move(*started));
-    duck.node->on_end([this](const node::Failure& why) { give_up(why); });
+    duck.node->on_end([this](const duckduckgoose::ProcessExit& why) { give_up(why); });
     loop_.post([this] { start_next(); });
   }
 
-  void give_up(const node::Failure& why) {
-    std::fprintf(stderr, "a duck has ended: %s\n", why.sentence.c_str());
+  void give_up(const duckduckgoose::ProcessExit& why) {
+    std::fprintf(stderr, "a duck has ended: %s\n", why.message.c_str());
     loop_.stop();
   }
 

@@ -5,11 +5,25 @@ add_library(ddg_simulator_headers INTERFACE)
 target_include_directories(ddg_simulator_headers INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-foreach(folder pretended sim)
-  ddg_add_folder(${folder})
-endforeach()
+add_subdirectory(fake)
 
-foreach(name pretended_disk pretended sim pond)
+# Worlds of cores alone, with random faults and with all orders of events.
+file(GLOB sources CONFIGURE_DEPENDS core/*.cpp explore/*.cpp)
+add_library(ddg_sim STATIC ${sources})
+target_link_libraries(ddg_sim PUBLIC ddg_elector ddg_keeper_core ddg_membership ddg_names ddg_raft)
+
+# Worlds of whole nodes.
+file(GLOB sources CONFIGURE_DEPENDS cluster/*.cpp)
+add_library(ddg_cluster STATIC ${sources})
+target_link_libraries(ddg_cluster PUBLIC ddg_sim ddg_runner ddg_node ddg_keeper ddg_fake)
+
+file(GLOB sources CONFIGURE_DEPENDS program/command_*.cpp)
+add_library(ddg_sim_commands STATIC ${sources})
+target_link_libraries(ddg_sim_commands PUBLIC ddg_cluster)
+add_executable(duckduckgoose-sim program/main.cpp)
+target_link_libraries(duckduckgoose-sim PRIVATE ddg_sim_commands)
+
+foreach(name fake_disk fake sim cluster sim_commands)
   target_link_libraries(ddg_${name} PUBLIC ddg_simulator_headers)
   ddg_precompile(ddg_${name} FROM ddg_raft)
 endforeach()

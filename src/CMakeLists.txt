@@ -1,8 +1,8 @@
 # Lowest layer first: a folder links only to folders above it in this list.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-foreach(layer raft membership guard names os store wire trust net elector node keeper
-    runner cli)
+foreach(layer base raft membership names os store wire trust net log elector supervise node runner
+    cli)
   ddg_add_folder(${layer})
 endforeach()
 
@@ -19,8 +19,8 @@ endforeach()
 
 # All but cli, which has options of its own, are compiled alike.
 ddg_precompile(ddg_raft)
-foreach(layer membership guard names os processes store disk wire trust http net elector
-    elector_script node keeper keeper_process runner)
+foreach(layer base membership names os processes store disk wire trust http net log elector
+    elector_script keeper_core keeper keeper_process supervise node runner)
   ddg_precompile(ddg_${layer} FROM ddg_raft)
 endforeach()
 ddg_precompile(ddg_cli)

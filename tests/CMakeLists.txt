@@ -2,12 +2,13 @@ find_package(GTest 1.12 REQUIRED)
 # The Python of the system comes first, because the modules of its packages belong to it.
 find_program(Python3_EXECUTABLE python3 HINTS /usr/bin REQUIRED)
 
-file(GLOB present CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
+file(GLOB present CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
+  */CMakeLists.txt unit/*/CMakeLists.txt unit/supervise/*/CMakeLists.txt)
 list(TRANSFORM present REPLACE "/CMakeLists.txt" "")
 
 # Each kind of build runs the tests for which it is made. docs/testing.md says which ones.
 if(DDG_SANITIZE STREQUAL "thread")
-  list(FILTER present INCLUDE REGEX "^(library|net|node|os|trust)$")
+  list(FILTER present INCLUDE REGEX "^(library|unit/(net|node|os|trust))$")
 elseif(DDG_SANITIZE)
   list(REMOVE_ITEM present mutants)
 else()

@@ -5,21 +5,21 @@
 #include <string>
 #include <vector>
 
-#include "cli/ask/service.hpp"
+#include "cli/args/complain.hpp"
+#include "cli/args/environment.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/service.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/settings/run_elector.hpp"
-#include "cli/table/help.hpp"
-#include "cli/table/parse.hpp"
-#include "cli/table/table.hpp"
-#include "cli/words/complain.hpp"
-#include "cli/words/environment.hpp"
-#include "cli/words/terminal.hpp"
-#include "os/program.hpp"
+#include "cli/config/run_elector.hpp"
+#include "cli/dispatch/help.hpp"
+#include "cli/dispatch/parse.hpp"
+#include "cli/dispatch/table.hpp"
+#include "os/process/program.hpp"
 #include "wire/input.hpp"
 
 namespace cli = duckduckgoose::cli;
 namespace exit_code = duckduckgoose::exit_code;
-using duckduckgoose::node::LogLevel;
+using duckduckgoose::LogLevel;
 
 namespace {
 
@@ -57,7 +57,7 @@ int main(int argc, char** argv) {
   if (!call) {
     const bool is_command = !words.empty() && !words.front().starts_with('-');
     cli::complain(cli::find_command(is_command ? words.front() : ""), cli::Values{{}, environment},
-                  LogLevel::error, call.error().sentence);
+                  LogLevel::error, call.error().message);
     return call.error().exit_code;
   }
   call->main_words = {argv, argv + argc};
@@ -65,21 +65,21 @@ int main(int argc, char** argv) {
     std::fputs(cli::help_text(call->command).c_str(), stdout);
     return success_if_printed();
   }
-  const auto complain = [&call](LogLevel level, const std::string& sentence) {
-    cli::complain(&call->command, call->values, level, sentence);
+  const auto complain = [&call](LogLevel level, const std::string& message) {
+    cli::complain(&call->command, call->values, level, message);
   };
-  for (const std::string& sentence : environment.warnings()) complain(LogLevel::warn, sentence);
+  for (const std::string& message : environment.warnings()) complain(LogLevel::warn, message);
   const std::string unused_store = cli::find_store(*call);
   cli::find_service(*call);
   auto done = call->command.run(*call);
   if (done) return *done == exit_code::success ? success_if_printed() : *done;
-  if (done.error().sentence.empty()) return done.error().exit_code;
+  if (done.error().message.empty()) return done.error().exit_code;
   if (done.error().exit_code == exit_code::nobody) {
-    done.error().sentence += cli::other_ports(*call) + unused_store;
+    done.error().message += cli::other_ports(*call) + unused_store;
   }
   const bool is_misused = done.error().exit_code == exit_code::usage;
   if (is_misused || !call->values.has_flag(cli::Opt::quiet)) {
-    complain(LogLevel::error, done.error().sentence);
+    complain(LogLevel::error, done.error().message);
   }
   return done.error().exit_code;
 }

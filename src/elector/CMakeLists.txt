@@ -1,5 +1,5 @@
 # The rules, as values. The simulator brings a store of its own.
-add_library(ddg_elector STATIC claim.cpp record.cpp)
+add_library(ddg_elector STATIC lease_elector.cpp lease_record.cpp)
 target_link_libraries(ddg_elector PUBLIC ddg_raft)
 
 add_library(ddg_elector_script STATIC script.cpp)

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "elector/record.hpp"
+#include "elector/lease_record.hpp"
 #include "net/exchange.hpp"
 #include "net/loop.hpp"
 #include "os/exit_code.hpp"
@@ -31,21 +31,22 @@ bool is_object_name(std::string_view text) {
          text.find_first_not_of(permitted) == std::string_view::npos;
 }
 
-std::unexpected<LeaseError> fail(int exit_code, std::string sentence) {
-  return std::unexpected{LeaseError{exit_code, std::move(sentence)}};
+std::unexpected<LeaseError> fail(int exit_code, std::string message) {
+  return std::unexpected{LeaseError{exit_code, std::move(message)}};
 }
 
 /// The holderIdentity that belongs to a record. Other electors take a Lease whose holder is empty.
-std::string holder_of(const Record& record) {
+std::string holder_of(const LeaseRecord& record) {
   return record.holder.empty() && record.wait > Duration{0} ? "nobody" : record.holder;
 }
 
 /// None: the Lease is new.
-std::optional<Record> record_in(const wire::Lease& lease) {
-  std::optional<Record> record = parse_record(lease.record);
+std::optional<LeaseRecord> record_in(const wire::Lease& lease) {
+  std::optional<LeaseRecord> record = parse_record(lease.record);
   if (record && lease.holder == holder_of(*record)) return record;
-  Record others{.holder = word_of(lease.holder),
-                .wait = std::min(lease.duration, std::chrono::floor<seconds>(record_wait_max))};
+  LeaseRecord others{
+      .holder = word_of(lease.holder),
+      .wait = std::min(lease.duration, std::chrono::floor<seconds>(record_wait_max))};
   if (record) {
     others.token = record->token;
     others.wait = std::max(others.wait, record->wait);
@@ -55,7 +56,7 @@ std::optional<Record> record_in(const wire::Lease& lease) {
 
 /// The way on after an answer other than 200.
 std::unexpected<LeaseError> refused(const LeasePlace& place, std::string_view verb,
-                                    const net::Reply& reply) {
+                                    const net::ClientResponse& reply) {
   const std::string lease = "Lease " + place.space + "/" + place.name;
   std::string message = wire::message_in(reply.body);
   if (message.empty()) message = "status " + std::to_string(reply.status);
@@ -132,7 +133,7 @@ std::expected<std::string, LeaseError> read_lease(const LeasePlace& place) {
                                               place.space + "/" + place.name +
                                               ": remove its spec.strategy, or use another Lease");
   }
-  const std::optional<Record> record = record_in(*lease);
+  const std::optional<LeaseRecord> record = record_in(*lease);
   return (record ? to_text(*record) + "," : "") + std::string{version_key} + lease->version;
 }
 

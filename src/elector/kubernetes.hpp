@@ -24,7 +24,7 @@ struct LeasePlace {
 /// Why a request has failed: an exit code, and a sentence that says what to do.
 struct LeaseError {
   int exit_code = 0;
-  std::string sentence;
+  std::string message;
 };
 
 // The script `duckduckgoose store kubernetes:NAMESPACE/NAME`: see Script. Each function

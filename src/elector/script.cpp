@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "os/program.hpp"
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
+#include "os/process/program.hpp"
 #include "raft/text.hpp"
 
 namespace duckduckgoose::elector {
@@ -16,7 +16,7 @@ constexpr Duration reserve = std::chrono::seconds{2};
 
 }  // namespace
 
-std::expected<ScriptLines, std::string> start_script(const ScriptFile& file) {
+std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file) {
   std::vector<std::string> variables = file.variables;
   os::set_variable(variables, "DUCK_NAME", file.name);
   os::set_variable(variables, "DUCK_TIMEOUT_MS",
@@ -36,10 +36,10 @@ std::expected<ScriptLines, std::string> start_script(const ScriptFile& file) {
   side.limit.reset();
   auto watch = os::start(side, requests->get());
   if (!watch) return std::unexpected{std::move(watch.error())};
-  return ScriptLines{*std::move(requests), *std::move(watch)};
+  return ScriptChannels{*std::move(requests), *std::move(watch)};
 }
 
-Script::Script(net::Loop& loop, ScriptLines lines, Duration limit, StoreListener listener)
+Script::Script(net::Loop& loop, ScriptChannels lines, Duration limit, StoreListener listener)
     : loop_{loop},
       limit_{limit},
       listener_{std::move(listener)},
@@ -60,18 +60,18 @@ Script::Script(net::Loop& loop, ScriptLines lines, Duration limit, StoreListener
 void Script::read(OnRead on_read) {
   ask({"read"}, [this, on_read = std::move(on_read)](const os::ProgramReport* report) {
     if (!check("read", report)) return on_read(std::nullopt);
-    Sight sight{.version = report->output};
-    if (sight.version.ends_with('\n')) sight.version.pop_back();
-    if (sight.version.size() > record_bytes_max || sight.version.contains('\0')) {
+    ReadResult read_result{.version = report->output};
+    if (read_result.version.ends_with('\n')) read_result.version.pop_back();
+    if (read_result.version.size() > record_bytes_max || read_result.version.contains('\0')) {
       listener_.say("the script prints something that is no record");
       return on_read(std::nullopt);
     }
-    sight.record = parse_record(sight.version);
-    on_read(sight);
+    read_result.record = parse_record(read_result.version);
+    on_read(read_result);
   });
 }
 
-void Script::swap(const Swap& swap, std::function<void()> on_end) {
+void Script::swap(const CompareAndSwap& swap, std::function<void()> on_end) {
   ask({"swap", swap.version, to_text(swap.record)},
       [this, on_end = std::move(on_end)](const os::ProgramReport* report) {
         check("swap", report);
@@ -120,7 +120,7 @@ void Script::start_watch() { static_cast<void>(watch_.send(os::request_of("0", {
 void Script::watch_says(const os::ProgramReport& report) {
   is_watched_ = report.exit_code.empty();
   if (is_watched_) return on_change_();
-  watch_timer_ = loop_.timer_at(net::Loop::now() + watch_pause, [this] { start_watch(); });
+  watch_timer_ = loop_.timer_at(net::Loop::now() + watch_interval, [this] { start_watch(); });
 }
 
 }  // namespace duckduckgoose::elector

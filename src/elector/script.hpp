@@ -11,7 +11,7 @@
 #include "elector/store.hpp"
 #include "net/loop.hpp"
 #include "net/packets.hpp"
-#include "os/side_process.hpp"
+#include "os/process/side_process.hpp"
 
 namespace duckduckgoose::elector {
 
@@ -27,13 +27,13 @@ struct ScriptFile {
 };
 
 /// The lines to the two processes that run the script: one for requests, and one for `watch`.
-struct ScriptLines {
+struct ScriptChannels {
   Descriptor requests;
   Descriptor watch;
 };
 
 /// Starts these processes. Call it before any thread is started.
-[[nodiscard]] std::expected<ScriptLines, std::string> start_script(const ScriptFile& file);
+[[nodiscard]] std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file);
 
 /// A store that a script of the user reads and writes:
 ///
@@ -51,15 +51,15 @@ struct ScriptLines {
 class Script final : public Store {
  public:
   /// `limit` is that of the ScriptFile.
-  Script(net::Loop& loop, ScriptLines lines, Duration limit, StoreListener listener);
+  Script(net::Loop& loop, ScriptChannels lines, Duration limit, StoreListener listener);
 
   void read(OnRead on_read) override;
-  void swap(const Swap& swap, std::function<void()> on_end) override;
+  void swap(const CompareAndSwap& swap, std::function<void()> on_end) override;
   void watch(std::function<void()> on_change) override;
   [[nodiscard]] bool is_watched() const override { return is_watched_; }
 
   /// A `watch` that has ended starts again after this time.
-  static constexpr Duration watch_pause = std::chrono::minutes{1};
+  static constexpr Duration watch_interval = std::chrono::minutes{1};
 
  private:
   using OnReport = std::function<void(const os::ProgramReport* report)>;

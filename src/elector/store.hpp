@@ -4,28 +4,28 @@
 #include <optional>
 #include <string>
 
-#include "elector/record.hpp"
+#include "elector/lease_record.hpp"
 
 namespace duckduckgoose::elector {
 
 /// The result of a read.
-struct Sight {
-  std::string version{};           ///< Differs after each write. Empty: there is no record.
-  std::optional<Record> record{};  ///< None: there is none, or it is unreadable.
-  bool operator==(const Sight&) const = default;
+struct ReadResult {
+  std::string version{};                ///< Differs after each write. Empty: there is no record.
+  std::optional<LeaseRecord> record{};  ///< None: there is none, or it is unreadable.
+  bool operator==(const ReadResult&) const = default;
 };
 
 /// Replace exactly this version by this record, once.
-struct Swap {
-  std::string version{};  ///< That of a Sight.
-  Record record{};
-  bool operator==(const Swap&) const = default;
+struct CompareAndSwap {
+  std::string version{};  ///< That of a ReadResult.
+  LeaseRecord record{};
+  bool operator==(const CompareAndSwap&) const = default;
 };
 
 /// The reports of a Store, besides its answers.
 struct StoreListener {
-  /// Why a request has failed, in a sentence. It may come again and again: see node::Log::repeat().
-  std::function<void(const std::string& sentence)> say;
+  /// Why a request has failed, in a sentence. It may come again and again: see Log::repeat().
+  std::function<void(const std::string& message)> say;
   /// The store can never answer again.
   std::function<void()> on_dead;
 };
@@ -45,12 +45,12 @@ class Store {
   Store& operator=(const Store&) = delete;
 
   /// None: no answer came.
-  using OnRead = std::function<void(const std::optional<Sight>& sight)>;
+  using OnRead = std::function<void(const std::optional<ReadResult>& read_result)>;
   virtual void read(OnRead on_read) = 0;
 
   /// `on_end` does not say if the record was replaced, because an answer to that could be lost or
   /// wrong. Only the next read shows it.
-  virtual void swap(const Swap& swap, std::function<void()> on_end) = 0;
+  virtual void swap(const CompareAndSwap& swap, std::function<void()> on_end) = 0;
 
   /// From now on `on_change` is called whenever the record may have changed, also during a request.
   /// Call this once at most.

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "membership/reconcile.hpp"
 #include "membership/spread.hpp"
-#include "membership/upkeep.hpp"
 
 namespace duckduckgoose::membership {
 

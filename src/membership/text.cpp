@@ -60,7 +60,8 @@ std::string move_text(const Quorum& quorum, NodeId id, const Names& names) {
          (is_for_spread ? ", whose host has more votes than others" : ", which cannot do the work");
 }
 
-std::string reason_text(const Upkeep& upkeep, const Quorum& quorum, NodeId id, const Names& names) {
+std::string reason_text(const Reconciliation& upkeep, const Quorum& quorum, NodeId id,
+                        const Names& names) {
   const std::string subject = names.name_of(id);
   const std::string silence = silence_text(quorum.silence(id));
   switch (upkeep.why) {
@@ -146,7 +147,7 @@ std::string_view to_text(Why why) {
   std::unreachable();
 }
 
-std::string to_text(const Upkeep& upkeep, const Configuration& config,
+std::string to_text(const Reconciliation& upkeep, const Configuration& config,
                     const LeaderView& leader_view, const Names& names) {
   const Quorum quorum{config, leader_view};
   const NodeId id = subject_of(upkeep.edit, quorum, leader_view);

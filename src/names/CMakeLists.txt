@@ -1,2 +1,2 @@
-add_library(ddg_names STATIC desk.cpp ledger.cpp mandate.cpp messages.cpp runner.cpp)
+add_library(ddg_names STATIC name_agent.cpp name_allocator.cpp grant_authority.cpp messages.cpp runner_lease.cpp)
 target_link_libraries(ddg_names PUBLIC ddg_raft)

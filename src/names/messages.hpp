@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 /// Many names in one cluster. Each name (`mail`, `web`) has one machine at a time, and the goose
 /// says which one. The comments refer to the rules N1 to N9 of docs/protocol.md.
@@ -20,42 +20,42 @@
 ///
 /// How a node uses them:
 ///
-///     // The node has one Desk from its start to its end. Each line of a runner is one call.
+///     // The node has one NameAgent from its start to its end. Each line of a runner is one call.
 ///     Desk desk{{.starts = record.starts, .cluster = record.cluster.id, .promise = promise}, now};
 ///     desk.come(now, runner, hello.name, hello.priority);
-///     const Told told = desk.ask(now, runner, ask);  // goes back at once
+///     const RunnerResponse told = desk.ask(now, runner, ask);  // goes back at once
 ///     desk.leave(now, runner);
 ///
-///     // The goose also has a Ledger, from its announcement until it withdraws.
-///     std::optional<Ledger> ledger{std::in_place, tenure, config.promise, now};
+///     // The goose also has a NameAllocator, from its announcement until it withdraws.
+///     std::optional<NameAllocator> ledger{std::in_place, tenure, config.promise, now};
 ///
 ///     // 1. Before a node acknowledges a heartbeat. If there is a question, the frame gets the
 ///     //    key `names`. So a cluster without names writes what it always wrote.
-///     const std::optional<Question> question = desk.question(now, term, Way::heartbeat);
+///     const std::optional<RenewRequest> question = desk.question(now, term, Transport::heartbeat);
 ///     // 2. At the goose, when it comes in. `from` is the incarnation at the end of the link.
-///     ledger->take(now, from, *question, Way::heartbeat);
+///     allocator->on_request(now, from, *question, Transport::heartbeat);
 ///     // 3. Just before the goose writes the next heartbeat to that node.
-///     const std::optional<Answer> answer = ledger->answer(now, mandate_of(raft), from);
+///     const std::optional<RenewResponse> answer = ledger->answer(now, authority_of(raft), from);
 ///     // 4. At the node, when it comes in.
 ///     desk.read(now, *answer);
 ///
 ///     // After each of these calls, and when `wake_at` is reached:
-///     const Desk::Orders mine = desk.orders(now, term);
-///     //   call: write a Call to these runners. They ask again at once.
-///     //   ask:  send desk.question(now, term, Way::own_frame) to the goose. If this node is
-///     //         the goose itself, its own Ledger takes the question.
-///     const Ledger::Orders orders = ledger->orders(now, mandate_of(raft));
+///     const NameAgent::Effects mine = desk.effects(now, term);
+///     //   call: write a RunnerWakeup to these runners. They ask again at once.
+///     //   ask:  send desk.question(now, term, Transport::own_frame) to the goose. If this node is
+///     //         the goose itself, its own NameAllocator takes the question.
+///     const NameAllocator::Effects orders = ledger->effects(now, authority_of(raft));
 ///     //   answers:       send each of them now, in a frame of its own.
 ///     //   renew_version: give the core a ChangeRequest with RenewVersion.
 ///
-/// Operators: a shorter promise gets into the configuration as Ledger::next_promise() allows. A
-/// name moves by Ledger::move(). Holds and cordons are up to the Desk.
+/// Operators: a shorter promise gets into the configuration as NameAllocator::next_promise()
+/// allows. A name moves by NameAllocator::move(). Holds and cordons are up to the NameAgent.
 ///
 /// A goose of an older release answers the frames with Unsupported. Then only the keys of
 /// heartbeats are sent on this link, which it ignores.
 ///
-/// A handover of the goose, a lost lease and a restart need nothing else: the Ledger is dropped,
-/// and all nodes claim their names from the next one.
+/// A handover of the goose, a lost lease and a restart need nothing else: the NameAllocator is
+/// dropped, and all nodes claim their names from the next one.
 namespace duckduckgoose::names {
 
 /// A name has 1 to 64 letters, digits, '.', '_' and '-', and begins with a letter or a digit. So it
@@ -79,10 +79,10 @@ inline constexpr Duration promise_max_with_names = std::chrono::seconds{5};
 
 /// How a question and its answer travel: with a heartbeat and its acknowledgement, or in frames of
 /// their own.
-enum class Way { heartbeat, own_frame };
+enum class Transport { heartbeat, own_frame };
 
 /// The state of a name on one node.
-enum class Is {
+enum class ClaimState {
   runs,    ///< This node has the name.
   leaves,  ///< It has the name, and another node may have it.
   waits,   ///< It wants the name.
@@ -92,7 +92,7 @@ enum class Is {
 /// One name in a question.
 struct Claim {
   std::string name{};
-  Is is = Is::waits;
+  ClaimState is = ClaimState::waits;
   /// With `runs` and `leaves` the token of the name. With `waits` and `over` the last token that
   /// this start of the node had: all processes of that turn are dead (N5).
   std::optional<Token> token{};
@@ -106,7 +106,7 @@ struct Claim {
 };
 
 /// What a node tells the goose, and asks at the same time: which names are mine, and until when?
-struct Question {
+struct RenewRequest {
   /// Grows with each question. Two starts of a node never use the same one, so the answer to an
   /// earlier start fits no question (N6).
   std::uint64_t number = 0;
@@ -114,7 +114,7 @@ struct Question {
   /// The claims are those of the question with this number, which this goose has answered.
   std::optional<std::uint64_t> as{};
   std::vector<Claim> list{};  ///< Ascending by name. Empty if there is `as`.
-  bool operator==(const Question&) const = default;
+  bool operator==(const RenewRequest&) const = default;
 };
 
 /// A name that belongs to the node that has asked.
@@ -128,12 +128,12 @@ struct Grant {
 };
 
 /// The answer of the goose.
-struct Answer {
+struct RenewResponse {
   std::uint64_t number = 0;  ///< That of the question.
   Duration lasts{0};         ///< So long the names are the node's own, from its question on (N2).
   std::vector<Grant> yours{};
   std::vector<std::string> end{};  ///< Hand these over. They are among `yours`.
-  bool operator==(const Answer&) const = default;
+  bool operator==(const RenewResponse&) const = default;
 };
 
 }  // namespace duckduckgoose::names

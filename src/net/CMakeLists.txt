@@ -2,11 +2,11 @@
 
 # All that needs no socket: for the fuzz targets, and for nodes in the simulator.
 add_library(ddg_http STATIC
-  address.cpp browser_rules.cpp http.cpp http_parser.cpp http_text.cpp redial.cpp)
+  address.cpp browser_rules.cpp http.cpp http_parser.cpp http_text.cpp dial_backoff.cpp)
 target_link_libraries(ddg_http PUBLIC ddg_raft ddg_wire)
 
 add_library(ddg_net STATIC
-  connect.cpp crowd.cpp dialer.cpp exchange.cpp here.cpp link.cpp local.cpp loop.cpp packets.cpp
+  connect.cpp fair_scheduler.cpp dialer.cpp exchange.cpp here.cpp link.cpp local.cpp loop.cpp packets.cpp
   resolver.cpp server.cpp session.cpp stream.cpp)
 target_link_libraries(ddg_net
   PUBLIC ddg_http ddg_raft ddg_os ddg_trust ddg_wire)

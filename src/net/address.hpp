@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "wire/address.hpp"
 
 /// Tells where a host is. Only numbers_of() looks a name up.

@@ -37,7 +37,7 @@ void prefer_lasting_address(int socket) {
 /// attempts live.
 constexpr std::size_t attempts_max = 10;
 /// After this time the next address is tried, too (RFC 8305, section 8).
-constexpr Duration attempt_pause_max = std::chrono::milliseconds{250};
+constexpr Duration attempt_backoff_max = std::chrono::milliseconds{250};
 
 }  // namespace
 
@@ -90,7 +90,7 @@ void Connect::State::wake() {
   Instant next = deadline;
   if (has_untried() || repeats) {
     const Duration share = std::min(
-        options.connect_time / static_cast<Duration::rep>(addresses.size()), attempt_pause_max);
+        options.connect_time / static_cast<Duration::rep>(addresses.size()), attempt_backoff_max);
     next = std::min(deadline, now + (repeats ? options.repeat_after : share));
     attempt();
   }
@@ -143,7 +143,7 @@ void Connect::State::secure(Connected plain) {
   timer = loop.wake_at(Loop::now() + options.link.handshake_time, [state = shared_from_this()] {
     state->fail(DialError::Kind::not_a_peer, "did not end the TLS handshake in time");
   });
-  reached->stream.secure(loop.impl().crowd, Crowd::Rank::first, *options.credentials,
+  reached->stream.secure(loop.impl().scheduler, FairScheduler::Rank::first, *options.credentials,
                          trust::Tls::Side::client,
                          [state = shared_from_this()](const auto& result) {
                            if (!result)

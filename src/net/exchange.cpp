@@ -15,7 +15,7 @@ namespace duckduckgoose::net {
 namespace {
 
 using Error = boost::system::error_code;
-using Result = std::expected<Reply, DialError>;
+using Result = std::expected<ClientResponse, DialError>;
 
 constexpr std::size_t reply_bytes_first = 4096;
 
@@ -113,7 +113,7 @@ class Exchange {
     receive();
   }
 
-  void succeed() { finish(Reply{parser_.status(), std::move(parser_.body())}); }
+  void succeed() { finish(ClientResponse{parser_.status(), std::move(parser_.body())}); }
 
   void fail(DialError::Kind kind, std::string_view clause) {
     finish(std::unexpected{DialError{kind, std::string{address_}, std::string{clause}}});

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/types.hpp"
 #include "net/dialer.hpp"
-#include "raft/types.hpp"
 #include "trust/tls.hpp"
 
 namespace duckduckgoose::net {
@@ -24,13 +24,13 @@ struct ClientRequest {
   /// For the connection alone. With less than the limit of the exchange, a machine that does not
   /// answer is `no_answer`, and only a process that does not answer is `timeout`. None: that limit.
   std::optional<Duration> connect_limit{};
-  /// Gets each part of the body of a 200 as soon as it is there. The Reply does not have the body
-  /// then, and the limit of the exchange begins anew with each part.
+  /// Gets each part of the body of a 200 as soon as it is there. The ClientResponse does not have
+  /// the body then, and the limit of the exchange begins anew with each part.
   std::function<void(std::string_view part)> on_part{};
 };
 
 /// Its answer.
-struct Reply {
+struct ClientResponse {
   unsigned status = 0;
   std::string body;
 };
@@ -38,6 +38,7 @@ struct Reply {
 /// Sends one HTTP request over a new connection and blocks until the whole answer is there, for
 /// `limit` at most. `localhost` means ::1 and 127.0.0.1. An answer of more than
 /// wire::answer_bytes_max is an error.
-[[nodiscard]] std::expected<Reply, DialError> exchange(const ClientRequest& call, Duration limit);
+[[nodiscard]] std::expected<ClientResponse, DialError> exchange(const ClientRequest& call,
+                                                                Duration limit);
 
 }  // namespace duckduckgoose::net

@@ -35,8 +35,8 @@ std::string decoded(std::string_view encoded) {
   return text;
 }
 
-Answer problem_answer(unsigned status, std::string_view type, std::string_view title,
-                      std::string_view detail) {
+Response problem_answer(unsigned status, std::string_view type, std::string_view title,
+                        std::string_view detail) {
   return {.status = status,
           .body = wire::to_json(wire::Problem{.type = std::string{type},
                                               .title = std::string{title},
@@ -53,12 +53,12 @@ Responder::~Responder() {
 
 void Responder::count_as(std::string_view path) { sink_->count_as(path); }
 
-void Responder::answer(Answer answer) {
+void Responder::answer(Response answer) {
   const auto sink = std::exchange(sink_, nullptr);
   if (sink) sink->answer(request_, std::move(answer));
 }
 
-Feed Responder::begin(Answer answer) {
+Feed Responder::begin(Response answer) {
   Feed feed{sink_};
   answer.goes_on = true;
   this->answer(std::move(answer));

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "trust/tls.hpp"
 
 /// HTTP/1.1 requests and answers, without sockets.
@@ -47,7 +47,7 @@ struct Request {
 
 /// One answer. The session adds Content-Length, Connection and Cache-Control: no-store, and leaves
 /// out the body if the request was a HEAD.
-struct Answer {
+struct Response {
   unsigned status = 200;
   std::string body{};
   /// A literal, because it must outlive the answer.
@@ -60,14 +60,14 @@ struct Answer {
   std::optional<Instant> valid_until{};
   /// Set if valid_until is. Called on the loop, at most a few times. If it is empty, the session
   /// sends 503 instead.
-  std::function<Answer()> refresh{};
+  std::function<Response()> refresh{};
   /// More follows after the body: see Responder::begin().
   bool goes_on = false;
 };
 
 /// An error as RFC 9457 has it: {"type","title","status","detail"}.
-[[nodiscard]] Answer problem_answer(unsigned status, std::string_view type, std::string_view title,
-                                    std::string_view detail);
+[[nodiscard]] Response problem_answer(unsigned status, std::string_view type,
+                                      std::string_view title, std::string_view detail);
 
 class Feed;
 
@@ -86,10 +86,10 @@ class Responder {
   void count_as(std::string_view path);
 
   /// Sends the answer. A second call has no effect.
-  void answer(Answer answer);
+  void answer(Response answer);
 
   /// Begins an answer that goes on until one side ends it.
-  [[nodiscard]] Feed begin(Answer answer);
+  [[nodiscard]] Feed begin(Response answer);
 
  private:
   std::shared_ptr<Sink> sink_;

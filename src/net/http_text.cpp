@@ -9,7 +9,7 @@ namespace duckduckgoose::net {
 
 namespace http = boost::beast::http;
 
-void write_answer(const Answer& answer, const AnswerForm& form, std::string& out) {
+void write_answer(const Response& answer, const AnswerForm& form, std::string& out) {
   out.clear();
   const auto text = std::back_inserter(out);
   const std::string_view reason = http::obsolete_reason(http::int_to_status(answer.status));

@@ -17,7 +17,7 @@ struct AnswerForm {
 };
 
 /// Replaces the content of `out` by the whole response.
-void write_answer(const Answer& answer, const AnswerForm& form, std::string& out);
+void write_answer(const Response& answer, const AnswerForm& form, std::string& out);
 
 /// Why a request is no WebSocket upgrade (RFC 6455 4.2.1), in one sentence. None: it is one.
 [[nodiscard]] std::optional<std::string> websocket_problem(const RequestHead& head);

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "trust/tls.hpp"
 #include "wire/limits.hpp"
 

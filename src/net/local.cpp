@@ -27,7 +27,7 @@ using Error = boost::system::error_code;
 
 constexpr std::string_view name_in_data = "/runners.sock";
 constexpr int backlog = 256;
-constexpr Duration pause_without_files = std::chrono::milliseconds{100};
+constexpr Duration delay_without_files = std::chrono::milliseconds{100};
 constexpr mode_t folder_mode = 0755;
 constexpr mode_t socket_mode = 0666;
 
@@ -76,7 +76,7 @@ std::uint32_t unknown_user() {
 
 }  // namespace
 
-struct LocalLine::Impl : std::enable_shared_from_this<LocalLine::Impl> {
+struct LocalConnection::Impl : std::enable_shared_from_this<LocalConnection::Impl> {
   Impl(Loop& on, int fd) : loop{on}, descriptor{on.impl().io.get_executor(), fd} {}
 
   void wait() {
@@ -121,29 +121,29 @@ struct LocalLine::Impl : std::enable_shared_from_this<LocalLine::Impl> {
   bool is_over = false;  ///< No callback comes any more.
 };
 
-LocalLine::LocalLine(std::shared_ptr<Impl> impl) : impl_{std::move(impl)} {}
+LocalConnection::LocalConnection(std::shared_ptr<Impl> impl) : impl_{std::move(impl)} {}
 
-LocalLine::~LocalLine() {
+LocalConnection::~LocalConnection() {
   impl_->is_over = true;
   impl_->close();
 }
 
-std::unique_ptr<LocalLine> LocalLine::connect(Loop& loop, const std::string& path,
-                                              Listener listener) {
+std::unique_ptr<LocalConnection> LocalConnection::connect(Loop& loop, const std::string& path,
+                                                          Listener listener) {
   const auto fd = connect_to(path);
   if (!fd) return nullptr;
-  auto line = std::make_unique<LocalLine>(std::make_shared<Impl>(loop, *fd));
+  auto line = std::make_unique<LocalConnection>(std::make_shared<Impl>(loop, *fd));
   line->listen(std::move(listener));
   return line;
 }
 
-void LocalLine::listen(Listener listener) {
+void LocalConnection::listen(Listener listener) {
   impl_->listener = std::move(listener);
   impl_->wait();
 }
 
 // The kernel takes such a short text whole or not at all, so there is no rest to keep.
-bool LocalLine::send(std::string_view line) {
+bool LocalConnection::send(std::string_view line) {
   if (!impl_->descriptor.is_open()) return false;
   const ssize_t sent = ::send(impl_->descriptor.native_handle(), line.data(), line.size(),
                               MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -153,7 +153,7 @@ bool LocalLine::send(std::string_view line) {
   return false;
 }
 
-std::optional<std::uint32_t> LocalLine::user() const {
+std::optional<std::uint32_t> LocalConnection::user() const {
   const auto peer =
       impl_->descriptor.is_open() ? peer_of(impl_->descriptor.native_handle()) : std::nullopt;
   return peer && peer->uid != unknown_user() ? std::optional{peer->uid} : std::nullopt;
@@ -181,12 +181,13 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
       ::close(fd);
     } else if (fd >= 0) {
       const pid_t process = peer_of(fd).value_or(ucred{}).pid;
-      on_line(std::make_unique<LocalLine>(std::make_shared<LocalLine::Impl>(loop, fd), process));
+      on_line(std::make_unique<LocalConnection>(std::make_shared<LocalConnection::Impl>(loop, fd),
+                                                process));
     }
     if (!descriptor.is_open()) return;
     if (fd >= 0 || errno == EAGAIN || errno == EINTR || errno == ECONNABORTED) return wait();
     // There are too many open files, perhaps for a long time.
-    pause = loop.timer_at(Loop::now() + pause_without_files, [this] { wait(); });
+    delay = loop.timer_at(Loop::now() + delay_without_files, [this] { wait(); });
   }
 
   /// Another process may have put its own socket there.
@@ -200,7 +201,7 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
   /// directory, and a look there could stop the loop: it may lie on a network disk.
   void watch() {
     if (path.ends_with(name_in_data)) return;
-    next_look = loop.timer_at(Loop::now() + look_every, [self = weak_from_this()] {
+    next_poll = loop.timer_at(Loop::now() + poll_interval, [self = weak_from_this()] {
       const auto its = self.lock();
       if (!its) return;
       if (its->is_there()) return its->watch();
@@ -211,8 +212,8 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
   Loop& loop;
   Descriptor descriptor;
   OnLine on_line;
-  Timer pause;
-  Timer next_look;
+  Timer delay;
+  Timer next_poll;
   std::string path;
   dev_t device = 0;  ///< This and the next one: the socket at `path`.
   ino_t file = 0;
@@ -254,8 +255,8 @@ std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
 LocalServer::~LocalServer() {
   Error ignored;
   impl_->descriptor.close(ignored);
-  impl_->pause.cancel();
-  impl_->next_look.cancel();
+  impl_->delay.cancel();
+  impl_->next_poll.cancel();
   if (impl_->is_there()) unlink(impl_->path.c_str());
 }
 

@@ -19,9 +19,9 @@
 namespace duckduckgoose::net {
 
 /// One connection over a local socket (AF_UNIX, SOCK_STREAM), for lines of text. Nothing blocks.
-class LocalLine {
+class LocalConnection {
  public:
-  /// Both may destroy the LocalLine. After that neither is called.
+  /// Both may destroy the LocalConnection. After that neither is called.
   struct Listener {
     /// Without its end, '\n'. The view is valid during the call only.
     std::function<void(std::string_view line)> on_line;
@@ -31,11 +31,11 @@ class LocalLine {
 
   /// Connects to the process that listens at `path`. None: nobody listens there, or its queue is
   /// full. No callback comes from inside this call.
-  [[nodiscard]] static std::unique_ptr<LocalLine> connect(Loop& loop, const std::string& path,
-                                                          Listener listener);
-  ~LocalLine();
-  LocalLine(const LocalLine&) = delete;
-  LocalLine& operator=(const LocalLine&) = delete;
+  [[nodiscard]] static std::unique_ptr<LocalConnection> connect(Loop& loop, const std::string& path,
+                                                                Listener listener);
+  ~LocalConnection();
+  LocalConnection(const LocalConnection&) = delete;
+  LocalConnection& operator=(const LocalConnection&) = delete;
 
   /// Begins to read a line that a LocalServer has accepted. connect() does this itself.
   void listen(Listener listener);
@@ -55,8 +55,8 @@ class LocalLine {
   static constexpr std::size_t line_bytes_max = 4096;
 
   struct Impl;
-  explicit LocalLine(std::shared_ptr<Impl> impl);
-  LocalLine(std::shared_ptr<Impl> impl, pid_t process) : LocalLine{std::move(impl)} {
+  explicit LocalConnection(std::shared_ptr<Impl> impl);
+  LocalConnection(std::shared_ptr<Impl> impl, pid_t process) : LocalConnection{std::move(impl)} {
     process_ = process;
   }
 
@@ -70,12 +70,12 @@ class LocalServer {
  public:
   /// Without a line: the socket is not at its path any more, so nobody finds this server. It is
   /// told once, and may destroy the server.
-  using OnLine = std::function<void(std::unique_ptr<LocalLine> line)>;
+  using OnLine = std::function<void(std::unique_ptr<LocalConnection> line)>;
   /// So often a server looks for its socket.
-  static constexpr Duration look_every = std::chrono::seconds{2};
+  static constexpr Duration poll_interval = std::chrono::seconds{2};
 
   /// Makes the last folder of `path` if it is absent. Takes over a socket at which nobody listens
-  /// any more. All users of the machine may connect, so ask LocalLine::user(). The error is a
+  /// any more. All users of the machine may connect, so ask LocalConnection::user(). The error is a
   /// sentence.
   [[nodiscard]] static std::expected<std::unique_ptr<LocalServer>, std::string> listen(
       Loop& loop, const std::string& path, OnLine on_line);
@@ -91,7 +91,7 @@ class LocalServer {
 };
 
 /// The user to whom a file or a folder belongs. None: there is no such file, or its owner has no id
-/// here, as in LocalLine::user().
+/// here, as in LocalConnection::user().
 [[nodiscard]] std::optional<std::uint32_t> owner_of(const std::string& path);
 
 /// The paths at which the node with this port may listen for the runners of its machine. The node

@@ -7,7 +7,7 @@
 #include <span>
 #include <utility>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "wire/metrics.hpp"
 
 namespace duckduckgoose::net {

@@ -6,7 +6,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <map>
 
-#include "net/crowd.hpp"
+#include "net/fair_scheduler.hpp"
 #include "net/loop.hpp"
 
 /// Private to src/net: the Asio side of the loop.
@@ -26,7 +26,7 @@ struct Loop::Impl {
   Impl();
 
   asio::io_context io{1};
-  Crowd crowd{io};
+  FairScheduler scheduler{io};
 
   TimerId wake_at(Instant at, std::move_only_function<void()> f);
   void wait_for_signal();

@@ -22,7 +22,7 @@ using Error = boost::system::error_code;
 
 constexpr std::size_t sessions_min = 16;  // even if fewer files may be open
 constexpr int accepted_at_once = 32;
-constexpr Duration accept_pause = std::chrono::milliseconds{100};
+constexpr Duration accept_delay = std::chrono::milliseconds{100};
 constexpr Duration lookup_time = std::chrono::seconds{5};
 constexpr Duration sweep_shortest = std::chrono::milliseconds{5};
 constexpr Duration sweep_longest = std::chrono::seconds{1};
@@ -160,7 +160,7 @@ std::size_t Server::Impl::sessions() const {
 void Server::Impl::stop_accepting() {
   stopping = true;
   for (Listener& listener : listeners) {
-    loop.cancel(listener.pause);
+    loop.cancel(listener.delay);
     Error ignored;
     listener.acceptor.close(ignored);
   }
@@ -186,8 +186,8 @@ void Server::Impl::accept(Listener& listener) {
     // There are no files or no memory left. This node ends one session, and waits for others to
     // free something too.
     server->make_place();
-    listener.pause = server->loop.wake_at(
-        Loop::now() + accept_pause, [impl = server.get(), &listener] { impl->accept(listener); });
+    listener.delay = server->loop.wake_at(
+        Loop::now() + accept_delay, [impl = server.get(), &listener] { impl->accept(listener); });
   });
 }
 
@@ -222,9 +222,8 @@ void Server::Impl::accepted(Socket socket) {
   socket.non_blocking(true, error);
   socket.set_option(asio::ip::tcp::no_delay{true}, error);
   // A reader of events that has vanished would keep its place for a quarter of an hour.
-  constexpr unsigned patience_ms = 60'000;
-  setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &patience_ms,
-             sizeof patience_ms);
+  constexpr unsigned timeout_ms = 60'000;
+  setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
   // The kernel gives each new file the lowest free number. So a high number means that sessions and
   // links have used up all numbers below.
   const bool is_last = static_cast<std::size_t>(socket.native_handle()) >= descriptors_max;

@@ -95,7 +95,7 @@ class Server {
 
   /// Called before a WebSocket at /peer becomes a link. If it returns an answer, that refuses the
   /// link.
-  using RefuseLink = std::function<std::optional<Answer>(const Request&)>;
+  using RefuseLink = std::function<std::optional<Response>(const Request&)>;
 
   /// Begins to accept. `on_link` gets each new link and has to start() it.
   void serve(Handler handler, std::function<void(Link)> on_link, RefuseLink refuse_link = {});

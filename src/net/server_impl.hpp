@@ -24,7 +24,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   struct Listener {
     Acceptor acceptor;
     Endpoint at;
-    TimerId pause;  ///< Until it goes off nobody is accepted, because there were no files left.
+    TimerId delay;  ///< Until it goes off nobody is accepted, because there were no files left.
   };
 
   void accept(Listener& listener);

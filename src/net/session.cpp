@@ -86,9 +86,9 @@ void Session::start(std::list<std::shared_ptr<Session>>::iterator place) {
 }
 
 void Session::shake_hands() {
-  const auto rank = is_first_ ? Crowd::Rank::first : Crowd::Rank::last;
-  stream_->secure(server_->loop.impl().crowd, rank, *server_->credentials, trust::Tls::Side::server,
-                  [self = shared_from_this()](const auto& result) {
+  const auto rank = is_first_ ? FairScheduler::Rank::first : FairScheduler::Rank::last;
+  stream_->secure(server_->loop.impl().scheduler, rank, *server_->credentials,
+                  trust::Tls::Side::server, [self = shared_from_this()](const auto& result) {
                     if (!result) return self->drain();  // TLS has already sent the reason
                     if (*result == Stream::Handshake::begun) return self->begin_handshake();
                     self->has_shaken_hands_ = true;
@@ -205,10 +205,10 @@ void Session::on_read(std::size_t bytes) {
 /// Lets other connections have their turn before this session reads the new bytes. A caller that
 /// has ended its handshake comes first: if it waited for too long it would hang up, and begin anew.
 void Session::wait_for_turn() {
-  const auto rank = is_first_           ? Crowd::Rank::first
-                    : has_shaken_hands_ ? Crowd::Rank::begun
-                                        : Crowd::Rank::request;
-  server_->loop.impl().crowd.add(rank, [weak = weak_from_this()] {
+  const auto rank = is_first_           ? FairScheduler::Rank::first
+                    : has_shaken_hands_ ? FairScheduler::Rank::begun
+                                        : FairScheduler::Rank::request;
+  server_->loop.impl().scheduler.add(rank, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
     const Phase phase = self->phase_;
@@ -225,10 +225,10 @@ void Session::advance() {
   if (parser_.header_done() && phase_ == Phase::header) {
     enter(Phase::body);
     if (parser_.head().expect_continue && begin_ == end_) {
-      constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
+      constexpr std::string_view resume = "HTTP/1.1 100 Continue\r\n\r\n";
       boost::system::error_code error;
       // If only a part of it were sent, the answer would follow in the middle.
-      if (stream_->write_some(go_on, error) != go_on.size()) return close();
+      if (stream_->write_some(resume, error) != resume.size()) return close();
     }
   }
   read();
@@ -314,16 +314,16 @@ void Session::reject(const Rejection& why,
     enter(Phase::answering);
     ++request_;
   }
-  Answer answer = problem_answer(why.status, why.type, why.title, why.detail);
+  Response answer = problem_answer(why.status, why.type, why.title, why.detail);
   answer.headers = std::move(headers);
   respond(std::move(answer));
 }
 
-void Session::answer(std::uint64_t request, Answer answer) {
+void Session::answer(std::uint64_t request, Response answer) {
   if (phase_ == Phase::answering && request == request_) respond(std::move(answer));
 }
 
-void Session::respond(Answer answer) {
+void Session::respond(Response answer) {
   goes_on_ = answer.goes_on;
   if (server_->stopping || goes_on_) keep_alive_ = false;
   std::string& bytes = server_->scratch;

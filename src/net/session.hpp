@@ -25,7 +25,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   void start(std::list<std::shared_ptr<Session>>::iterator place);
 
   void count_as(std::string_view path) override { path_ = path; }
-  void answer(std::uint64_t request, Answer answer) override;
+  void answer(std::uint64_t request, Response answer) override;
   Feed::Sent send(std::string_view text) override;
   void end() override { close(); }
 
@@ -71,7 +71,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   [[nodiscard]] bool admit();
   void upgrade(const Request& asked);
   void reject(const Rejection& why, std::vector<std::pair<std::string, std::string>> headers = {});
-  void respond(Answer answer);
+  void respond(Response answer);
   void write(std::string_view bytes);
   void write_rest(std::size_t sent);
   void written();

@@ -17,7 +17,7 @@ class Responder::Sink {
   virtual ~Sink() = default;
   /// Call it only from the handler, because later the session may have the next request.
   virtual void count_as(std::string_view path) = 0;
-  virtual void answer(std::uint64_t request, Answer answer) = 0;
+  virtual void answer(std::uint64_t request, Response answer) = 0;
   // For an answer that goes on.
   virtual Feed::Sent send(std::string_view text) = 0;
   virtual void end() = 0;

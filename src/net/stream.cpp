@@ -48,8 +48,8 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   explicit Impl(Socket connected) : socket{std::move(connected)} {}
 
   void peek(OnFirst done);
-  void add_step(Crowd& crowd, Crowd::Rank rank);
-  void shake_hands(Crowd& crowd, Crowd::Rank rank);
+  void add_step(FairScheduler& scheduler, FairScheduler::Rank rank);
+  void shake_hands(FairScheduler& scheduler, FairScheduler::Rank rank);
   template <class Step>
   void carry_out(Step step, Done done, bool is_first = true);
   [[nodiscard]] Error judge(const Progress& progress);
@@ -75,21 +75,21 @@ void Stream::Impl::peek(OnFirst done) {
       });
 }
 
-void Stream::Impl::add_step(Crowd& crowd, Crowd::Rank rank) {
-  crowd.add(rank, [weak = weak_from_this(), &crowd, rank] {
-    if (const auto self = weak.lock()) self->shake_hands(crowd, rank);
+void Stream::Impl::add_step(FairScheduler& scheduler, FairScheduler::Rank rank) {
+  scheduler.add(rank, [weak = weak_from_this(), &scheduler, rank] {
+    if (const auto self = weak.lock()) self->shake_hands(scheduler, rank);
   });
 }
 
-void Stream::Impl::shake_hands(Crowd& crowd, Crowd::Rank rank) {
+void Stream::Impl::shake_hands(FairScheduler& scheduler, FairScheduler::Rank rank) {
   if (!tls) return;  // closed
   const Progress progress = tls->shake_hands();
   if (must_wait(progress)) {
     socket.async_wait(wait_for(progress->need),
-                      [weak = weak_from_this(), &crowd, rank](const Error& error) {
+                      [weak = weak_from_this(), &scheduler, rank](const Error& error) {
                         const auto self = weak.lock();
                         if (!self || error) return;
-                        self->add_step(crowd, std::min(rank, Crowd::Rank::begun));
+                        self->add_step(scheduler, std::min(rank, FairScheduler::Rank::begun));
                       });
     return on_handshake(Handshake::begun);
   }
@@ -141,14 +141,15 @@ Stream::~Stream() = default;
 
 void Stream::peek(OnFirst done) { impl_->peek(std::move(done)); }
 
-void Stream::secure(Crowd& crowd, Crowd::Rank rank, const trust::Credentials& credentials,
-                    Tls::Side side, OnHandshake on_handshake) {
+void Stream::secure(FairScheduler& scheduler, FairScheduler::Rank rank,
+                    const trust::Credentials& credentials, Tls::Side side,
+                    OnHandshake on_handshake) {
   impl_->on_handshake = std::move(on_handshake);
-  crowd.add(rank, [weak = std::weak_ptr{impl_}, &crowd, rank, credentials, side] {
+  scheduler.add(rank, [weak = std::weak_ptr{impl_}, &scheduler, rank, credentials, side] {
     const auto self = weak.lock();
     if (!self || !self->socket.is_open()) return;
     self->tls.emplace(credentials, self->socket.native_handle(), side);
-    self->shake_hands(crowd, rank);
+    self->shake_hands(scheduler, rank);
   });
 }
 

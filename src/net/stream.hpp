@@ -67,8 +67,9 @@ class Stream {
   using OnHandshake = std::move_only_function<void(std::expected<Handshake, std::string>)>;
   /// Puts everything that follows inside TLS. If the connection is closed here before the handshake
   /// ends, `on_handshake` is not called.
-  void secure(Crowd& crowd, Crowd::Rank rank, const trust::Credentials& credentials,
-              trust::Tls::Side side, OnHandshake on_handshake);
+  void secure(FairScheduler& scheduler, FairScheduler::Rank rank,
+              const trust::Credentials& credentials, trust::Tls::Side side,
+              OnHandshake on_handshake);
   [[nodiscard]] trust::Caller caller() const;  ///< A stranger if the connection has no TLS.
   /// Why TLS has failed, as a sentence without a subject. Empty: it has not failed.
   [[nodiscard]] const std::string& trouble() const;

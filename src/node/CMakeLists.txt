@@ -1,16 +1,16 @@
 # The page at / is one text in the program: page.html, with the style and the scripts inside.
 function(read_page_part variable file)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/page/${file})
-  file(READ api/page/${file} text)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS http/page/${file})
+  file(READ http/page/${file} text)
   set(${variable} "${${variable}}${text}" PARENT_SCOPE)
 endfunction()
 read_page_part(PAGE_STYLE page.css)
 foreach(file text.js top.js timeline.js machines.js names.js watch.js)
   read_page_part(PAGE_SCRIPT ${file})
 endforeach()
-configure_file(api/page/page.html page.html @ONLY)
+configure_file(http/page/page.html page.html @ONLY)
 file(READ ${CMAKE_CURRENT_BINARY_DIR}/page.html PAGE)
-configure_file(api/page/page_text.cpp.in page_text.cpp @ONLY)
+configure_file(http/page/page_text.cpp.in page_text.cpp @ONLY)
 # An object of its own, so that a program with its own copy of the node can take only the page.
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page_text.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -18,4 +18,4 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page_text.cpp
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 add_library(ddg_node STATIC ${sources} ${CMAKE_CURRENT_BINARY_DIR}/page_text.cpp)
 target_link_libraries(ddg_node
-  PUBLIC ddg_raft ddg_membership ddg_guard ddg_names ddg_os ddg_store ddg_trust ddg_wire ddg_http)
+  PUBLIC ddg_raft ddg_membership ddg_supervise ddg_names ddg_os ddg_store ddg_trust ddg_wire ddg_http)

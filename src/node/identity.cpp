@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "net/address.hpp"
-#include "node/self/hosts.hpp"
-#include "node/self/start.hpp"
+#include "node/context/hosts.hpp"
+#include "node/context/preflight.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
 
@@ -30,10 +30,10 @@ std::string only_place_of(const net::Server& server) {
 
 }  // namespace
 
-Identity::Identity(Context& context, Engine& engine, membership::Neighbours& neighbours)
+Identity::Identity(Context& context, Engine& engine, membership::AddressBook& address_book)
     : context_{context},
       engine_{engine},
-      neighbours_{neighbours},
+      address_book_{address_book},
       only_place_{only_place_of(context.server)} {}
 
 wire::Hello Identity::hello() const {
@@ -50,11 +50,11 @@ wire::Hello Identity::hello() const {
   if (was_found_) hello.features.emplace_back(found_feature);
   if (!membership::may_be_recovered(mine)) hello.features.emplace_back(not_recovered_feature);
   if (!only_place_.empty()) hello.features.push_back(std::string{listens_feature} + only_place_);
-  if (mine.is_fresh() && charter_) {
+  if (mine.is_fresh() && bootstrap_) {
     hello.founding = wire::Founding{.born = mine.node.born,
-                                    .slots = charter_->slots,
-                                    .promise = charter_->promise,
-                                    .limits = charter_->limits};
+                                    .slots = bootstrap_->slots,
+                                    .promise = bootstrap_->promise,
+                                    .limits = bootstrap_->limits};
   }
   return hello;
 }
@@ -91,7 +91,7 @@ wire::Welcome Identity::welcome() const {
   if (mine.is_fresh()) return welcome;
   welcome.enrolment = wire::Welcome::Enrolment{mine.cluster.id, mine.config};
   const auto leader = engine_.raft().leadership().leader;
-  const std::string address = leader ? neighbours_.address_of(leader->id) : std::string{};
+  const std::string address = leader ? address_book_.address_of(leader->id) : std::string{};
   if (!address.empty()) welcome.goose = wire::KnownGoose{leader->id, address};
   return welcome;
 }
@@ -107,7 +107,7 @@ void Identity::move_to(const std::string& address) {
   if (address != context_.address) was_found_ = false;
   context_.address = address;
   context_.log.set_node(wire::short_text(id()), address);
-  neighbours_.move_to(address);
+  address_book_.move_to(address);
   certify();
   note_profile();
 }
@@ -133,7 +133,7 @@ bool Identity::found_itself(const std::string& address) {
 /// The name of n2 has led to the machine of n1 for a while. So n1 has met itself there, and took
 /// that name for its own. Now it takes a numeric address, until it finds its name.
 bool Identity::met_at_own_address(NodeId who, const std::string& local) {
-  neighbours_.verified_address();
+  address_book_.verified_address();
   if (who == id() || is_reachable_at(context_.settings)) return false;
   const std::string before = context_.address;
   context_.slot.reset();

@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "membership/founding.hpp"
-#include "membership/neighbours.hpp"
+#include "membership/address_book.hpp"
+#include "membership/bootstrap.hpp"
+#include "node/context/context.hpp"
 #include "node/engine/engine.hpp"
-#include "node/links/peers.hpp"
-#include "node/self/context.hpp"
+#include "node/peers/peers.hpp"
 
 namespace duckduckgoose::node {
 
@@ -18,7 +18,7 @@ namespace duckduckgoose::node {
 /// learn its address only from its first links.
 class Identity final : public ThisNode {
  public:
-  Identity(Context& context, Engine& engine, membership::Neighbours& neighbours);
+  Identity(Context& context, Engine& engine, membership::AddressBook& address_book);
 
   [[nodiscard]] NodeId id() const override { return engine_.id(); }
   [[nodiscard]] wire::Hello hello() const override;
@@ -31,7 +31,9 @@ class Identity final : public ThisNode {
   [[nodiscard]] bool met_at_own_address(NodeId who, const std::string& local) override;
 
   /// This node founds a cluster with others.
-  void founds(std::optional<membership::Charter> charter) { charter_ = std::move(charter); }
+  void founds(std::optional<membership::BootstrapConfig> bootstrap) {
+    bootstrap_ = std::move(bootstrap);
+  }
   /// This node has asked all addresses of --join, and has met itself at `slot`. None: at none.
   void joins(const std::optional<std::string>& slot);
 
@@ -46,10 +48,10 @@ class Identity final : public ThisNode {
 
   Context& context_;
   Engine& engine_;
-  membership::Neighbours& neighbours_;
+  membership::AddressBook& address_book_;
   const std::string only_place_;  ///< Where this node listens, if that is one numeric address.
   /// Of the cluster that this node founds with others.
-  std::optional<membership::Charter> charter_;
+  std::optional<membership::BootstrapConfig> bootstrap_;
   bool was_found_ = false;  ///< This node has met itself at its address.
 };
 

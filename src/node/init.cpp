@@ -1,13 +1,13 @@
+#include "node/context/hosts.hpp"
+#include "node/context/preflight.hpp"
 #include "node/node.hpp"
-#include "node/self/hosts.hpp"
-#include "node/self/start.hpp"
 #include "raft/raft.hpp"
 #include "store/system_files.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::node {
 
-std::expected<std::string, Failure> init(const Settings& settings) {
+std::expected<std::string, ProcessExit> init(const Settings& settings) {
   if (auto fine = check(settings); !fine) return std::unexpected{fine.error()};
   if (auto fine = check_founder(settings); !fine) return std::unexpected{fine.error()};
   store::SystemFiles files;

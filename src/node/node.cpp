@@ -7,10 +7,10 @@
 
 #include "membership/words.hpp"
 #include "net/server.hpp"
-#include "node/life.hpp"
-#include "node/links/secret_reader.hpp"
-#include "node/self/hosts.hpp"
-#include "node/self/start.hpp"
+#include "node/context/hosts.hpp"
+#include "node/context/preflight.hpp"
+#include "node/node_instance.hpp"
+#include "node/peers/secret_reader.hpp"
 #include "store/fresh.hpp"
 #include "store/system_files.hpp"
 #include "wire/ids.hpp"
@@ -30,19 +30,19 @@ struct Node::Impl {
   void stop();
   void hand_over_and_end();
   void stop_without_keeper();
-  void end(Failure failure);
+  void end(ProcessExit failure);
 
   std::unique_ptr<store::SystemFiles> files;
   Log log;
   store::Directory directory;
-  KeeperLine keeper;
+  supervise::KeeperChannel keeper;
   Keyring keyring;
   net::Server server;
   History history;
   Context context;
-  std::unique_ptr<Life> life;
+  std::unique_ptr<NodeInstance> instance;
   std::optional<SecretReader> secret_reader;
-  std::function<void(Failure)> on_end;
+  std::function<void(ProcessExit)> on_end;
   net::Timer end_timer;
   bool stopping = false;
   int exit_with;  ///< The exit code after a stop.
@@ -84,22 +84,23 @@ Node::Impl::Impl(net::Loop& on, store::Directory opened, net::Server listening, 
                  const std::string& address)
     : log{told.log, &on},
       directory{std::move(opened)},
-      keeper{on, told.keeper, told.pulse,
-             KeeperLine::Listener{.beat = [this] { return life ? life->beat() : guard::Beat{}; },
-                                  .on_stop = [this] { stop(); },
-                                  .on_work =
-                                      [this](const guard::FromKeeper& reply) {
-                                        if (life) life->hear(reply);
-                                      },
-                                  .on_silent =
-                                      [this] {
-                                        if (life) life->go_on_unguarded(false);
-                                      },
-                                  .on_dead = [this] { stop_without_keeper(); },
-                                  .on_alive =
-                                      [this] {
-                                        if (life) life->keeper_answers();
-                                      }}},
+      keeper{on, told.keeper, told.liveness,
+             supervise::KeeperChannel::Listener{
+                 .beat = [this] { return instance ? instance->beat() : keeper::Beat{}; },
+                 .on_stop = [this] { stop(); },
+                 .on_work =
+                     [this](const keeper::FromKeeper& reply) {
+                       if (instance) instance->on_keeper_message(reply);
+                     },
+                 .on_silent =
+                     [this] {
+                       if (instance) instance->on_keeper_lost(false);
+                     },
+                 .on_dead = [this] { stop_without_keeper(); },
+                 .on_alive =
+                     [this] {
+                       if (instance) instance->keeper_answers();
+                     }}},
       server{std::move(listening)},
       history{on, log, directory.path()},
       context{.loop = on,
@@ -123,16 +124,16 @@ Node::Impl::Impl(net::Loop& on, store::Directory opened, net::Server listening, 
 
 Node::Impl::~Impl() {
   end_timer.cancel();
-  life.reset();
+  instance.reset();
 }
 
 void Node::Impl::serve() {
   server.serve(
       [this](const net::Request& request, net::Responder responder) {
-        if (life) life->handle(request, std::move(responder));
+        if (instance) instance->handle(request, std::move(responder));
       },
       [this](net::Link link) {
-        if (life) life->accept(std::move(link));
+        if (instance) instance->accept(std::move(link));
       },
       [this](const net::Request& request) {
         return keyring.refusal_of(request, trust::Action::peer);
@@ -192,29 +193,29 @@ void Node::Impl::use(const trust::SecretFile& secret) {
   secret_reader.emplace(context.loop, log, keyring, *context.settings.secret_file, secret,
                         SecretReader::Listener{.on_change =
                                                    [this] {
-                                                     if (life) life->secrets_changed();
+                                                     if (instance) instance->secrets_changed();
                                                    },
-                                               .on_look =
+                                               .on_reconnect =
                                                    [this] {
-                                                     if (life) life->renew_a_link();
+                                                     if (instance) instance->renew_a_link();
                                                    }});
 }
 
 void Node::Impl::begin(const Record& record, const membership::Decision& start) {
-  life = std::make_unique<Life>(
+  instance = std::make_unique<NodeInstance>(
       context, record, start,
-      Life::Listener{.on_end =
-                         [this](const LifeEnd& why) {
-                           if (const auto* failure = std::get_if<Failure>(&why))
-                             return end(*failure);
-                           begin_with_new_id(std::get<NewId>(why));
-                         },
-                     .on_done =
-                         [this](int code, ReleaseReason why) {
-                           exit_with = code;
-                           stops_because = why;
-                           stop();
-                         }});
+      NodeInstance::Listener{.on_end =
+                                 [this](const InstanceEnd& why) {
+                                   if (const auto* failure = std::get_if<ProcessExit>(&why))
+                                     return end(*failure);
+                                   begin_with_new_id(std::get<NewId>(why));
+                                 },
+                             .on_done =
+                                 [this](int code, ReleaseReason why) {
+                                   exit_with = code;
+                                   stops_because = why;
+                                   stop();
+                                 }});
   keeper.beat();
 }
 
@@ -224,7 +225,7 @@ void Node::Impl::begin(const Record& record, const membership::Decision& start) 
 void Node::Impl::begin_with_new_id(const NewId& needed) {
   if (stopping) return;
   const auto [in_cluster, why] = needed;
-  const Record old = life->record();
+  const Record old = instance->record();
   auto made = store::fresh_record(old.cluster.name, old.node.may_lead, net::Loop::unix_ms());
   if (!made) return end(failure_of(made.error()));
   Record record = std::move(*made);
@@ -249,8 +250,8 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
   if (ask != nullptr) ask->left = old.cluster.id;
   log.warn("new_id", why + "; it gets a new id: " + wire::to_text(old.node.id) + " becomes " +
                          wire::to_text(record.node.id));
-  life->end_requests();
-  life.reset();
+  instance->end_requests();
+  instance.reset();
   if (!in_cluster) history.continue_in_next_cluster();
   if (const auto saved = directory.save(record); !saved) return end(failure_of(saved.error()));
   begin(record, start);
@@ -258,24 +259,24 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
 
 void Node::Impl::stop() {
   if (std::exchange(stopping, true)) return;
-  if (!life) return end({exit_code::success, {}});
-  if (context.settings.leave_on_stop && !life->record().is_fresh()) {
+  if (!instance) return end({exit_code::success, {}});
+  if (context.settings.leave_on_stop && !instance->record().is_fresh()) {
     log.info("stop", "this node leaves its cluster for ever and stops");
-    return life->stopping().leave_cluster([this] { hand_over_and_end(); });
+    return instance->stopping().leave_cluster([this] { hand_over_and_end(); });
   }
-  const bool is_voter = life->record().config.has(life->record().node.id);
+  const bool is_voter = instance->record().config.has(instance->record().node.id);
   log.info("stop", is_voter ? "this node stops; it stays a member" : "this node stops");
   hand_over_and_end();
 }
 
 void Node::Impl::hand_over_and_end() {
-  life->stopping().stop(stops_because, [this](bool owes) {
-    server.shutdown(Stopping::link_close_time, [this, owes] {
+  instance->stopping().stop(stops_because, [this](bool owes) {
+    server.shutdown(GracefulStop::link_close_time, [this, owes] {
       if (!owes) {  // the voters need not hear of the end of this process
-        keeper.tell(guard::Farewell{});
+        keeper.tell(keeper::CleanExit{});
         history.finish();
       }
-      const HookFailure hook = life->hook_failure();
+      const supervise::HookFailure hook = instance->hook_failure();
       if (stops_because == ReleaseReason::keeper_dead) {
         end({exit_code::try_again, "the keeper is dead, so this node handed over and stopped"});
       } else if (exit_with == exit_code::success && hook) {
@@ -291,20 +292,20 @@ void Node::Impl::hand_over_and_end() {
 /// Without a keeper no process could prove this node's death, so the node hands over and stops.
 void Node::Impl::stop_without_keeper() {
   stops_because = ReleaseReason::keeper_dead;
-  if (life) life->go_on_unguarded(true);
+  if (instance) instance->on_keeper_lost(true);
   log.error("keeper", "the keeper is dead, so this node hands over and stops");
   stop();
 }
 
-void Node::Impl::end(Failure failure) {
+void Node::Impl::end(ProcessExit failure) {
   end_timer = context.loop.timer_at(net::Loop::now(), [this, failure = std::move(failure)] {
-    if (life) life->end_requests();
-    life.reset();
+    if (instance) instance->end_requests();
+    instance.reset();
     if (auto f = std::exchange(on_end, {})) f(failure);
   });
 }
 
-std::expected<Node, Failure> Node::start(net::Loop& loop, Settings settings) {
+std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings) {
   if (auto fine = check(settings); !fine) return std::unexpected{fine.error()};
   const auto secret = read_secret(settings);
   if (!secret) return std::unexpected{secret.error()};
@@ -341,7 +342,7 @@ std::expected<Node, Failure> Node::start(net::Loop& loop, Settings settings) {
   if (membership::was_just_recovered(*record)) impl->history.continue_in_next_cluster();
   impl->begin(*record, *decision);
   impl->serve();
-  impl->keeper.report(impl->life->status().cause);
+  impl->keeper.report(impl->instance->status().cause);
   return Node{std::move(impl)};
 }
 
@@ -350,11 +351,11 @@ Node::Node(Node&&) noexcept = default;
 Node& Node::operator=(Node&&) noexcept = default;
 Node::~Node() = default;
 
-void Node::on_end(std::function<void(Failure)> f) { impl_->on_end = std::move(f); }
+void Node::on_end(std::function<void(ProcessExit)> f) { impl_->on_end = std::move(f); }
 void Node::stop() { impl_->stop(); }
 std::uint16_t Node::port() const { return impl_->context.settings.port; }
 const std::string& Node::address() const { return impl_->context.address; }
-NodeId Node::id() const { return impl_->life->record().node.id; }
-wire::Status Node::status() const { return impl_->life->status(); }
+NodeId Node::id() const { return impl_->instance->record().node.id; }
+wire::Status Node::status() const { return impl_->instance->status(); }
 
 }  // namespace duckduckgoose::node

@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
+#include "base/process_exit.hpp"
 #include "net/loop.hpp"
-#include "node/self/failure.hpp"
-#include "node/self/settings.hpp"
+#include "node/context/settings.hpp"
 #include "wire/status.hpp"
 
 /// One running node: core, upkeep, founding, record, wire and port put together on one event loop.
@@ -24,15 +24,15 @@ class Node {
   /// Errors: 73 if the data directory or the port is in use; 74 if the disk fails; 75 if the system
   /// lacks something, such as files that may be opened; 78 if the settings cannot be followed, or
   /// the record is damaged, lost, or has another format.
-  [[nodiscard]] static std::expected<Node, Failure> start(net::Loop& loop, Settings settings);
+  [[nodiscard]] static std::expected<Node, ProcessExit> start(net::Loop& loop, Settings settings);
 
   Node(Node&&) noexcept;
   Node& operator=(Node&&) noexcept;
   ~Node();
 
   /// `f` is called once, from the loop, when the node has ended. The exit code is 0 after a normal
-  /// stop(), else the Failure says why.
-  void on_end(std::function<void(Failure)> f);
+  /// stop(), else the ProcessExit says why.
+  void on_end(std::function<void(ProcessExit)> f);
 
   /// Does what SIGTERM does. If this node is the goose, it hands over by a Release. Then it ends,
   /// in much less than a promise. It stays a member of its cluster.
@@ -53,13 +53,13 @@ class Node {
 /// Runs a node as a whole process. It starts the node, obeys SIGINT and SIGTERM (a second signal
 /// ends the process at once), and returns when the node has ended. After a normal stop the exit
 /// code is 0 and the sentence is empty.
-[[nodiscard]] Failure run(const Settings& settings);
+[[nodiscard]] ProcessExit run(const Settings& settings);
 
 /// `duckduckgoose init`: founds a cluster of one node in the data directory, and does not run the
 /// node. Returns what to tell the user.
 ///
 /// Errors: 73 and 74 as start(); 78 if the directory is in a cluster already, or if the settings do
 /// not say at which address others reach the node.
-[[nodiscard]] std::expected<std::string, Failure> init(const Settings& settings);
+[[nodiscard]] std::expected<std::string, ProcessExit> init(const Settings& settings);
 
 }  // namespace duckduckgoose::node

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "node/engine/engine.hpp"
-#include "node/links/peers.hpp"
+#include "node/peers/peers.hpp"
 
 namespace duckduckgoose::node {
 

@@ -24,7 +24,7 @@ bool Rejoining::is_from_goose_behind(const Message& message) const {
 /// This node has a higher term than the goose, so it cannot follow. If this node is a voter, the
 /// goose takes its term over. But if upkeep has dropped it from the voters, its term changes
 /// nothing, so it needs a new id.
-std::optional<LifeEnd> Rejoining::heard_goose_behind(Stamp stamp) {
+std::optional<InstanceEnd> Rejoining::on_goose_behind(ConfigVersion stamp) {
   const Instant now = net::Loop::now();
   const Duration promise = engine_.config().promise;
   const bool follows = engine_.raft().leadership().leader.has_value();
@@ -40,12 +40,12 @@ std::optional<LifeEnd> Rejoining::heard_goose_behind(Stamp stamp) {
 }
 
 /// The cluster of this node may never have a goose again.
-std::optional<LifeEnd> Rejoining::if_cluster_ended() {
+std::optional<InstanceEnd> Rejoining::if_cluster_ended() {
   // Without --join this node would found a cluster of its own.
   if (context_.settings.join.empty()) return std::nullopt;
   const Record& mine = engine_.raft().record();
   const bool has_goose = engine_.raft().leadership().leader.has_value();
-  if (!neighbours_.has_cluster_ended(mine, has_goose, net::Loop::now())) return std::nullopt;
+  if (!address_book_.has_cluster_ended(mine, has_goose, net::Loop::now())) return std::nullopt;
   const bool was_led = mine.config.stamp.term > Term{};
   return NewId{.in_cluster = false,
                .why = was_led ? "all voters of this node's cluster are gone"
@@ -55,9 +55,9 @@ std::optional<LifeEnd> Rejoining::if_cluster_ended() {
 /// If `duckduckgoose recover` has taken a voter to another cluster, the others seemed to be lost.
 /// If they elected a goose now, there would be two. But while a cluster is founded, founders may
 /// lose their disks, and then two clusters are founded that both count the same node as a voter.
-std::optional<LifeEnd> Rejoining::met_foreign(const std::string& who,
-                                              const wire::Hello& theirs) const {
-  const Configuration& config = neighbours_.config();
+std::optional<InstanceEnd> Rejoining::met_foreign(const std::string& who,
+                                                  const wire::Hello& theirs) const {
+  const Configuration& config = address_book_.config();
   const bool was_led = engine_.raft().record().config.stamp.term > Term{};
   const bool is_out = config.removed_by(engine_.id()) == RemovedBy::operator_;
   const bool was_founded = says(theirs, not_recovered_feature);
@@ -72,9 +72,9 @@ std::optional<LifeEnd> Rejoining::met_foreign(const std::string& who,
   }
   const std::string why = "this node's cluster was recovered on " + who;
   if (!context_.settings.join.empty()) return NewId{.in_cluster = false, .why = why};
-  return Failure{exit_code::configuration,
-                 why + " while this node was away: " + reset_command(context_) +
-                     " makes it a new node, and --join " + who + " leads it there"};
+  return ProcessExit{exit_code::configuration,
+                     why + " while this node was away: " + reset_command(context_) +
+                         " makes it a new node, and --join " + who + " leads it there"};
 }
 
 }  // namespace duckduckgoose::node

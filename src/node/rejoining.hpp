@@ -4,10 +4,10 @@
 #include <string>
 #include <variant>
 
-#include "membership/neighbours.hpp"
+#include "base/process_exit.hpp"
+#include "membership/address_book.hpp"
+#include "node/context/context.hpp"
 #include "node/engine/engine.hpp"
-#include "node/self/context.hpp"
-#include "node/self/failure.hpp"
 #include "wire/frame.hpp"
 
 /// Finds out when a node has to join its cluster again, under a new id.
@@ -20,14 +20,14 @@ struct NewId {
   bool in_cluster = true;
   std::string why;
 };
-/// Why a Life ends before its node is stopped. With a Failure the process must end.
-using LifeEnd = std::variant<Failure, NewId>;
+/// Why a NodeInstance ends before its node is stopped. With a ProcessExit the process must end.
+using InstanceEnd = std::variant<ProcessExit, NewId>;
 
 /// Finds out whether this node can go on as it is. If not, it joins again under a new id.
 class Rejoining {
  public:
-  Rejoining(const Context& context, const Engine& engine, membership::Neighbours& neighbours)
-      : context_{context}, engine_{engine}, neighbours_{neighbours} {}
+  Rejoining(const Context& context, const Engine& engine, membership::AddressBook& address_book)
+      : context_{context}, engine_{engine}, address_book_{address_book} {}
 
   /// Upkeep has removed this node.
   [[nodiscard]] bool is_replaced() const {
@@ -38,15 +38,15 @@ class Rejoining {
   /// the core gets the message.
   [[nodiscard]] bool is_from_goose_behind(const Message& message) const;
   /// Such a message has come, and its goose has the configuration `stamp`.
-  [[nodiscard]] std::optional<LifeEnd> heard_goose_behind(Stamp stamp);
+  [[nodiscard]] std::optional<InstanceEnd> on_goose_behind(ConfigVersion stamp);
   void goose_changed() { goose_behind_.reset(); }
 
   /// To be called when a node has answered at the address of a voter.
-  [[nodiscard]] std::optional<LifeEnd> if_cluster_ended();
+  [[nodiscard]] std::optional<InstanceEnd> if_cluster_ended();
 
   /// The node at the address `who` is in another cluster of the same name.
-  [[nodiscard]] std::optional<LifeEnd> met_foreign(const std::string& who,
-                                                   const wire::Hello& theirs) const;
+  [[nodiscard]] std::optional<InstanceEnd> met_foreign(const std::string& who,
+                                                       const wire::Hello& theirs) const;
 
  private:
   /// Since when, and until when, this node has heard a goose whose term is lower than its own. A
@@ -59,7 +59,7 @@ class Rejoining {
 
   const Context& context_;
   const Engine& engine_;
-  membership::Neighbours& neighbours_;
+  membership::AddressBook& address_book_;
   std::optional<GooseBehind> goose_behind_;
 };
 

@@ -3,13 +3,13 @@
 #include <span>
 #include <string>
 
+#include "log/log.hpp"
 #include "net/server.hpp"
-#include "node/links/peers.hpp"
-#include "node/log/log.hpp"
 #include "node/node.hpp"
+#include "node/peers/peers.hpp"
 #include "os/memory.hpp"
 #include "os/open_files.hpp"
-#include "os/program.hpp"
+#include "os/process/program.hpp"
 
 namespace duckduckgoose::node {
 
@@ -19,7 +19,7 @@ std::string name_of(int signal) { return signal == SIGINT ? "SIGINT" : "SIGTERM"
 
 }  // namespace
 
-Failure run(const Settings& settings) {
+ProcessExit run(const Settings& settings) {
   os::allow_open_files(Peers::links_max + net::ServerLimits{}.connections_max +
                        net::files_reserved);
   if (const auto kept = os::keep_code_in_memory(settings.secret_file.has_value()); !kept) {
@@ -29,8 +29,8 @@ Failure run(const Settings& settings) {
                                kept.error() + "; raise `ulimit -l` to 16384");
   }
   net::Loop loop;
-  Failure ended;
-  const auto end = [&](Failure failure) {
+  ProcessExit ended;
+  const auto end = [&](ProcessExit failure) {
     ended = std::move(failure);
     loop.stop();
   };

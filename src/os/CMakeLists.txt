@@ -1,12 +1,12 @@
 add_library(ddg_os STATIC
-  cgroup.cpp clock.cpp command_line.cpp kill_timer.cpp level.cpp memory.cpp memory_holder.cpp
-  open_files.cpp pid_namespace.cpp processes.cpp program.cpp text_file.cpp thread.cpp usage.cpp
-  writer.cpp)
-target_link_libraries(ddg_os PUBLIC ddg_raft ddg_guard)
+  process/cgroup.cpp clock.cpp process/command_line.cpp process/kill_timer.cpp process/level.cpp memory.cpp process/memory_holder.cpp
+  open_files.cpp process/pid_namespace.cpp process/processes.cpp process/program.cpp text_file.cpp thread.cpp usage.cpp
+  async_writer.cpp)
+target_link_libraries(ddg_os PUBLIC ddg_raft)
 
 # The processes and addresses of this machine. Nodes in the simulator have others.
 add_library(ddg_processes STATIC
-  address_guard.cpp address_routes.cpp backstop.cpp change_hook.cpp claims.cpp connection_reset.cpp
-  containment.cpp departure.cpp earlier_run.cpp inspector.cpp netlink.cpp nftables.cpp ports.cpp
-  side_process.cpp standby.cpp virtual_address.cpp)
+  vip/address_guard.cpp vip/address_routes.cpp process/watchdog_thread.cpp process/change_hook.cpp vip/arp_ndp_probe.cpp vip/connection_reset.cpp
+  process/containment.cpp vip/vip_release.cpp process/orphan_reaper.cpp process/inspector.cpp vip/netlink.cpp vip/nftables.cpp ports.cpp
+  process/side_process.cpp process/watchdog_process.cpp vip/virtual_address.cpp)
 target_link_libraries(ddg_processes PUBLIC ddg_os)

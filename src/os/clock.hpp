@@ -2,7 +2,7 @@
 
 #include <sys/timerfd.h>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 namespace duckduckgoose::os {
 

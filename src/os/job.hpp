@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "os/containment.hpp"
-#include "os/program.hpp"
-#include "os/virtual_address.hpp"
+#include "os/process/containment.hpp"
+#include "os/process/program.hpp"
+#include "os/vip/virtual_address.hpp"
 #include "raft/text.hpp"
 
 namespace duckduckgoose::os {

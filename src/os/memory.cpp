@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-#include "os/program.hpp"
+#include "os/process/program.hpp"
 
 namespace duckduckgoose::os {
 namespace {

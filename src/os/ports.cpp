@@ -6,7 +6,7 @@
 #include <sstream>
 #include <string>
 
-#include "os/processes.hpp"
+#include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
 

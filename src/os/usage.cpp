@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <sstream>
 
-#include "os/processes.hpp"
+#include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
 

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 namespace duckduckgoose::os {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 
 namespace duckduckgoose {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 namespace duckduckgoose {
 
@@ -45,7 +45,7 @@ struct Limits {
 /// configurations replace older ones, so this value takes the place of Raft's log (Schultz, Zhou,
 /// Dardik, Tripakis: logless dynamic reconfiguration, OPODIS 2021).
 struct Configuration {
-  Stamp stamp{};
+  ConfigVersion stamp{};
   std::uint64_t token_base = 0;  ///< Unix milliseconds; token = token_base + term.
   Duration promise = promise_default;
   Limits limits;

@@ -57,7 +57,7 @@ struct Answer {
 };
 
 /// The kind of an event in the life of the core. raft/text.hpp has a line of text for each.
-enum class Turn {
+enum class TraceKind {
   waits,      ///< Became a follower that knows no leader.
   follows,    ///< Became a follower of `other`.
   asks,       ///< Became a pre-candidate.
@@ -77,11 +77,11 @@ enum class Turn {
 };
 /// One thing that a step did, for logs and traces. `turn` says which of the other members are set.
 struct Trace {
-  Turn turn = Turn::waits;
+  TraceKind turn = TraceKind::waits;
   Term term{};
   std::optional<NodeId> other{};
   std::optional<Refusal> refusal{};
-  std::optional<Stamp> stamp{};
+  std::optional<ConfigVersion> stamp{};
   std::optional<Cause> cause{};
   bool operator==(const Trace&) const = default;
 };

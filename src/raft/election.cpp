@@ -29,7 +29,8 @@ void Raft::receive(const Message& message, const VoteRequest& request) {
     record_.voted_for = message.from.id;
     promise(message.from, request.asked, request.promise);
     const bool follows_it = leader_and_term().leader == message.from;
-    if (!follows_it) follow(std::nullopt, why_campaign(), free_to_campaign_at(message.from.id));
+    if (!follows_it)
+      become_follower(std::nullopt, why_campaign(), free_to_campaign_at(message.from.id));
   }
   send(message.from.id, VoteReply{request.pre, request.asked, request.round, ballot},
        message.stamp < record_.config.stamp);
@@ -50,7 +51,7 @@ void Raft::receive(const Message& message, const VoteReply& reply) {
     if (reply.pre || reply.round != candidate->round.id || reply.asked != record_.term) return;
     count(reply.ballot == Ballot::granted ? candidate->granted : candidate->refused, voter);
     if (is_majority(candidate->granted)) {
-      lead();
+      become_leader();
     } else if (!candidate->refused.empty() && !can_still_win(*candidate)) {
       lose();
     }
@@ -69,7 +70,7 @@ void Raft::receive(const Message& message, const Heartbeat& heartbeat) {
   } else {
     if (std::holds_alternative<Candidate>(role_)) lose();
     promise(message.from, message.term, heartbeat.promise);
-    follow(message.from, heartbeat.cause, free_to_campaign_at(message.from.id));
+    become_follower(message.from, heartbeat.cause, free_to_campaign_at(message.from.id));
     if (only_watches_ && !is_voter()) return;
     // A node that has just restarted cannot campaign yet either (rule 6). The next heartbeat gets a
     // new answer, so a longer time is of no use.
@@ -85,7 +86,7 @@ void Raft::receive(const Message& message, const Notice& notice) {
   if (!notice.leader && leader_and_term().leader != message.from) return;
   adopt_term_of(message);
   if (message.term < record_.term) return;
-  follow(notice.leader, notice.cause, now_ + 2 * record_.config.promise);
+  become_follower(notice.leader, notice.cause, now_ + 2 * record_.config.promise);
 }
 
 /// Becomes a pre-candidate. False if this node may not campaign, or not yet. A node that can never
@@ -97,7 +98,7 @@ bool Raft::stand() {
       std::max(may_vote_at_, promises_.barred_until(self_, now_).value_or(now_));
   if (!may_campaign() || free_at > now_) {
     // The leader is gone in either case. This node stops following it, and waits.
-    follow(std::nullopt, std::move(cause), free_at + stagger_);
+    become_follower(std::nullopt, std::move(cause), free_at + stagger_);
     if (may_campaign()) return false;
     // n3 may not know yet that it is a voter and may lead. If only witnesses and observers know it,
     // n3 has to hear of it by this notice, because those nodes never ask for votes. There may be
@@ -105,7 +106,7 @@ bool Raft::stand() {
     // the voters and their election.
     const Duration promise = record_.config.promise;
     std::get<Follower>(role_).campaign_at =
-        now_ + (is_voter() ? promise : chance_.up_to(promises_of_observers * promise));
+        now_ + (is_voter() ? promise : prng_.up_to(promises_of_observers * promise));
     if (!is_voter() && had_leader) return false;
     for (const Member& it : record_.config.members) {
       if (it.id != self_.id) send(it.id, Notice{std::nullopt, leadership().cause}, true);
@@ -113,13 +114,13 @@ bool Raft::stand() {
     if (is_voter() || links_.empty()) return false;
     // All voters that this observer knows may be gone, and another node may know the new ones. It
     // does not get the configuration, which may come from an old copy of a voter.
-    const LinkedPeer& other = links_[chance_.below(links_.size())];
+    const LinkedPeer& other = links_[prng_.below(links_.size())];
     send(other.who.id, Notice{std::nullopt, leadership().cause}, false);
     return false;
   }
   // The wait is drawn again for each try. Otherwise two candidates that drew the same would collide
   // for ever (thesis 3.4).
-  stagger_ = chance_.up_to(spread());
+  stagger_ = prng_.up_to(spread());
   role_ = PreCandidate{.round = new_round(),
                        .asked = Term{record_.term.value + 1},
                        .ask_again_at = now_ + record_.config.promise / 2 + stagger_,
@@ -128,9 +129,9 @@ bool Raft::stand() {
   return true;
 }
 
-void Raft::ask() {
+void Raft::pre_campaign() {
   if (!stand()) return;
-  trace(Turn::asks);
+  trace(TraceKind::asks);
   if (record_.config.is_single()) {
     campaign();
     return;
@@ -150,13 +151,13 @@ void Raft::campaign() {
   record_.voted_for = self_.id;
   bind_self(round.promise);
   role_ = Candidate{.round = round,
-                    .give_up_at = now_ + round.promise / 2 + chance_.up_to(spread()),
+                    .give_up_at = now_ + round.promise / 2 + prng_.up_to(spread()),
                     .cause = std::move(asking.cause),
                     .granted = {self_.id},
                     .refused = {}};
-  trace(Turn::campaigns);
+  trace(TraceKind::campaigns);
   if (record_.config.is_single()) {
-    lead();
+    become_leader();
     return;
   }
   request_votes({.pre = false,
@@ -175,8 +176,8 @@ void Raft::request_votes(const VoteRequest& request) {
 void Raft::lose() {
   given_up_ = std::get<Candidate>(role_).round;
   Cause cause = std::move(std::get<Candidate>(role_).cause);
-  trace(Turn::lost);
-  follow(std::nullopt, std::move(cause), now_ + short_wait_ + chance_.up_to(spread()));
+  trace(TraceKind::lost);
+  become_follower(std::nullopt, std::move(cause), now_ + short_wait_ + prng_.up_to(spread()));
   // The nodes that voted for this one have promised to vote for no other. This Release frees them.
   // Without it they could elect nobody before the promise is over (rule 8).
   owed_ = Release{self_, record_.term, ReleaseReason::lost_election, std::nullopt};
@@ -203,9 +204,9 @@ std::vector<NodeId> Raft::with_linked_voters(std::vector<NodeId> nodes,
 /// once and split the votes; and a failover should be faster than that. So the voters take turns:
 /// the named successor, then the linked voters that may lead, those that the host prefers first,
 /// and the others by id. The first one does not wait.
-Duration Raft::turn_after(const Release& release) const {
+Duration Raft::campaign_delay_after(const Release& release) const {
   if (release.successor == self_.id) return Duration{0};
-  return voters_before_me(release.incarnation.id, release.successor) * turn_length();
+  return voters_before_me(release.incarnation.id, release.successor) * campaign_spacing();
 }
 
 /// The linked voters that campaign before this node: `first`, and all that come before it in the
@@ -226,26 +227,28 @@ std::ptrdiff_t Raft::rank(NodeId id) const {
 
 /// How long this node waits after a founding before it campaigns. All founders begin at about the
 /// same moment, and none is bound by a promise. So they take turns, as after a Release.
-Duration Raft::turn_of_founder() const {
+Duration Raft::founder_delay() const {
   const auto is_before = [&](const Member& it) { return it.may_lead && it.id < self_.id; };
-  return std::ranges::count_if(record_.config.members, is_before) * turn_length();
+  return std::ranges::count_if(record_.config.members, is_before) * campaign_spacing();
 }
 
 /// A turn is longer than a save and a round trip usually take, so it is over before the next one
 /// begins.
-Duration Raft::turn_length() const { return std::max(short_wait_, record_.config.promise / 20); }
+Duration Raft::campaign_spacing() const {
+  return std::max(short_wait_, record_.config.promise / 20);
+}
 
 /// Campaigns after a Release. A successor that is linked to a majority needs no pre-vote, because
 /// its vote requests carry the Release, which frees its voters (thesis 3.10).
 void Raft::succeed(const Release& release) {
   // A dead leader may still be linked, but cannot vote. A leader that has handed over can.
   const auto dead = release.is_dead() ? std::vector{release.incarnation.id} : std::vector<NodeId>{};
-  if (!is_majority(with_linked_voters({self_.id}, dead))) return ask();
+  if (!is_majority(with_linked_voters({self_.id}, dead))) return pre_campaign();
   if (stand()) campaign();
 }
 
 void Raft::retry_soon() {
-  const Instant soon = now_ + chance_.up_to(short_wait_);
+  const Instant soon = now_ + prng_.up_to(short_wait_);
   if (auto* follower = std::get_if<Follower>(&role_)) {
     if (!follower->leader) follower->campaign_at = std::min(follower->campaign_at, soon);
   } else if (auto* asking = std::get_if<PreCandidate>(&role_)) {
@@ -270,14 +273,14 @@ void Raft::bind_self(Duration length) {
 
 Instant Raft::free_to_campaign_at(NodeId leader) const {
   return promises_.barred_until(self_, now_).value_or(now_ + record_.config.promise) +
-         wait_in_turn(stagger_, leader);
+         wait_by_rank(stagger_, leader);
 }
 
 /// The random wait after the promise to a leader that is silent. If the host prefers some voters,
 /// the first of them asks for votes within a fifth of the usual time, and all others begin after
 /// that. So the election is later only if that voter has died at the same time, and only by that
 /// fifth: 50 ms at most.
-Duration Raft::wait_in_turn(Duration wait, NodeId leader) const {
+Duration Raft::wait_by_rank(Duration wait, NodeId leader) const {
   if (preferred_.empty()) return wait;
   const Duration head_start = spread() / 5;
   return voters_before_me(leader, {}) == 0 ? wait % head_start : head_start + wait;

@@ -114,7 +114,7 @@ struct WorkBegan {};
 struct WorkEnded {
   /// False if the command left something undone, for example an address that this machine still
   /// has. Then no Release leaves before the lease would have ended.
-  bool well = true;
+  bool ok = true;
 };
 
 /// Asks the leader to hand over. It gives no new hold from then on. As long as a hold or a command

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "raft/raft.hpp"
 
 /// Leading: rounds and the lease, changes of the configuration, handing over (rules 5, 7 and 8).
@@ -29,7 +29,7 @@ const Leader::Progress* Leader::find(NodeId id) const {
   return known != progress.end() ? &*known : nullptr;
 }
 
-void Raft::lead() {
+void Raft::become_leader() {
   auto& won = std::get<Candidate>(role_);
   votes_took_ = now_ - won.round.stamp;
   Leader leader{.tenure = {self_, record_.term, record_.config.token(record_.term)},
@@ -47,7 +47,7 @@ void Raft::lead() {
     return;
   }
   role_ = std::move(leader);
-  trace(Turn::leads).cause = leadership().cause;
+  trace(TraceKind::leads).cause = leadership().cause;
   // The lease rests on votes that are on the voters' disks. So this node announces that it leads
   // before it saves the configuration under its own term, because a save takes as long as an
   // election. Two exceptions: (1) A configuration of term 0 says that no node has led the cluster
@@ -60,7 +60,7 @@ void Raft::lead() {
   send_round();
 }
 
-/// Sends every round but the first one, which lead() sends.
+/// Sends every round but the first one, which become_leader() sends.
 void Raft::send_next_round() {
   claim_configuration();
   send_round();
@@ -133,7 +133,7 @@ void Raft::keep_self_promise() {
 void Raft::settle() {
   auto& leader = std::get<Leader>(role_);
   if (leader.change && has_majority_acknowledged(leader)) {
-    trace(Turn::change_in_force).stamp = record_.config.stamp;
+    trace(TraceKind::change_in_force).stamp = record_.config.stamp;
     out_.answers.push_back({leader.change->ticket, Outcome::in_force, {}});
     leader.change.reset();
     // A dropped voter gets no more heartbeats, and hears of the change by a notice.
@@ -187,10 +187,10 @@ void Raft::on(const ChangeRequest& request) {
   // promise that, too: otherwise the change after it, which makes the number of voters odd again,
   // would have to wait. Rule 7 has an example.
   const Instant told = now_ + promises_.longest_left(now_);
-  const bool told_longer = told > std::min(*lease_end(), now_ + counted(next->promise));
+  const bool told_longer = told > std::min(*lease_end(), now_ + minus_clock_drift(next->promise));
   if (leader->lease.ends(*next, self_.id) <= now_ || (moves_voters && told_longer)) {
     return answer(Outcome::lease_would_end,
-                  silent_voters(*leader, now_ - counted(record_.config.promise)));
+                  silent_voters(*leader, now_ - minus_clock_drift(record_.config.promise)));
   }
   change(request.ticket, *next, is_undo);
 }
@@ -237,7 +237,7 @@ void Raft::change(Ticket ticket, Configuration next, bool is_undo) {
   leader.inherited.reset();
   next.stamp = {record_.term, record_.config.stamp.version + 1};
   record_.config = std::move(next);
-  trace(Turn::changed).stamp = record_.config.stamp;
+  trace(TraceKind::changed).stamp = record_.config.stamp;
   leader.notice_at = now_;
   send_round();
 }
@@ -272,7 +272,7 @@ void Raft::on(const WorkBegan& /*began*/) {
 /// a Release.
 void Raft::on(const WorkEnded& ended) {
   works_ = false;
-  if (ended.well) return;
+  if (ended.ok) return;
   held_until_ = std::max(held_until_, now_ + promises_.longest_left(now_));
   bind_self(record_.config.promise);
 }
@@ -282,7 +282,7 @@ void Raft::on(const StandAside& aside) {
   if (now_ >= aside_until_) return retry_soon();
   if (std::holds_alternative<Candidate>(role_)) lose();
   if (std::holds_alternative<PreCandidate>(role_)) {
-    follow(std::nullopt, leadership().cause, now_ + record_.config.promise + stagger_);
+    become_follower(std::nullopt, leadership().cause, now_ + record_.config.promise + stagger_);
   }
 }
 
@@ -303,7 +303,7 @@ void Raft::on(const Drain& drain) {
     return;
   }
   leader->drain = drain;
-  trace(Turn::drains, drain.successor);
+  trace(TraceKind::drains, drain.successor);
 }
 
 void Raft::stop_leading(const Cause& cause) {
@@ -313,7 +313,7 @@ void Raft::stop_leading(const Cause& cause) {
   for (const Leader::Question& it : leader.questions) lost(it.ticket);
   if (leader.drain) lost(leader.drain->ticket);
   freed_ = leader.tenure.term;
-  follow(std::nullopt, cause, now_ + chance_.up_to(spread()));
+  become_follower(std::nullopt, cause, now_ + prng_.up_to(spread()));
   notify();
 }
 
@@ -333,7 +333,7 @@ void Raft::release_when_free() {
   // The other voters may campaign first. Otherwise this node could be elected again at once.
   std::get<Follower>(role_).campaign_at = now_ + record_.config.promise + stagger_;
   send_release(release, to);
-  trace(Turn::released, successor);
+  trace(TraceKind::released, successor);
 }
 
 /// Sends a Release, to the successor first.
@@ -379,7 +379,7 @@ std::vector<NodeId> Raft::rounds_to() const {
 bool Raft::is_fit(const Leader& leader, NodeId id) const {
   const auto* progress = leader.find(id);
   if (!may_lead_other(id) || progress == nullptr || !progress->acknowledged) return false;
-  const Stamp acknowledged = *progress->acknowledged;
+  const ConfigVersion acknowledged = *progress->acknowledged;
   return (acknowledged == record_.config.stamp || acknowledged == leader.inherited) &&
          now_ - progress->heard < record_.config.promise && now_ >= progress->aside_until;
 }

@@ -14,7 +14,7 @@ void Lease::sent(SentRound round) {
 std::optional<Instant> Lease::acknowledged(NodeId voter, Round round) {
   const auto sent = std::ranges::lower_bound(rounds_, round, {}, &SentRound::id);
   if (sent == rounds_.end() || sent->id != round) return std::nullopt;
-  const Instant deadline = sent->stamp + counted(sent->promise);
+  const Instant deadline = sent->stamp + minus_clock_drift(sent->promise);
   const auto known = std::ranges::find(counted_, voter, &Counted::voter);
   if (known == counted_.end()) {
     counted_.push_back({voter, deadline, sent->promise, sent->stamp});

@@ -13,12 +13,12 @@ namespace duckduckgoose {
 /// How long a leader may count on a promise of length `promise`, from the time at which it stamped
 /// the round. The leader's clock may run 1 % slow and the voter's 1 % fast; 1 ms is a reserve
 /// (rule 5).
-[[nodiscard]] constexpr Duration counted(Duration promise) {
+[[nodiscard]] constexpr Duration minus_clock_drift(Duration promise) {
   constexpr Duration margin = std::chrono::milliseconds{1};
   return promise * 99 / 101 - margin;
 }
-static_assert(counted(std::chrono::milliseconds{1010}) == std::chrono::milliseconds{989});
-static_assert(counted(promise_min) > Duration{0});
+static_assert(minus_clock_drift(std::chrono::milliseconds{1010}) == std::chrono::milliseconds{989});
+static_assert(minus_clock_drift(promise_min) > Duration{0});
 
 /// A message to all voters that asks for promises. An answer to it counts with the promise that it
 /// was sent with. Example: if the cluster's promise is raised from 1 s to 10 s meanwhile, the

@@ -155,8 +155,8 @@ struct Message {
   NodeId to{};  ///< NodeId{} in a Notice only: for every linked node.
   /// How often the sender's record was saved before it sent this (rule 9).
   std::uint64_t saves = 0;
-  Term term{};    ///< The sender's term.
-  Stamp stamp{};  ///< The stamp of the sender's configuration.
+  Term term{};            ///< The sender's term.
+  ConfigVersion stamp{};  ///< The stamp of the sender's configuration.
   /// The sender's configuration in full, if the receiver may lack it.
   std::optional<Configuration> config{};
   Body body;

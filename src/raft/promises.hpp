@@ -3,7 +3,7 @@
 #include <optional>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 namespace duckduckgoose {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 
 namespace duckduckgoose {
 
@@ -23,19 +23,19 @@ std::uint64_t first_round(std::uint64_t starts) {
 Raft::Raft(Record record, const Options& options, Instant now)
     : record_(std::move(record)),
       self_{record_.node.id, record_.starts, options.nonce},
-      chance_(options.seed),
+      prng_(options.seed),
       short_wait_(options.short_wait),
       longer_elections_max_(options.longer_elections_max),
       only_watches_(options.only_watches),
       now_(now),
       may_vote_at_(now + record_.promise_max),
-      acquaintance_(record_.seen),
+      incarnations_(record_.seen),
       rounds_(first_round(record_.starts)),
       aside_until_(now),
       held_until_(now) {
-  stagger_ = chance_.up_to(spread());
-  const Duration patience = record_.config.is_single() ? Duration{0} : stagger_;
-  role_ = Follower{.heard = now, .campaign_at = may_vote_at_ + patience, .cause = options.cause};
+  stagger_ = prng_.up_to(spread());
+  const Duration timeout = record_.config.is_single() ? Duration{0} : stagger_;
+  role_ = Follower{.heard = now, .campaign_at = may_vote_at_ + timeout, .cause = options.cause};
 }
 
 Effects Raft::step(Instant now, const Event& event) {
@@ -43,7 +43,7 @@ Effects Raft::step(Instant now, const Event& event) {
   now_ = now;
   const Vitals vitals_before = vitals_of(record_);
   const LeaderAndTerm before = leader_and_term();
-  lapse();  // an acknowledgement that comes too late must not renew the lease
+  expire();  // an acknowledgement that comes too late must not renew the lease
   std::visit([this](const auto& it) { on(it); }, event);
   release_when_free();
   lower_promise_max();
@@ -99,14 +99,14 @@ std::optional<Duration> Raft::lease_promise() const {
   return std::min(bound, record_.config.promise);
 }
 
-void Raft::lapse() {
+void Raft::expire() {
   if (const auto end = lease_end(); !end || now_ < *end) return;
   const std::size_t voters = record_.config.members.size();
-  const auto silent = silent_voters(*leader(), now_ - counted(record_.config.promise));
-  trace(Turn::lapsed);
+  const auto silent = silent_voters(*leader(), now_ - minus_clock_drift(record_.config.promise));
+  trace(TraceKind::lapsed);
   stop_leading({.code = CauseCode::lost_majority,
                 .previous = self_.id,
-                .quiet = counted(record_.config.promise),
+                .quiet = minus_clock_drift(record_.config.promise),
                 .heard = static_cast<std::uint32_t>(voters - silent.size()),
                 .of = static_cast<std::uint32_t>(voters)});
   // Heartbeats that are still under way will bind voters for another promise, although this node
@@ -116,9 +116,9 @@ void Raft::lapse() {
 
 void Raft::on(const Tick& /*tick*/) {
   if (auto* follower = std::get_if<Follower>(&role_)) {
-    if (now_ >= follower->campaign_at) ask();
+    if (now_ >= follower->campaign_at) pre_campaign();
   } else if (const auto* asking = std::get_if<PreCandidate>(&role_)) {
-    if (now_ >= asking->ask_again_at) ask();
+    if (now_ >= asking->ask_again_at) pre_campaign();
   } else if (const auto* candidate = std::get_if<Candidate>(&role_)) {
     if (now_ >= candidate->give_up_at) lose();
   } else if (now_ >= std::get<Leader>(role_).heartbeat_at) {
@@ -130,7 +130,7 @@ void Raft::on(const Received& received) {
   const Message& message = received.message;
   if (const auto* rejected = std::get_if<Rejected>(&message.body)) {
     if (message.to != self_.id) return;
-    trace(Turn::was_refused, message.from.id).refusal = rejected->refusal;
+    trace(TraceKind::was_refused, message.from.id).refusal = rejected->refusal;
     if (!message.config || message.config->stamp <= record_.config.stamp || refusal(message))
       return;
     // This node may run on an old copy of its data, from when it was the only voter. If it leads,
@@ -146,14 +146,14 @@ void Raft::on(const Received& received) {
     return;
   }
   if (const auto* release = std::get_if<Release>(&message.body)) {
-    if (hear(*release)) succeed(*release);
+    if (apply_release(*release)) succeed(*release);
     return;
   }
-  acquaintance_.met(message.from, message.saves);
+  incarnations_.met(message.from, message.saves);
   // Rule 0: first the Release, then the configuration, then the term, then the message itself.
   if (const auto* request = std::get_if<VoteRequest>(&message.body); request && request->release) {
     // The sender campaigns already, so this node does not.
-    static_cast<void>(hear(*request->release));
+    static_cast<void>(apply_release(*request->release));
   }
   if (message.config) install(*message.config, message);
   std::visit([&](const auto& body) { receive(message, body); }, message.body);
@@ -164,16 +164,16 @@ void Raft::on(const Enrolled& enrolled) {
   record_.cluster = enrolled.cluster;
   record_.config = enrolled.config;
   record_.term = std::max(record_.term, enrolled.config.stamp.term);
-  trace(Turn::installed).stamp = record_.config.stamp;
+  trace(TraceKind::installed).stamp = record_.config.stamp;
   const bool founds = record_.config.stamp.term == Term{} && may_campaign();
-  follow(std::nullopt, {}, now_ + (founds ? turn_of_founder() : chance_.up_to(spread())));
+  become_follower(std::nullopt, {}, now_ + (founds ? founder_delay() : prng_.up_to(spread())));
 }
 
 void Raft::on(const LinkUp& link) {
-  if (const auto why = acquaintance_.judge(link.who, link.saves); why || link.who.id == self_.id) {
+  if (const auto why = incarnations_.judge(link.who, link.saves); why || link.who.id == self_.id) {
     return refuse(link.who, why.value_or(Refusal::clone));
   }
-  acquaintance_.met(link.who, link.saves);
+  incarnations_.met(link.who, link.saves);
   std::erase_if(links_, [&](const LinkedPeer& it) { return it.who.id == link.who.id; });
   const auto place = std::ranges::lower_bound(links_, link.who.id, {},
                                               [](const LinkedPeer& it) { return it.who.id; });
@@ -187,7 +187,7 @@ void Raft::on(const LinkDown& link) {
   std::erase_if(links_, [&](const LinkedPeer& it) { return it.who.id == link.who; });
   // Forget only this node, not every node that does not vote. A node that was dropped earlier may
   // become a voter again, and its older incarnations must stay refused.
-  if (!record_.config.has(link.who)) acquaintance_.forget(link.who);
+  if (!record_.config.has(link.who)) incarnations_.forget(link.who);
   if (!is_voter()) return;  // an observer keeps its leader while it dials again
   // The end of a connection ends no promise. It only makes the random wait after the promise
   // shorter (rule 8).
@@ -196,14 +196,14 @@ void Raft::on(const LinkDown& link) {
   const Instant free_at = std::max(now_, promises_.barred_until(self_, now_).value_or(now_));
   // All voters that were linked to the leader notice this at the same time. If their waits differed
   // by less than an election takes, they would split the votes.
-  const Duration wait = wait_in_turn(chance_.up_to(turn_length()), link.who);
+  const Duration wait = wait_by_rank(prng_.up_to(campaign_spacing()), link.who);
   follower->campaign_at = std::min(follower->campaign_at, free_at + wait);
 }
 
 void Raft::refuse(Incarnation who, Refusal why) {
-  trace(Turn::refused, who.id).refusal = why;
+  trace(TraceKind::refused, who.id).refusal = why;
   out_.refused = {who.id, why};
-  acquaintance_.refused(who, why);
+  incarnations_.refused(who, why);
 }
 
 std::optional<Refusal> Raft::refusal(const Message& message) const {
@@ -211,9 +211,9 @@ std::optional<Refusal> Raft::refusal(const Message& message) const {
   const bool to_all = message.to == NodeId{} && std::holds_alternative<Notice>(message.body);
   if (message.to != self_.id && !to_all) return Refusal::other_node;
   if (message.from.id == self_.id) return Refusal::clone;
-  // hear() checks the incarnation that the Release names.
+  // apply_release() checks the incarnation that the Release names.
   if (std::holds_alternative<Release>(message.body)) return std::nullopt;
-  if (const auto why = acquaintance_.judge(message.from, message.saves)) return why;
+  if (const auto why = incarnations_.judge(message.from, message.saves)) return why;
   Term furthest = message.term;
   if (message.config) furthest = std::max(furthest, message.config->stamp.term);
   if (const auto* request = std::get_if<VoteRequest>(&message.body))
@@ -223,15 +223,15 @@ std::optional<Refusal> Raft::refusal(const Message& message) const {
 }
 
 /// Applies a Release. True if this node may campaign at once, without asking whether it would win.
-bool Raft::hear(const Release& release) {
+bool Raft::apply_release(const Release& release) {
   if (release.incarnation.id == self_.id) return false;
   const bool was_promised = promises_.release(release.incarnation, release.until());
   // A Release counts only if this node has met that incarnation itself, because a forged one may
   // name a start that never was. If n1 believed a Release of a later start of n2, it would never
   // listen to the real n2 again.
-  if (!was_promised && !acquaintance_.has_met(release.incarnation)) return false;
+  if (!was_promised && !incarnations_.has_met(release.incarnation)) return false;
   if (!releases_.accept(release)) return false;
-  trace(Turn::heard_release, release.incarnation.id);
+  trace(TraceKind::heard_release, release.incarnation.id);
 
   auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr) {
@@ -240,15 +240,15 @@ bool Raft::hear(const Release& release) {
   }
   const bool chosen = release.successor == self_.id;
   if (!follower->leader) {
-    const Duration wait = chosen ? Duration{0} : chance_.up_to(spread());
+    const Duration wait = chosen ? Duration{0} : prng_.up_to(spread());
     follower->campaign_at = std::min(follower->campaign_at, now_ + wait);
   } else if (follower->leader == release.incarnation && release.until() >= record_.term) {
-    const Duration turn = turn_after(release);
+    const Duration turn = campaign_delay_after(release);
     const CauseCode code = release.is_dead() ? CauseCode::proof_of_death : CauseCode::handover;
     freed_ = record_.term;
-    follow(std::nullopt,
-           {.code = code, .previous = release.incarnation.id, .release = release.reason},
-           now_ + turn);
+    become_follower(std::nullopt,
+                    {.code = code, .previous = release.incarnation.id, .release = release.reason},
+                    now_ + turn);
     // Only the named successor, and the first in line after a death, skip the pre-vote, which saves
     // a round trip. But if the released node is outside the configuration, nobody skips it, because
     // such a node must not raise any term.
@@ -271,9 +271,10 @@ void Raft::install(const Configuration& config, const Message& carrier) {
   }
   if (std::holds_alternative<Candidate>(role_)) lose();  // its votes were given under the older one
   record_.config = config;
-  trace(Turn::installed, carrier.from.id).stamp = config.stamp;
+  trace(TraceKind::installed, carrier.from.id).stamp = config.stamp;
   if (config.stamp.term > record_.term) adopt(config.stamp.term, carrier.from.id);
-  if (!std::holds_alternative<Follower>(role_)) follow(std::nullopt, leadership().cause, now_);
+  if (!std::holds_alternative<Follower>(role_))
+    become_follower(std::nullopt, leadership().cause, now_);
   retry_soon();
 }
 
@@ -285,7 +286,7 @@ void Raft::adopt_term_of(const Message& message) {
 void Raft::adopt(Term term, NodeId from) {
   ensure(term > record_.term);
   if (leader() != nullptr) {
-    trace(Turn::deposed, from);
+    trace(TraceKind::deposed, from);
     stop_leading({.code = CauseCode::newer_term, .previous = self_.id});
   }
   if (std::holds_alternative<Candidate>(role_)) lose();
@@ -293,28 +294,29 @@ void Raft::adopt(Term term, NodeId from) {
   record_.voted_for.reset();
   auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr) {
-    follow(std::nullopt, leadership().cause, now_ + chance_.up_to(short_wait_));
+    become_follower(std::nullopt, leadership().cause, now_ + prng_.up_to(short_wait_));
   } else if (follower->leader) {
     const bool is_silent = now_ - follower->heard >= record_.config.promise;
-    follow(std::nullopt,
-           is_silent ? why_campaign()
-                     : Cause{.code = CauseCode::newer_term, .previous = follower->leader->id},
-           follower->campaign_at);
+    become_follower(std::nullopt,
+                    is_silent
+                        ? why_campaign()
+                        : Cause{.code = CauseCode::newer_term, .previous = follower->leader->id},
+                    follower->campaign_at);
   }
 }
 
-void Raft::follow(std::optional<Incarnation> leader, Cause cause, Instant campaign_at) {
+void Raft::become_follower(std::optional<Incarnation> leader, Cause cause, Instant campaign_at) {
   const auto* follower = std::get_if<Follower>(&role_);
   const bool is_new = follower == nullptr || follower->leader != leader;
   role_ = Follower{
       .leader = leader, .heard = now_, .campaign_at = campaign_at, .cause = std::move(cause)};
   if (!is_new) return;
   if (leader) {
-    trace(Turn::follows, leader->id);
+    trace(TraceKind::follows, leader->id);
     given_up_ = {};
     votes_took_ = {};  // the votes for this leader came in time
   } else {
-    trace(Turn::waits);
+    trace(TraceKind::waits);
   }
 }
 
@@ -370,7 +372,7 @@ void Raft::notify() {
                         .body = Notice{now.leader, now.cause}};
 }
 
-Trace& Raft::trace(Turn turn, std::optional<NodeId> other) {
+Trace& Raft::trace(TraceKind turn, std::optional<NodeId> other) {
   return out_.trace.emplace_back(Trace{.turn = turn, .term = record_.term, .other = other});
 }
 

@@ -8,9 +8,9 @@
 #include <variant>
 #include <vector>
 
-#include "raft/acquaintance.hpp"
-#include "raft/chance.hpp"
+#include "base/prng.hpp"
 #include "raft/effects.hpp"
+#include "raft/incarnation_table.hpp"
 #include "raft/lease.hpp"
 #include "raft/promises.hpp"
 #include "raft/releases.hpp"
@@ -63,8 +63,9 @@ struct Leader {
   struct Progress {
     NodeId id{};
     Instant heard{};  ///< The stamp of the newest round that it has acknowledged.
-    std::optional<Stamp> acknowledged{};  ///< The newest configuration that it has acknowledged.
-    Instant aside_until{};                ///< It does not want to lead before this time.
+    std::optional<ConfigVersion>
+        acknowledged{};     ///< The newest configuration that it has acknowledged.
+    Instant aside_until{};  ///< It does not want to lead before this time.
   };
   std::vector<Progress> progress{};
   [[nodiscard]] const Progress* find(NodeId id) const;
@@ -75,7 +76,7 @@ struct Leader {
   };
   std::optional<Change> change{};  ///< In flight until a majority has acknowledged it.
   /// The stamp that the configuration had before the leader wrote its own term into it.
-  std::optional<Stamp> inherited{};
+  std::optional<ConfigVersion> inherited{};
 
   struct Question {
     Ticket ticket{};
@@ -127,8 +128,8 @@ class Raft {
   [[nodiscard]] const Record& record() const { return record_; }
   /// The voters' incarnations and saves, as this node has met them until now. record() has them as
   /// of the last save.
-  [[nodiscard]] std::vector<Seen> seen() const { return acquaintance_.of_members(record_.config); }
-  [[nodiscard]] const Acquaintance& acquaintance() const { return acquaintance_; }
+  [[nodiscard]] std::vector<Seen> seen() const { return incarnations_.of_members(record_.config); }
+  [[nodiscard]] const IncarnationTable& incarnations() const { return incarnations_; }
   [[nodiscard]] Incarnation self() const { return self_; }
   [[nodiscard]] const Role& role() const { return role_; }
   [[nodiscard]] Leadership leadership() const;
@@ -177,7 +178,7 @@ class Raft {
   /// votes take. The simulator's search compares it, to go on from only one of several states that
   /// are alike.
   [[nodiscard]] auto state() const {
-    return std::tie(record_, self_, may_vote_at_, promises_, releases_, acquaintance_, links_,
+    return std::tie(record_, self_, may_vote_at_, promises_, releases_, incarnations_, links_,
                     rounds_, role_, aside_until_, held_until_, works_, owed_, preferred_);
   }
 
@@ -195,7 +196,7 @@ class Raft {
   };
 
   // raft.cpp: step(), and what is done first with every message (rules 0, 1, 9).
-  void lapse();
+  void expire();
   void on(const Tick& tick);
   void on(const Received& received);
   void on(const Enrolled& enrolled);
@@ -204,18 +205,18 @@ class Raft {
   void on(const Prefer& prefer) { preferred_ = prefer.nodes; }
   [[nodiscard]] std::optional<Refusal> refusal(const Message& message) const;
   void refuse(Incarnation who, Refusal why);
-  [[nodiscard]] bool hear(const Release& release);
+  [[nodiscard]] bool apply_release(const Release& release);
   void install(const Configuration& config, const Message& carrier);
   void adopt_term_of(const Message& message);
   void adopt(Term term, NodeId from);
-  void follow(std::optional<Incarnation> leader, Cause cause, Instant campaign_at);
+  void become_follower(std::optional<Incarnation> leader, Cause cause, Instant campaign_at);
   void lower_promise_max();
   [[nodiscard]] LeaderAndTerm leader_and_term() const;
   [[nodiscard]] std::optional<Instant> wake_at() const;
   [[nodiscard]] Round new_round() { return Round{++rounds_}; }
   void send(NodeId to, Body body, bool with_config = false);
   void notify();
-  Trace& trace(Turn turn, std::optional<NodeId> other = {});
+  Trace& trace(TraceKind turn, std::optional<NodeId> other = {});
 
   // election.cpp: voting and campaigning (rules 2, 3, 4, 6).
   void receive(const Message& message, const VoteRequest& request);
@@ -225,12 +226,12 @@ class Raft {
   void receive(const Message& /*message*/, const auto& /*heard_before*/) {
   }  // Release, Rejected: see on(Received)
   [[nodiscard]] bool stand();
-  void ask();
+  void pre_campaign();
   void succeed(const Release& release);
   [[nodiscard]] std::vector<NodeId> with_linked_voters(std::vector<NodeId> nodes,
                                                        const std::vector<NodeId>& except) const;
-  [[nodiscard]] Duration turn_of_founder() const;
-  [[nodiscard]] Duration turn_length() const;
+  [[nodiscard]] Duration founder_delay() const;
+  [[nodiscard]] Duration campaign_spacing() const;
   void campaign();
   void request_votes(const VoteRequest& request);
   void lose();
@@ -239,19 +240,19 @@ class Raft {
   void promise(Incarnation to, Term term, Duration length);
   void bind_self(Duration length);
   [[nodiscard]] Instant free_to_campaign_at(NodeId leader) const;
-  [[nodiscard]] Duration wait_in_turn(Duration wait, NodeId leader) const;
+  [[nodiscard]] Duration wait_by_rank(Duration wait, NodeId leader) const;
   [[nodiscard]] Cause why_campaign() const;
   static void count(std::vector<NodeId>& ballots, NodeId voter);
   [[nodiscard]] bool is_majority(const std::vector<NodeId>& voters) const;
   [[nodiscard]] Duration spread() const;
   [[nodiscard]] Duration promise_of_election() const;
-  [[nodiscard]] Duration turn_after(const Release& release) const;
+  [[nodiscard]] Duration campaign_delay_after(const Release& release) const;
   [[nodiscard]] std::ptrdiff_t voters_before_me(NodeId gone, std::optional<NodeId> first) const;
   [[nodiscard]] std::ptrdiff_t rank(NodeId id) const;
 
   // leadership.cpp: rounds, the lease, changes, handing over (rules 5, 7, 8).
   void receive(const Message& message, const HeartbeatReply& reply);
-  void lead();
+  void become_leader();
   void claim_configuration();
   void send_next_round();
   void send_round();
@@ -282,7 +283,7 @@ class Raft {
 
   Record record_;
   Incarnation self_;
-  Chance chance_;
+  Prng prng_;
   Duration short_wait_;
   int longer_elections_max_;
   bool only_watches_;
@@ -295,7 +296,7 @@ class Raft {
   /// followed it.
   Term freed_;
   Instant last_unreleased_;
-  Acquaintance acquaintance_;
+  IncarnationTable incarnations_;
   std::vector<LinkedPeer> links_;  ///< Ascending by id.
   std::uint64_t rounds_;           ///< The last round id that was used.
   Duration stagger_{0};     ///< The random part of the election timeout, drawn anew for each try.

@@ -62,7 +62,7 @@ struct Vitals {
   Term term{};
   std::optional<NodeId> voted_for{};
   Duration promise_max{0};
-  Stamp stamp{};
+  ConfigVersion stamp{};
   bool operator==(const Vitals&) const = default;
 };
 [[nodiscard]] Vitals vitals_of(const Record& record);

@@ -68,7 +68,9 @@ std::string hex_text(std::span<const std::uint8_t> bytes) {
 
 std::string to_text(NodeId id) { return hex_text(id.value); }
 
-std::string to_text(Stamp stamp) { return number(stamp.term.value) + "." + number(stamp.version); }
+std::string to_text(ConfigVersion stamp) {
+  return number(stamp.term.value) + "." + number(stamp.version);
+}
 
 std::string to_text(Duration duration) {
   const auto us = duration.count();
@@ -213,39 +215,39 @@ std::string_view to_text(Outcome outcome) {
   std::unreachable();
 }
 
-std::string_view to_text(Turn turn) {
+std::string_view to_text(TraceKind turn) {
   switch (turn) {
-    case Turn::waits:
+    case TraceKind::waits:
       return "waits for a leader";
-    case Turn::follows:
+    case TraceKind::follows:
       return "follows";
-    case Turn::asks:
+    case TraceKind::asks:
       return "asks for pre-votes";
-    case Turn::campaigns:
+    case TraceKind::campaigns:
       return "campaigns";
-    case Turn::leads:
+    case TraceKind::leads:
       return "leads";
-    case Turn::lapsed:
+    case TraceKind::lapsed:
       return "lease lapsed";
-    case Turn::deposed:
+    case TraceKind::deposed:
       return "deposed by a higher term of";
-    case Turn::drains:
+    case TraceKind::drains:
       return "drains";
-    case Turn::released:
+    case TraceKind::released:
       return "released its lease";
-    case Turn::lost:
+    case TraceKind::lost:
       return "lost the election";
-    case Turn::heard_release:
+    case TraceKind::heard_release:
       return "heard the release of";
-    case Turn::installed:
+    case TraceKind::installed:
       return "installed configuration";
-    case Turn::changed:
+    case TraceKind::changed:
       return "changed the configuration to";
-    case Turn::change_in_force:
+    case TraceKind::change_in_force:
       return "configuration in force:";
-    case Turn::refused:
+    case TraceKind::refused:
       return "refused";
-    case Turn::was_refused:
+    case TraceKind::was_refused:
       return "was refused by";
   }
   std::unreachable();
@@ -316,7 +318,7 @@ std::string to_text(const Event& event, const Names& names) {
           [](const Hold& it) { return "asked to hold " + to_text(it.wanted); },
           [](const WorkBegan& /*began*/) { return std::string{"work began"}; },
           [](const WorkEnded& it) {
-            return std::string{it.well ? "work ended" : "work ended badly"};
+            return std::string{it.ok ? "work ended" : "work ended badly"};
           },
           [](const StandAside& /*aside*/) { return std::string{"stands aside"}; },
           [](const Drain& it) { return "asked to drain: " + std::string{to_text(it.reason)}; },

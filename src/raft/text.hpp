@@ -18,9 +18,9 @@ namespace duckduckgoose {
 /// Two lower-case hex digits for each byte.
 [[nodiscard]] std::string hex_text(std::span<const std::uint8_t> bytes);
 
-[[nodiscard]] std::string to_text(NodeId id);          ///< 16 hex digits.
-[[nodiscard]] std::string to_text(Stamp stamp);        ///< "7.4": term 7, version 4.
-[[nodiscard]] std::string to_text(Duration duration);  ///< "2s", "250ms", "1500us": exact.
+[[nodiscard]] std::string to_text(NodeId id);            ///< 16 hex digits.
+[[nodiscard]] std::string to_text(ConfigVersion stamp);  ///< "7.4": term 7, version 4.
+[[nodiscard]] std::string to_text(Duration duration);    ///< "2s", "250ms", "1500us": exact.
 
 [[nodiscard]] std::string_view to_text(Ballot ballot);
 [[nodiscard]] std::string_view to_text(HeartbeatRefusal refusal);
@@ -28,7 +28,7 @@ namespace duckduckgoose {
 [[nodiscard]] std::string_view to_text(ReleaseReason reason);
 [[nodiscard]] std::string_view to_text(CauseCode code);
 [[nodiscard]] std::string_view to_text(Outcome outcome);
-[[nodiscard]] std::string_view to_text(Turn turn);
+[[nodiscard]] std::string_view to_text(TraceKind turn);
 
 /// The text of each item, with commas between them.
 template <class Items, class Text = std::identity>

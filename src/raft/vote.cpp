@@ -2,8 +2,8 @@
 
 namespace duckduckgoose {
 
-Ballot decide(const VoteRequest& request, Incarnation candidate, Stamp stamp, const Voter& voter,
-              Instant now) {
+Ballot decide(const VoteRequest& request, Incarnation candidate, ConfigVersion stamp,
+              const Voter& voter, Instant now) {
   const Record& mine = voter.record;
   // The promise is checked first. A request that a promise forbids must not even raise this voter's
   // term, because a higher term would depose the leader (thesis 4.2.3).

@@ -17,7 +17,7 @@ struct Voter {
 /// Decides on a vote or pre-vote request (thesis 3.4, 3.6, 4.2.3, 9.6; rules 2 and 3), and changes
 /// nothing. The caller has installed the request's configuration before. Afterwards it saves a
 /// granted vote, and adopts the request's term unless a promise forbids that.
-[[nodiscard]] Ballot decide(const VoteRequest& request, Incarnation candidate, Stamp stamp,
+[[nodiscard]] Ballot decide(const VoteRequest& request, Incarnation candidate, ConfigVersion stamp,
                             const Voter& voter, Instant now);
 
 }  // namespace duckduckgoose

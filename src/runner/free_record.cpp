@@ -5,20 +5,20 @@
 namespace duckduckgoose::runner {
 
 FreeRecord::FreeRecord(net::Loop& loop, const StoreSettings& settings, const std::string& run_id,
-                       std::function<void(const std::string& sentence)> say,
+                       std::function<void(const std::string& message)> say,
                        std::function<void()> on_end)
     : loop_{loop},
-      claim_{{.me = elector::name_of_start(settings.machine, run_id), .wait = settings.wait}},
+      elector_{{.me = elector::name_of_start(settings.machine, run_id), .wait = settings.wait}},
       on_end_{std::move(on_end)},
       store_{settings.open(loop, {.say = std::move(say), .on_dead = [this] { end(); }})},
-      requests_{loop, claim_, *store_,
+      requests_{loop, elector_, *store_,
                 [this](bool /*has_answered*/) {
-                  if (!claim_.may_hold(net::Loop::now())) end();
+                  if (!elector_.may_hold(net::Loop::now())) end();
                 }},
       timer_{loop.timer_at(net::Loop::now() + settings.wait, [this] { end(); })} {
-  claim_.wants(false);
-  claim_.turn_is_over("died");
-  requests_.go_on();
+  elector_.wants(false);
+  elector_.turn_is_over("died");
+  requests_.poll_now();
 }
 
 /// Later, because this may be a callback of the store.

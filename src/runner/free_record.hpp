@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "runner/requests.hpp"
 #include "runner/settings.hpp"
+#include "runner/store_poller.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -16,16 +16,16 @@ class FreeRecord {
   /// `run_id`: that of the dead runner. `on_end` is called once, from the loop: the record does not
   /// name that runner any more, or the others do not wait for it any longer.
   FreeRecord(net::Loop& loop, const StoreSettings& settings, const std::string& run_id,
-             std::function<void(const std::string& sentence)> say, std::function<void()> on_end);
+             std::function<void(const std::string& message)> say, std::function<void()> on_end);
 
  private:
   void end();
 
   net::Loop& loop_;
-  elector::Claim claim_;
+  elector::LeaseElector elector_;
   std::function<void()> on_end_;
   std::unique_ptr<elector::Store> store_;
-  Requests requests_;
+  StorePoller requests_;
   net::Timer timer_;
 };
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <variant>
 
-#include "wire/line.hpp"
+#include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -20,15 +20,15 @@ LocalNode::LocalNode(net::Loop& loop, std::vector<std::string> paths,
       hello_{wire::encode_line(hello)},
       listener_{std::move(listener)} {}
 
-void LocalNode::look_for() { connect_after(Duration{0}); }
+void LocalNode::connect_soon() { connect_after(Duration{0}); }
 
-void LocalNode::leave_for(Duration pause) {
+void LocalNode::leave_for(Duration delay) {
   line_.reset();
   is_here_ = false;
-  connect_after(pause);
+  connect_after(delay);
 }
 
-bool LocalNode::ask(const names::Ask& ask) {
+bool LocalNode::ask(const names::RunnerRequest& ask) {
   return is_here_ && line_->send(wire::encode_line(ask));
 }
 
@@ -43,9 +43,10 @@ void LocalNode::hurry(bool is_in_hurry) {
 
 void LocalNode::connect() {
   for (std::size_t i = std::exchange(next_path_, 0); i < paths_.size(); ++i) {
-    line_ = net::LocalLine::connect(
-        loop_, paths_[i],
-        {.on_line = [this](std::string_view text) { hear(text); }, .on_end = [this] { lose(); }});
+    line_ =
+        net::LocalConnection::connect(loop_, paths_[i],
+                                      {.on_line = [this](std::string_view text) { on_line(text); },
+                                       .on_end = [this] { lose(); }});
     if (!line_) continue;
     timer_ = loop_.timer_at(net::Loop::now() + hello_time, [this, i] {
       next_path_ = i + 1;
@@ -57,33 +58,33 @@ void LocalNode::connect() {
   lose();
 }
 
-void LocalNode::connect_after(Duration pause) {
-  timer_ = loop_.timer_at(net::Loop::now() + pause, [this] { connect(); });
+void LocalNode::connect_after(Duration delay) {
+  timer_ = loop_.timer_at(net::Loop::now() + delay, [this] { connect(); });
 }
 
 /// The node has ended, is not there yet, or says something that no node says.
 void LocalNode::lose() {
   line_.reset();
   is_here_ = false;
-  connect_after(is_in_hurry_ ? pause_in_hurry : pause_);
-  pause_ = std::min(2 * pause_, pause_max);
+  connect_after(is_in_hurry_ ? delay_in_hurry : backoff_);
+  backoff_ = std::min(2 * backoff_, backoff_max);
   if (!std::exchange(is_known_lost_, true)) listener_.on_lost();
 }
 
-void LocalNode::hear(std::string_view text) {
-  const auto line = wire::decode_node_line(text);
+void LocalNode::on_line(std::string_view text) {
+  const auto line = wire::decode_node_message(text);
   if (!line) return lose();
   if (const auto* const hello = std::get_if<names::NodeHello>(&*line)) {
     timer_.cancel();
     is_here_ = true;
     is_known_lost_ = false;
-    pause_ = pause_min;
+    backoff_ = backoff_min;
     listener_.on_hello(*hello);
   } else if (!is_here_) {
     return;  // it has not said yet which version it speaks
-  } else if (const auto* const told = std::get_if<names::Told>(&*line)) {
+  } else if (const auto* const told = std::get_if<names::RunnerResponse>(&*line)) {
     listener_.on_answer(*told);
-  } else if (std::holds_alternative<names::Call>(*line)) {
+  } else if (std::holds_alternative<names::RunnerWakeup>(*line)) {
     listener_.on_call();
   }
 }

@@ -5,21 +5,21 @@
 #include <span>
 
 #include "os/memory.hpp"
-#include "os/program.hpp"
-#include "runner/process.hpp"
+#include "os/process/program.hpp"
+#include "runner/runner_process.hpp"
 
 namespace duckduckgoose::runner {
 
-node::Failure run(const Settings& settings) {
+ProcessExit run(const Settings& settings) {
   // The pages of the program are shared with the keeper and the node. If they had to be read again
   // when memory is short, this process would ask too late.
   static_cast<void>(os::keep_code_in_memory(false));
   net::Loop loop;
-  node::Failure ended;
-  Process process{loop, settings, [&](node::Failure why) {
-                    ended = std::move(why);
-                    loop.stop();
-                  }};
+  ProcessExit ended;
+  RunnerProcess process{loop, settings, [&](ProcessExit why) {
+                          ended = std::move(why);
+                          loop.stop();
+                        }};
   // The keeper gets the signals as well, and ends this process at a second one.
   std::span<const int> ignored;
   if (settings.ignore && !settings.keeper) ignored = os::for_services;

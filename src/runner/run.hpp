@@ -1,6 +1,6 @@
 #pragma once
 
-#include "node/self/failure.hpp"
+#include "base/process_exit.hpp"
 #include "runner/settings.hpp"
 
 /// The process that waits for a name, and runs a command while the name is on this machine. It is
@@ -13,6 +13,6 @@ namespace duckduckgoose::runner {
 ///
 /// Errors: the exit code of the command, as the settings say; 74 if no folder takes the note of the
 /// run; 75 if the keeper is dead; 76 if the node speaks no version that this program knows.
-[[nodiscard]] node::Failure run(const Settings& settings);
+[[nodiscard]] ProcessExit run(const Settings& settings);
 
 }  // namespace duckduckgoose::runner

@@ -7,11 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "elector/claim.hpp"
+#include "elector/lease_elector.hpp"
 #include "elector/store.hpp"
+#include "log/settings.hpp"
 #include "names/messages.hpp"
 #include "net/loop.hpp"
-#include "node/self/settings.hpp"
+#include "os/liveness.hpp"
+#include "supervise/supervisor/job_settings.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -44,12 +46,13 @@ struct Settings {
   std::string start_socket{};  ///< The path of the StartSocket, for a unit. Empty: there is none.
   /// The risks that may come and go while the runner runs, each as a sentence. Must not block.
   std::function<std::vector<std::string>()> present_warnings{};
-  bool uses_library = false;             ///< The command of --warm hears of its turns by DUCK_LINE.
-  std::optional<node::JobSettings> job;  ///< Never none. Without a command it only has the name.
-  std::optional<int> keeper;             ///< The end of the line to the keeper.
-  os::SharedPulse pulse{};               ///< Shared with the keeper.
+  bool uses_library = false;  ///< The command of --warm hears of its turns by DUCK_LINE.
+  std::optional<supervise::JobSettings>
+      job;                                 ///< Never none. Without a command it only has the name.
+  std::optional<int> keeper;               ///< The end of the line to the keeper.
+  os::SharedLiveness liveness{};           ///< Shared with the keeper.
   std::function<void(int signal)> ignore;  ///< As in node::Settings.
-  node::LogSettings log;
+  LogSettings log;
 };
 
 }  // namespace duckduckgoose::runner

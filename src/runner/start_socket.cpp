@@ -21,7 +21,7 @@ std::string StartSocket::listen() {
 std::optional<bool> ask_for_start(const std::string& path) {
   net::Loop loop;
   bool may_start = false;
-  const auto line = net::LocalLine::connect(
+  const auto line = net::LocalConnection::connect(
       loop, path,
       {.on_line = [&](std::string_view answer) { may_start = answer == "yes"; },
        .on_end = [&] { loop.stop(); }});

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "store/format.hpp"
 #include "store/layout.hpp"
 #include "store/opening.hpp"
@@ -166,7 +166,7 @@ void Directory::keep_room(std::string_view text) {
 Expected<void> Directory::mark() {
   Expected<void> marked;
   if (const auto file = write(held_name, held_text); !file) {
-    marked = std::unexpected(StoreError{StoreErrorKind::disk, file.error().sentence});
+    marked = std::unexpected(StoreError{StoreErrorKind::disk, file.error().message});
   } else {
     marked = sync_names(to_save);
   }
@@ -206,7 +206,7 @@ Expected<void> Directory::sync_names(std::string_view what) {
   return {};
 }
 
-Expected<std::string> Directory::run_note() const {
+Expected<std::string> Directory::run_marker() const {
   constexpr std::size_t bytes_max = 4096;
   const auto opened = files_->open(directory_.handle(), run_name, Mode::read);
   if (!opened && is_missing(opened.error())) return std::string{};
@@ -217,7 +217,7 @@ Expected<std::string> Directory::run_note() const {
   return call_failed(to_note_run, path_of(run_name), "read", text.error());
 }
 
-Expected<void> Directory::write_run_note(std::string_view text) const {
+Expected<void> Directory::write_run_marker(std::string_view text) const {
   const auto opened = files_->open(directory_.handle(), run_name, Mode::keep);
   if (!opened) return call_failed(to_note_run, path_of(run_name), "open", opened.error());
   const OpenFile file(*files_, *opened);
@@ -292,11 +292,11 @@ Expected<std::string> Directory::free_name() {
     if (!taken) return std::unexpected(taken.error());
     if (!*taken) return name;
   }
-  return std::unexpected(StoreError{
-      .kind = StoreErrorKind::disk,
-      .sentence = "cannot reset the data directory: " + path_ + " keeps the records of " +
-                  std::to_string(resets_max) + " resets already; remove the files " +
-                  path_of(reset_prefix) + "* that nobody needs"});
+  return std::unexpected(
+      StoreError{.kind = StoreErrorKind::disk,
+                 .message = "cannot reset the data directory: " + path_ + " keeps the records of " +
+                            std::to_string(resets_max) + " resets already; remove the files " +
+                            path_of(reset_prefix) + "* that nobody needs"});
 }
 
 std::string Directory::path_of(std::string_view name) const {
@@ -305,8 +305,8 @@ std::string Directory::path_of(std::string_view name) const {
 
 StoreError Directory::must_stop() const {
   return {.kind = StoreErrorKind::must_stop,
-          .sentence = "this process must stop, because an earlier change of its data failed: " +
-                      failed_->sentence};
+          .message = "this process must stop, because an earlier change of its data failed: " +
+                     failed_->message};
 }
 
 }  // namespace duckduckgoose::store

@@ -79,8 +79,8 @@ class Directory {
   /// The note that the last process in this directory has left about its run; empty if there is
   /// none. It tells how to find processes that the run has left behind. So it has to survive a
   /// crash of the process, but not one of the machine.
-  [[nodiscard]] std::expected<std::string, StoreError> run_note() const;
-  [[nodiscard]] std::expected<void, StoreError> write_run_note(std::string_view text) const;
+  [[nodiscard]] std::expected<std::string, StoreError> run_marker() const;
+  [[nodiscard]] std::expected<void, StoreError> write_run_marker(std::string_view text) const;
 
   /// True if an operator has said that this host must not lead. This outlives the record and its
   /// id: the next node in this directory is cordoned, too.

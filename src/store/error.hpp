@@ -18,11 +18,11 @@ enum class StoreErrorKind {
   must_stop,       ///< An earlier save failed in this process: it must not go on (74).
 };
 
-/// Why a call has failed. `sentence` names the path, the system call and its error, and says what
+/// Why a call has failed. `message` names the path, the system call and its error, and says what
 /// to do.
 struct StoreError {
   StoreErrorKind kind = StoreErrorKind::disk;
-  std::string sentence;
+  std::string message;
   bool operator==(const StoreError&) const = default;
 };
 

@@ -89,9 +89,9 @@ Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& 
     if (*taken) return {};
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::in_use,
-        .sentence = "the data directory " + path + " is in use by " + holder(files, directory) +
-                    ": two nodes never share one; stop that node, or give this one "
-                    "another with --data (removing the lock file does not help)"});
+        .message = "the data directory " + path + " is in use by " + holder(files, directory) +
+                   ": two nodes never share one; stop that node, or give this one "
+                   "another with --data (removing the lock file does not help)"});
   };
   // Two locks. The one on the directory stays when somebody removes the lock file. The one on the
   // file may also be seen by other machines, on a network file system.

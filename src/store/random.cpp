@@ -17,7 +17,7 @@ std::expected<std::uint64_t, StoreError> random_bits() {
   if (got != ssize_t{sizeof bits}) {
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::disk,
-        .sentence =
+        .message =
             "cannot draw random bits: getrandom failed: " + std::generic_category().message(errno) +
             "; allow the node this system call (Linux 3.17 or newer has it)"});
   }

@@ -25,15 +25,15 @@ StoreError unreadable(const Unreadable& why, const std::string& path) {
   switch (why.why) {
     case Unreadable::Why::damaged:
       return {.kind = StoreErrorKind::damaged,
-              .sentence = "the record " + file + " is damaged: " + why.detail +
-                          "; the node does not guess what it said: check the disk, then " +
-                          over_again(path) + " (an older copy of the record would be refused)"};
+              .message = "the record " + file + " is damaged: " + why.detail +
+                         "; the node does not guess what it said: check the disk, then " +
+                         over_again(path) + " (an older copy of the record would be refused)"};
     case Unreadable::Why::unknown_format:
       return {.kind = StoreErrorKind::unknown_format,
-              .sentence = "the record " + file + " cannot be read: " + why.detail +
-                          ", and this is " + std::string{program_version} +
-                          ", which reads formats 1 to " + std::to_string(record_format) +
-                          "; start that version, or " + over_again(path)};
+              .message = "the record " + file + " cannot be read: " + why.detail +
+                         ", and this is " + std::string{program_version} +
+                         ", which reads formats 1 to " + std::to_string(record_format) +
+                         "; start that version, or " + over_again(path)};
   }
   std::unreachable();
 }
@@ -41,7 +41,7 @@ StoreError unreadable(const Unreadable& why, const std::string& path) {
 /// A record may look damaged because a node writes over its hot part at that moment. That takes
 /// microseconds and happens seldom, so a few more looks are enough.
 constexpr int looks_more = 5;
-constexpr std::chrono::milliseconds look_again_after{10};
+constexpr std::chrono::milliseconds poll_again_after{10};
 
 bool is_damaged(const Expected<Loaded>& loaded) {
   return !loaded && loaded.error().kind == StoreErrorKind::damaged;
@@ -69,10 +69,10 @@ Expected<Loaded> load_from(Files& files, Handle directory, const std::string& pa
     if (!*marked) return Loaded{};
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::vanished,
-        .sentence = "the record " + file_path + " is gone, and there was one (" + held_name +
-                    " says so): the node does not start as if it had never voted; put exactly "
-                    "that file back if it was moved, or " +
-                    over_again(path)});
+        .message = "the record " + file_path + " is gone, and there was one (" + held_name +
+                   " says so): the node does not start as if it had never voted; put exactly "
+                   "that file back if it was moved, or " +
+                   over_again(path)});
   }
   if (!opened) return call_failed(to_load, file_path, "open", opened.error());
   const OpenFile file(files, *opened);
@@ -93,7 +93,7 @@ Expected<Loaded> read_record(Files& files, const std::string& path) {
   const OpenFile directory(files, *opened);
   auto loaded = load_from(files, directory.handle(), whole);
   for (int again = 0; again < looks_more && is_damaged(loaded); ++again) {
-    std::this_thread::sleep_for(look_again_after);
+    std::this_thread::sleep_for(poll_again_after);
     loaded = load_from(files, directory.handle(), whole);
   }
   return loaded;

@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "raft/text.hpp"
 
 namespace duckduckgoose::trust {

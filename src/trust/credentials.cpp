@@ -1,7 +1,7 @@
 #include <span>
 #include <string>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "raft/text.hpp"
 #include "trust/credentials_impl.hpp"
 

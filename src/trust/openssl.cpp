@@ -1,6 +1,6 @@
 #include "trust/openssl.hpp"
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 
 namespace duckduckgoose::trust {
 

@@ -2,7 +2,7 @@
 
 #include <openssl/pem.h>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "trust/certificate.hpp"
 
 namespace duckduckgoose::trust {

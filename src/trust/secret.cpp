@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "trust/digest.hpp"
 #include "trust/openssl.hpp"
 #include "wire/input.hpp"
@@ -65,7 +65,7 @@ std::vector<std::string> secrets_in(std::string_view line) {
   std::vector<std::string> found;
   while (!line.empty()) {
     const std::size_t next = line.find(prefix, line.find(prefix) + 1);
-    found.push_back(wire::plain(line.substr(0, next)));
+    found.push_back(wire::normalize(line.substr(0, next)));
     line.remove_prefix(std::min(next, line.size()));
   }
   return found;
@@ -149,7 +149,7 @@ std::expected<Secrets, std::string> Secrets::parse(std::string_view bytes) {
   std::string_view text = file;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string line = wire::plain(text.substr(0, end));
+    const std::string line = wire::normalize(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.front() == '#') continue;
     for (const std::string& word : secrets_in(line)) {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 namespace duckduckgoose::trust {
 

@@ -8,7 +8,7 @@
 
 namespace duckduckgoose::trust {
 
-std::optional<SecretLook> SecretLooks::add(SecretLook now) {
+std::optional<SecretRead> SecretChanges::add(SecretRead now) {
   const bool is_settled = now == last_;
   last_ = std::move(now);
   if (!is_settled || last_ == told_) return std::nullopt;
@@ -20,31 +20,31 @@ struct SecretWatch::State {
   State(std::string file, const Secrets& known) : path{std::move(file)}, looks{known} {}
 
   /// Reads the file once. False: the watch has ended.
-  bool look() {
+  bool read_file() {
     auto found = looks.add(read());
     const std::scoped_lock lock{mutex};
     if (found) news = std::move(found);
     return !is_over;
   }
 
-  [[nodiscard]] SecretLook read() const {
+  [[nodiscard]] SecretRead read() const {
     auto file = read_secret_file(path);
     if (!file) return std::unexpected(std::move(file.error()));
     return std::move(file->secrets);
   }
 
   std::string path;
-  SecretLooks looks;
+  SecretChanges looks;
 
   std::mutex mutex;  ///< For the members below.
-  std::optional<SecretLook> news;
+  std::optional<SecretRead> news;
   bool is_over = false;
 };
 
 SecretWatch::SecretWatch(std::string path, const Secrets& known)
     : state_{std::make_shared<State>(std::move(path), known)} {
   has_thread_ = os::start_thread([state = state_] {
-    while (state->look()) std::this_thread::sleep_for(pause);
+    while (state->read_file()) std::this_thread::sleep_for(delay);
   });
 }
 
@@ -53,8 +53,8 @@ SecretWatch::~SecretWatch() {
   state_->is_over = true;
 }
 
-std::optional<SecretLook> SecretWatch::take() {
-  if (!has_thread_) static_cast<void>(state_->look());
+std::optional<SecretRead> SecretWatch::take() {
+  if (!has_thread_) static_cast<void>(state_->read_file());
   const std::scoped_lock lock{state_->mutex};
   return std::exchange(state_->news, std::nullopt);
 }

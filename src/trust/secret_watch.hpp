@@ -5,28 +5,28 @@
 #include <optional>
 #include <string>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "trust/secret.hpp"
 
 namespace duckduckgoose::trust {
 
 /// The result of reading a secret file once: the secrets, or a sentence that says why it cannot be
 /// used.
-using SecretLook = std::expected<Secrets, std::string>;
+using SecretRead = std::expected<Secrets, std::string>;
 
 /// Decides which reads of a secret file are changes to report. A change counts only if two reads in
 /// a row have found the same, because a file that is just being written may have its first line and
 /// not yet the second.
-class SecretLooks {
+class SecretChanges {
  public:
-  explicit SecretLooks(const Secrets& known) : last_{known}, told_{known} {}
+  explicit SecretChanges(const Secrets& known) : last_{known}, told_{known} {}
 
   /// Adds the result of a read. None: there is nothing new, or the file may still be changing.
-  [[nodiscard]] std::optional<SecretLook> add(SecretLook now);
+  [[nodiscard]] std::optional<SecretRead> add(SecretRead now);
 
  private:
-  SecretLook last_;
-  SecretLook told_;  ///< The result that was reported last.
+  SecretRead last_;
+  SecretRead told_;  ///< The result that was reported last.
 };
 
 /// Reports changes of a secret file. A thread reads the file, because a disk that hangs must not
@@ -40,10 +40,10 @@ class SecretWatch {
   SecretWatch& operator=(const SecretWatch&) = delete;
 
   /// The change since the last call. None: the file has not changed.
-  [[nodiscard]] std::optional<SecretLook> take();
+  [[nodiscard]] std::optional<SecretRead> take();
 
-  static constexpr Duration pause = std::chrono::milliseconds{200};  ///< Between two reads.
-  static_assert(3 * pause < std::chrono::seconds{1},
+  static constexpr Duration delay = std::chrono::milliseconds{200};  ///< Between two reads.
+  static_assert(3 * delay < std::chrono::seconds{1},
                 "docs/security.md promises a second: two looks, and the call of take()");
 
  private:

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "trust/credentials_impl.hpp"
 #include "trust/own_names.hpp"
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "trust/role.hpp"
 #include "trust/secret.hpp"
 

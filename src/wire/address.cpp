@@ -88,7 +88,7 @@ std::expected<std::vector<Address>, WireError> parse_addresses(std::string_view 
   for (const std::string& item : items_in(text)) {
     auto address = parse_address(item);
     if (!address) return std::unexpected(address.error());
-    *address = in_small_letters(*address);
+    *address = to_lower(*address);
     if (std::ranges::find(addresses, *address) != addresses.end()) {
       return std::unexpected(
           WireError{wire::quoted(item) + " stands twice in the list of addresses"});
@@ -106,10 +106,10 @@ std::expected<std::vector<Address>, WireError> parse_addresses(std::string_view 
   return addresses;
 }
 
-Address in_small_letters(Address address) {
+Address to_lower(Address address) {
   // The zone of fe80::1%Eth0 is the name of an interface, where capital letters count.
   const std::size_t zone = std::min(address.host.find('%'), address.host.size());
-  address.host = in_small_letters(address.host.substr(0, zone)) + address.host.substr(zone);
+  address.host = to_lower(address.host.substr(0, zone)) + address.host.substr(zone);
   return address;
 }
 

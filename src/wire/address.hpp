@@ -37,7 +37,7 @@ inline constexpr std::uint16_t port_default = 4001;
 
 /// Nodes that found a cluster together compare their lists as text. So each of them needs the hosts
 /// in small letters, whatever its settings have.
-[[nodiscard]] Address in_small_letters(Address address);
+[[nodiscard]] Address to_lower(Address address);
 
 /// Writes the form that parse_address() reads.
 [[nodiscard]] std::string to_text(const Address& address);

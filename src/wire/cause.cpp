@@ -84,7 +84,8 @@ struct Phrases {
 
   [[nodiscard]] std::string promise_ran_out() const {
     if (!cause.previous) return "it had heard of no goose since its start" + elected();
-    return "no contact with the goose " + name(cause.previous) + " for " + rough_text(cause.quiet) +
+    return "no contact with the goose " + name(cause.previous) + " for " +
+           format_duration(cause.quiet) +
            (why_silent.empty() ? "" : ": " + std::string{why_silent}) + elected();
   }
 
@@ -100,7 +101,7 @@ constexpr std::array<std::string_view, std::variant_size_v<NoGoose>> no_goose_co
     "standing_aside",   "hook_failed", "cleaning_up", "electing"};
 
 std::string text_of(const WaitingToFound& it) {
-  return "this node " + (it.sentence.empty() ? "waits for a cluster to join" : it.sentence);
+  return "this node " + (it.message.empty() ? "waits for a cluster to join" : it.message);
 }
 
 std::string text_of(const NoMajority& it, bool names_voters = true) {
@@ -116,9 +117,10 @@ std::string text_of(const NoMajority& it, bool names_voters = true) {
 }
 
 std::string text_of(const Promised& it) {
-  const std::string left = rough_text(it.left);
+  const std::string left = format_duration(it.left);
   if (it.restarted_ago) {
-    return "this node restarted " + rough_text(*it.restarted_ago) + " ago and may vote in " + left;
+    return "this node restarted " + format_duration(*it.restarted_ago) + " ago and may vote in " +
+           left;
   }
   return "this node promised its vote to " + it.to + " for " + left + " more";
 }
@@ -132,7 +134,7 @@ std::string text_of(const ForeignCluster& it) {
 std::string text_of(const DiskFailed& it) { return "the record could not be saved: " + it.what; }
 
 std::string text_of(const StandingAside& it) {
-  return "this node will not be the goose for " + rough_text(it.left) + ", because " + it.why +
+  return "this node will not be the goose for " + format_duration(it.left) + ", because " + it.why +
          "; no other node has taken over";
 }
 
@@ -156,8 +158,8 @@ std::string_view code_of(const Cause& cause) {
   return json::word(cause.code);
 }
 
-std::string sentence_of(const Cause& cause, std::optional<NodeId> goose, const Names& names,
-                        std::string_view why_silent) {
+std::string message_of(const Cause& cause, std::optional<NodeId> goose, const Names& names,
+                       std::string_view why_silent) {
   const Phrases phrases{cause, goose, names, why_silent};
   switch (cause.code) {
     case CauseCode::none_yet:
@@ -182,13 +184,13 @@ std::string sentence_of(const Cause& cause, std::optional<NodeId> goose, const N
 
 std::string_view code_of(const NoGoose& why) { return no_goose_codes.at(why.index()); }
 
-std::string sentence_of(const NoGoose& why) {
+std::string message_of(const NoGoose& why) {
   return std::visit([](const auto& it) { return text_of(it); }, why);
 }
 
 std::string summary_of(const NoGoose& why) {
   const auto* const minority = std::get_if<NoMajority>(&why);
-  return minority != nullptr ? text_of(*minority, false) : sentence_of(why);
+  return minority != nullptr ? text_of(*minority, false) : message_of(why);
 }
 
 bool is_about_this_node(const NoGoose& why) {

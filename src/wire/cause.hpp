@@ -22,8 +22,8 @@ namespace duckduckgoose::wire {
 ///
 /// `why_silent`: why nothing was heard from the former goose, as "n1 refuses n3 (its certificate
 /// ...)". Empty: not known.
-[[nodiscard]] std::string sentence_of(const Cause& cause, std::optional<NodeId> goose,
-                                      const Names& names, std::string_view why_silent = {});
+[[nodiscard]] std::string message_of(const Cause& cause, std::optional<NodeId> goose,
+                                     const Names& names, std::string_view why_silent = {});
 
 /// A node or address that does not answer, and why: "refused", "no answer for 5 s".
 struct Unreachable {
@@ -34,7 +34,7 @@ struct Unreachable {
 /// This node is in no cluster yet. It has found no cluster to join, and not all the nodes with
 /// which it could found one.
 struct WaitingToFound {
-  std::string sentence{};  ///< The missing nodes, and why. Empty: no node has answered yet.
+  std::string message{};  ///< The missing nodes, and why. Empty: no node has answered yet.
 };
 
 /// This node is linked to too few voters. It counts itself if it votes.
@@ -97,7 +97,7 @@ using NoGoose = std::variant<WaitingToFound, NoMajority, Promised, ForeignCluste
 /// "waiting_to_found", "no_majority", "promised", "foreign_cluster", "disk_failed",
 /// "standing_aside", "hook_failed", "cleaning_up", "electing".
 [[nodiscard]] std::string_view code_of(const NoGoose& why);
-[[nodiscard]] std::string sentence_of(const NoGoose& why);
+[[nodiscard]] std::string message_of(const NoGoose& why);
 /// The sentence without the list of the voters that are unreachable.
 [[nodiscard]] std::string summary_of(const NoGoose& why);
 [[nodiscard]] bool is_about_this_node(const NoGoose& why);

@@ -10,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 /// The questions that the JSON reader and the writer ask about a type.
 namespace duckduckgoose::wire::json {

@@ -11,7 +11,7 @@
 namespace duckduckgoose {
 
 BOOST_DESCRIBE_STRUCT(Incarnation, (), (id, starts, nonce))
-BOOST_DESCRIBE_STRUCT(Stamp, (), (term, version))
+BOOST_DESCRIBE_STRUCT(ConfigVersion, (), (term, version))
 BOOST_DESCRIBE_STRUCT(Member, (), (id, address, may_lead))
 BOOST_DESCRIBE_ENUM(RemovedBy, operator_, upkeep)
 BOOST_DESCRIBE_STRUCT(Removed, (), (id, by))

@@ -95,7 +95,7 @@ std::expected<Duration, WireError> parse_duration(std::string_view text) {
                                                "h or d, as in 1.5s"));
 }
 
-std::string rough_text(Duration duration) {
+std::string format_duration(Duration duration) {
   using namespace std::chrono_literals;
   if (duration < 1s) return std::to_string(duration / 1ms) + " ms";
   if (duration < 10s) {

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/types.hpp"
 #include "raft/text.hpp"
-#include "raft/types.hpp"
 #include "wire/error.hpp"
 
 namespace duckduckgoose::wire {
@@ -19,7 +19,7 @@ namespace duckduckgoose::wire {
 inline constexpr Duration duration_max = std::chrono::days{366};
 
 /// For sentences: "740 ms", "1.0 s", "48 s", "5 min", "3 h", "2 d". Rounded down.
-[[nodiscard]] std::string rough_text(Duration duration);
+[[nodiscard]] std::string format_duration(Duration duration);
 
 /// An instant for people; the wall clock decides nothing.
 using WallTime = std::chrono::sys_time<std::chrono::milliseconds>;

@@ -41,7 +41,7 @@ std::optional<std::string> flaw_in(const WelcomeText& text) {
 struct EnvelopeText {
   std::uint64_t saves = 0;
   Term term;
-  Stamp stamp;
+  ConfigVersion stamp;
   std::optional<Configuration> config;
 };
 BOOST_DESCRIBE_STRUCT(EnvelopeText, (), (saves, term, stamp, config))
@@ -110,9 +110,10 @@ bool read_names(json::Reader& reader, const boost::json::object& object, AboutNa
 
 bool read_names(json::Reader& reader, const boost::json::object& object, const Body& body,
                 AboutNames& to) {
-  if (std::holds_alternative<Heartbeat>(body)) return read_names<names::Answer>(reader, object, to);
+  if (std::holds_alternative<Heartbeat>(body))
+    return read_names<names::RenewResponse>(reader, object, to);
   if (!std::holds_alternative<HeartbeatReply>(body)) return true;
-  return read_names<names::Question>(reader, object, to);
+  return read_names<names::RenewRequest>(reader, object, to);
 }
 
 std::expected<Frame, WireError> decode_message(const boost::json::value& tree, std::size_t number) {
@@ -164,17 +165,21 @@ std::string encode(const Invite& it) { return json::write_one_of<Frame>(frame_ty
 std::string encode(const Call& it) { return json::write_one_of<Frame>(frame_types, it); }
 std::string encode(const Reply& it) { return json::write_one_of<Frame>(frame_types, it); }
 std::string encode(const Unsupported& it) { return json::write_one_of<Frame>(frame_types, it); }
-std::string encode(const names::Question& it) { return json::write_one_of<Frame>(frame_types, it); }
-std::string encode(const names::Answer& it) { return json::write_one_of<Frame>(frame_types, it); }
+std::string encode(const names::RenewRequest& it) {
+  return json::write_one_of<Frame>(frame_types, it);
+}
+std::string encode(const names::RenewResponse& it) {
+  return json::write_one_of<Frame>(frame_types, it);
+}
 
 std::string encode(const Message& message, const AboutNames& about_names) {
   std::string out = json::begin_typed(type_of(message.body));
   json::write_members(out,
                       EnvelopeText{message.saves, message.term, message.stamp, message.config});
   std::visit([&out](const auto& body) { json::write_member(out, "body", body); }, message.body);
-  if (const auto* question = std::get_if<names::Question>(&about_names)) {
+  if (const auto* question = std::get_if<names::RenewRequest>(&about_names)) {
     json::write_member(out, names_key, *question);
-  } else if (const auto* answer = std::get_if<names::Answer>(&about_names)) {
+  } else if (const auto* answer = std::get_if<names::RenewResponse>(&about_names)) {
     json::write_member(out, names_key, *answer);
   }
   out += '}';

@@ -111,14 +111,14 @@ struct Unsupported {
 
 /// The key `names` of a heartbeat (an Answer) and of a heartbeat_reply (a Question). Programs that
 /// know no names ignore it.
-using AboutNames = std::variant<std::monostate, names::Question, names::Answer>;
+using AboutNames = std::variant<std::monostate, names::RenewRequest, names::RenewResponse>;
 
 /// A message of the core as it travels. The frame does not name the sender and the receiver,
 /// because the hellos of the link did.
 struct Unbound {
   std::uint64_t saves = 0;
   Term term{};
-  Stamp stamp{};
+  ConfigVersion stamp{};
   std::optional<Configuration> config{};
   Body body{};
   AboutNames about_names{};
@@ -134,8 +134,8 @@ struct Unknown {
 
 /// A Question and an Answer of a frame of their own are for nodes that have nothing else to say
 /// now.
-using Frame = std::variant<Hello, Welcome, Invite, Call, Reply, Unsupported, names::Question,
-                           names::Answer, Unbound, Unknown>;
+using Frame = std::variant<Hello, Welcome, Invite, Call, Reply, Unsupported, names::RenewRequest,
+                           names::RenewResponse, Unbound, Unknown>;
 
 /// Reads one frame. Any bytes give a frame or an error. An error ends this link, and has no other
 /// effect.
@@ -160,8 +160,8 @@ struct Binding {
 [[nodiscard]] std::string encode(const Call& call);
 [[nodiscard]] std::string encode(const Reply& reply);
 [[nodiscard]] std::string encode(const Unsupported& unsupported);
-[[nodiscard]] std::string encode(const names::Question& question);
-[[nodiscard]] std::string encode(const names::Answer& answer);
+[[nodiscard]] std::string encode(const names::RenewRequest& question);
+[[nodiscard]] std::string encode(const names::RenewResponse& answer);
 /// Does not write cluster, from and to, because the binding of the link has them.
 [[nodiscard]] std::string encode(const Message& message, const AboutNames& about_names = {});
 

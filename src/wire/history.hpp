@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
 

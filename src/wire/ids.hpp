@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/types.hpp"
 #include "raft/text.hpp"
-#include "raft/types.hpp"
 #include "wire/error.hpp"
 
 namespace duckduckgoose::wire {

@@ -157,7 +157,7 @@ bool is_utf8(std::string_view text) {
   return true;
 }
 
-std::string plain(std::string_view value) {
+std::string normalize(std::string_view value) {
   const std::string typed = as_typed(value);
   std::string_view text = without_blanks(typed);
   while (is_in_quotes(text)) text = without_blanks(text.substr(1, text.size() - 2));
@@ -165,13 +165,13 @@ std::string plain(std::string_view value) {
 }
 
 std::vector<std::string> items_in(std::string_view list) {
-  const std::string typed = plain(list);
+  const std::string typed = normalize(list);
   std::string_view text = typed;
   if (is_in_brackets(text)) text = text.substr(1, text.size() - 2);
   std::vector<std::string> items;
   while (!text.empty()) {
     const std::size_t end = std::min(text.find_first_of(", \t\r\n"), text.size());
-    if (std::string item = plain(text.substr(0, end)); !item.empty()) {
+    if (std::string item = normalize(text.substr(0, end)); !item.empty()) {
       items.push_back(std::move(item));
     }
     text.remove_prefix(std::min(end + 1, text.size()));
@@ -195,13 +195,13 @@ std::string common_mistake(std::string_view value) {
   return {};
 }
 
-std::string in_small_letters(std::string_view text) {
+std::string to_lower(std::string_view text) {
   std::string small{text};
   std::ranges::transform(small, small.begin(), small_letter);
   return small;
 }
 
-std::string in_capital_letters(std::string_view text) {
+std::string to_upper(std::string_view text) {
   std::string capital{text};
   std::ranges::transform(capital, capital.begin(), [](char c) {
     return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;

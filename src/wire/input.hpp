@@ -29,7 +29,7 @@ enum class Encoding : std::uint8_t {
 /// A value without what came with it by accident: blanks and line ends around it, a pair of quotes,
 /// and invisible characters. Quotes, dashes and blanks of word processors and web pages become
 /// those of a keyboard.
-[[nodiscard]] std::string plain(std::string_view value);
+[[nodiscard]] std::string normalize(std::string_view value);
 
 /// The items of a list. They have commas, blanks or line ends between them, and may stand in
 /// brackets, as in `['a:4001', 'b:4001']`.
@@ -40,8 +40,8 @@ enum class Encoding : std::uint8_t {
 [[nodiscard]] std::string common_mistake(std::string_view value);
 
 /// Changes the letters of ASCII only. Names of hosts have no others (RFC 4343).
-[[nodiscard]] std::string in_small_letters(std::string_view text);
-[[nodiscard]] std::string in_capital_letters(std::string_view text);
+[[nodiscard]] std::string to_lower(std::string_view text);
+[[nodiscard]] std::string to_upper(std::string_view text);
 
 /// The two differ at most in small and capital letters.
 [[nodiscard]] bool is_same_name(std::string_view one, std::string_view other);

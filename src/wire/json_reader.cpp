@@ -22,7 +22,7 @@ bool Reader::fail(std::string rule) {
 
 bool Reader::read_integer(const boost::json::value& from, std::uint64_t max, std::uint64_t& to) {
   if (is_of_people_ && from.is_string()) {
-    const std::string text = plain(std::string_view{from.get_string()});
+    const std::string text = normalize(std::string_view{from.get_string()});
     const char* const end = text.data() + text.size();
     std::uint64_t number = 0;
     const auto [rest, failure] = std::from_chars(text.data(), end, number);

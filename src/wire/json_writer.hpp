@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "raft/ensure.hpp"
-#include "raft/types.hpp"
+#include "base/ensure.hpp"
+#include "base/types.hpp"
 #include "wire/describe.hpp"
 #include "wire/duration.hpp"
 #include "wire/ids.hpp"

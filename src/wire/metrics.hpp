@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 
 /// Figures for a monitoring system: how they are counted, and the text that it reads.
 namespace duckduckgoose::wire {

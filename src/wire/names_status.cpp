@@ -73,7 +73,7 @@ std::string trouble_with(const SharedName& name) {
   if (!name.free_in_ms) return {};
   constexpr std::uint64_t shown_max = 3'600'000;  // another program may write any number
   const std::chrono::milliseconds left{std::min(*name.free_in_ms, shown_max)};
-  const std::string free = "; free in " + rough_text(left);
+  const std::string free = "; free in " + format_duration(left);
   if (!name.goose) return "no machine has claimed it yet" + free;
   return "its machine " + name.goose->address.value_or(short_text(name.goose->id)) + " is silent" +
          free;

@@ -40,7 +40,7 @@ bool has_key(std::string_view json, std::string_view key) {
 /// are, another node would be chosen. So without the right key they are refused.
 std::optional<WireError> misspelt_node(std::string_view json, std::string_view key) {
   if (has_key(json, key)) return std::nullopt;
-  const std::string typed = in_small_letters(json);
+  const std::string typed = to_lower(json);
   if (!has_key(typed, "to") && !has_key(typed, "node")) return std::nullopt;
   return WireError{"names a node, but not with the key " + wire::quoted(key)};
 }

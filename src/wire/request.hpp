@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "raft/types.hpp"
+#include "base/types.hpp"
 #include "wire/error.hpp"
 
 /// The bodies of HTTP requests (docs/api.md).

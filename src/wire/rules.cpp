@@ -196,11 +196,11 @@ Flaw flaw_in(const Unknown& unknown) { return flaw_in_word("type", unknown.type,
 
 Flaw flaw_in(const names::Claim& claim) {
   if (auto flaw = flaw_in_name(claim.name)) return flaw;
-  if (claim.is != names::Is::waits && !claim.token) return "token: is missing";
+  if (claim.is != names::ClaimState::waits && !claim.token) return "token: is missing";
   return unless(claim.priority > 0, "priority: 0 is not from 1 to 255");
 }
 
-Flaw flaw_in(const names::Question& question) {
+Flaw flaw_in(const names::RenewRequest& question) {
   if (auto flaw = flaw_in_number_of_names("list", question.list.size())) return flaw;
   const auto out_of_order =
       std::ranges::adjacent_find(question.list, std::ranges::greater_equal{}, &names::Claim::name);
@@ -209,7 +209,7 @@ Flaw flaw_in(const names::Question& question) {
 
 Flaw flaw_in(const names::Grant& grant) { return flaw_in_name(grant.name); }
 
-Flaw flaw_in(const names::Answer& answer) {
+Flaw flaw_in(const names::RenewResponse& answer) {
   if (auto flaw = flaw_in_number_of_names("yours", answer.yours.size())) return flaw;
   if (auto flaw = flaw_in_number_of_names("end", answer.end.size())) return flaw;
   if (answer.lasts < names::grant_of(promise_min)) return "lasts_us: is less than two promises";

@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
-#include "names/line.hpp"
 #include "names/messages.hpp"
+#include "names/runner_protocol.hpp"
 #include "raft/message.hpp"
 #include "wire/frame.hpp"
 #include "wire/request.hpp"
@@ -31,9 +31,9 @@ namespace duckduckgoose::wire {
 [[nodiscard]] std::optional<std::string> flaw_in(const Unknown& unknown);
 
 [[nodiscard]] std::optional<std::string> flaw_in(const names::Claim& claim);
-[[nodiscard]] std::optional<std::string> flaw_in(const names::Question& question);
+[[nodiscard]] std::optional<std::string> flaw_in(const names::RenewRequest& question);
 [[nodiscard]] std::optional<std::string> flaw_in(const names::Grant& grant);
-[[nodiscard]] std::optional<std::string> flaw_in(const names::Answer& answer);
+[[nodiscard]] std::optional<std::string> flaw_in(const names::RenewResponse& answer);
 [[nodiscard]] std::optional<std::string> flaw_in(const names::RunnerHello& hello);
 [[nodiscard]] std::optional<std::string> flaw_in(const names::NodeHello& hello);
 

@@ -141,7 +141,7 @@ struct Status {
   std::optional<std::uint64_t> tolerates_hosts{};  ///< So many hosts may fail at the same time.
   std::optional<FatalHost> fatal_host{};           ///< None: there is no such host.
   std::optional<std::uint64_t> observers{};
-  std::optional<Stamp> config{};
+  std::optional<ConfigVersion> config{};
   std::string cause{};
   std::string cause_code{};
   /// None: this node is healthy and knows a goose, or its program is older. See cause_parts_of().

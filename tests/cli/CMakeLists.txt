@@ -1,6 +1,3 @@
-file(GLOB sources CONFIGURE_DEPENDS *_test.cpp)
-ddg_add_tests(cli_tests SOURCES ${sources} LIBS ddg_cli)
-
 # Tests with real processes. Each has a folder and ports of its own. The sanitizers make the start of
 # a process slow, so only a few of these tests are quick.
 set(quick completion demo founding main_job members names only unit)

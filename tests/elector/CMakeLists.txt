@@ -1,6 +1,3 @@
-ddg_add_tests(elector_tests SOURCES claim_test.cpp record_test.cpp LIBS ddg_elector)
-ddg_add_tests(elector_script_tests SOURCES script_test.cpp LIBS ddg_elector_script)
-ddg_add_tests(record_search_tests SOURCES record_search_test.cpp LIBS ddg_sim)
 ddg_add_process_test(elector.s3 s3_test.py)
 if(NOT DDG_SANITIZE)
   ddg_add_process_test(elector.packaged packaged_test.py LABEL slow ARGS ${PROJECT_BINARY_DIR}/package)

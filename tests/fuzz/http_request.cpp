@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
+#include "base/ensure.hpp"
 #include "net/http_parser.hpp"
 #include "net/http_text.hpp"
-#include "raft/ensure.hpp"
 
 namespace net = duckduckgoose::net;
 using duckduckgoose::ensure;

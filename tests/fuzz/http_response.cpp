@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/ensure.hpp"
 #include "net/http_parser.hpp"
-#include "raft/ensure.hpp"
 
 namespace net = duckduckgoose::net;
 using duckduckgoose::ensure;

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "store/format.hpp"
 
 using namespace duckduckgoose;

@@ -2,7 +2,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "wire/duration.hpp"
 #include "wire/ids.hpp"
 
@@ -34,7 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   ensure(name ? *name == text : !name.error().reason.empty());
   if (const auto duration = wire::parse_duration(text)) {
     ensure(*duration >= Duration{0} && *duration <= wire::duration_max);
-    ensure(!wire::rough_text(*duration).empty());
+    ensure(!wire::format_duration(*duration).empty());
   }
   return 0;
 }

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "wire/frame.hpp"
 
 namespace duckduckgoose::wire {

@@ -1,7 +1,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "wire/history.hpp"
 
 /// Any bytes give a history or a reason. A history that was read and written must be read as the

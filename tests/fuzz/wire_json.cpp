@@ -2,7 +2,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "wire/request.hpp"
 #include "wire/status.hpp"
 

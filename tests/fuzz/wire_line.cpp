@@ -1,10 +1,10 @@
-#include "wire/line.hpp"
+#include "wire/runner_protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 
 namespace duckduckgoose::wire {
 namespace {
@@ -31,7 +31,7 @@ void check(std::string_view text, Decode decode) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const std::string_view text{reinterpret_cast<const char*>(data), size};
-  wire::check(text, wire::decode_runner_line);
-  wire::check(text, wire::decode_node_line);
+  wire::check(text, wire::decode_runner_message);
+  wire::check(text, wire::decode_node_message);
   return 0;
 }

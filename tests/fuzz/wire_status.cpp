@@ -1,7 +1,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "raft/ensure.hpp"
+#include "base/ensure.hpp"
 #include "wire/status.hpp"
 
 /// Any bytes give a status or a reason. A status that was read and written must be read as the

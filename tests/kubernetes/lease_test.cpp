@@ -79,7 +79,7 @@ TEST_F(Lease, is_refused_if_kubernetes_chooses_the_holder) {
            "\r\n\r\n"
            R"({"metadata":{"resourceVersion":"1"},"spec":{"strategy":"OldestEmulationVersion"}})");
   EXPECT_EQ(answer.error().exit_code, exit_code::configuration);
-  EXPECT_THAT(answer.error().sentence, HasSubstr("remove its spec.strategy"));
+  EXPECT_THAT(answer.error().message, HasSubstr("remove its spec.strategy"));
 }
 
 TEST_F(Lease, is_replaced_by_one_patch_of_one_version) {
@@ -108,14 +108,14 @@ TEST_F(Lease, that_another_write_has_changed_is_no_error) {
 
 TEST_F(Lease, says_what_to_do_if_it_is_refused) {
   const auto error = [this](const std::string& name) { return read(recorded(name)).error(); };
-  EXPECT_EQ(error("missing").sentence,
+  EXPECT_EQ(error("missing").message,
             "there is no Lease default/mail: apply the manifest that has it");
-  EXPECT_THAT(error("forbidden").sentence,
+  EXPECT_THAT(error("forbidden").message,
               HasSubstr("this pod may not get the Lease default/mail: its service account needs a "
                         "Role with the verbs get, watch and patch"));
   EXPECT_EQ(error("unauthorised").exit_code, exit_code::unauthorised);
   EXPECT_EQ(error("late").exit_code, exit_code::try_again);
-  EXPECT_THAT(error("late").sentence, HasSubstr(": Timeout: request did not complete"));
+  EXPECT_THAT(error("late").message, HasSubstr(": Timeout: request did not complete"));
 }
 
 TEST_F(Lease, gives_no_record_if_the_answer_is_cut_wrong_or_too_long) {
@@ -128,7 +128,7 @@ TEST_F(Lease, gives_no_record_if_the_answer_is_cut_wrong_or_too_long) {
     const auto shown = read(answer);
     ASSERT_FALSE(shown) << answer.substr(0, 100);
     EXPECT_EQ(shown.error().exit_code, exit_code::try_again);
-    EXPECT_THAT(shown.error().sentence, testing::StartsWith("the API server "));
+    EXPECT_THAT(shown.error().message, testing::StartsWith("the API server "));
   }
 }
 
@@ -156,7 +156,7 @@ TEST_F(Lease, is_only_read_from_a_server_with_the_right_certificate) {
         .answering(recorded("held"),
                    [&](const LeasePlace&) { return read_lease(server_.place(host)); })
         .error()
-        .sentence;
+        .message;
   };
   EXPECT_THAT(why("localhost"),
               HasSubstr("shows a certificate that is refused: hostname mismatch"));

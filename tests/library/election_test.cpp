@@ -19,7 +19,7 @@
 #include "duckduckgoose.hpp"
 #include "os/descriptor.hpp"
 #include "rules.h"
-#include "wire/line.hpp"
+#include "wire/runner_protocol.hpp"
 
 /// The thread sanitizer asks for its options. A child may begin threads of its own.
 // NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming)
@@ -99,17 +99,17 @@ class PretendedNode {
   }
 
   std::string answer_to(const std::string& text) {
-    const auto said = wire::decode_runner_line(text).value();
-    const auto* const ask = std::get_if<names::Ask>(&said);
+    const auto said = wire::decode_runner_message(text).value();
+    const auto* const ask = std::get_if<names::RunnerRequest>(&said);
     if (ask == nullptr) return wire::encode_line(names::NodeHello{.id = NodeId{1}});
     if (asks_ == 0 && token_ > 1000) return {};
-    names::Told told{.number = ask->number,
-                     .lasts = lasts_,
-                     .promise = 100ms,
-                     .cluster_id = ClusterId{9},
-                     .end = ask->is == names::Is::runs && ++count_ % asks_ == 0};
-    told.token = ask->is == names::Is::runs ? ask->token : Token{++token_};
-    return wire::encode_line(told) + (asks_ == 0 ? "" : wire::encode_line(names::Call{}));
+    names::RunnerResponse told{.number = ask->number,
+                               .lasts = lasts_,
+                               .promise = 100ms,
+                               .cluster_id = ClusterId{9},
+                               .end = ask->is == names::ClaimState::runs && ++count_ % asks_ == 0};
+    told.token = ask->is == names::ClaimState::runs ? ask->token : Token{++token_};
+    return wire::encode_line(told) + (asks_ == 0 ? "" : wire::encode_line(names::RunnerWakeup{}));
   }
 
   int asks_;

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "../names/holder_cases.hpp"
-#include "wire/line.hpp"
+#include "../unit/names/holder_cases.hpp"
+#include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::names {
 namespace {
@@ -18,20 +18,20 @@ namespace {
 /// It speaks only in lines, so this also shows that both sides understand them.
 struct OfLibrary final : Holder {
   std::unique_ptr<rules, decltype(&rules_free)> its{rules_for("mail", 8'000'000), rules_free};
-  Ask ask(Instant now) override {
+  RunnerRequest ask(Instant now) override {
     std::array<char, 4096> line{};
     rules_ask(its.get(), now.time_since_epoch() / 1us, line.data());
     std::string text = line.data();
     EXPECT_TRUE(text.ends_with('\n'));
     text.pop_back();
-    const auto read = wire::decode_runner_line(text);
+    const auto read = wire::decode_runner_message(text);
     EXPECT_TRUE(read) << text;
-    Ask ask = std::get<Ask>(read.value());
-    EXPECT_EQ(ask.stop, ask.is == Is::runs ? 8s : 0s);
+    RunnerRequest ask = std::get<RunnerRequest>(read.value());
+    EXPECT_EQ(ask.stop, ask.is == ClaimState::runs ? 8s : 0s);
     ask.stop = {};
     return ask;
   }
-  void read(const Told& told) override {
+  void read(const RunnerResponse& told) override {
     rules_read(its.get(), start.time_since_epoch() / 1us, wire::encode_line(told).c_str(), 0);
   }
   void stopped() override { rules_stopped(its.get()); }

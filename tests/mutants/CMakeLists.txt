@@ -6,13 +6,10 @@ set(listing ${CMAKE_CURRENT_SOURCE_DIR}/mutants.txt)
 set(woven_dir ${CMAKE_CURRENT_BINARY_DIR}/woven)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${weave} ${listing})
 
-file(GLOB_RECURSE sources RELATIVE ${PROJECT_SOURCE_DIR}/src CONFIGURE_DEPENDS
-  ${PROJECT_SOURCE_DIR}/src/raft/*.?pp ${PROJECT_SOURCE_DIR}/src/membership/*.?pp
-  ${PROJECT_SOURCE_DIR}/src/guard/*.?pp ${PROJECT_SOURCE_DIR}/src/names/*.?pp ${PROJECT_SOURCE_DIR}/src/node/*.?pp
-  ${PROJECT_SOURCE_DIR}/src/elector/claim.cpp
-  ${PROJECT_SOURCE_DIR}/src/keeper/*.?pp ${PROJECT_SOURCE_DIR}/src/store/*.?pp
-  ${PROJECT_SOURCE_DIR}/src/os/*.cpp ${PROJECT_SOURCE_DIR}/src/runner/*.cpp
-  ${PROJECT_SOURCE_DIR}/src/net/local.cpp ${PROJECT_SOURCE_DIR}/src/cli/*.cpp)
+set(mutated raft/*.?pp membership/*.?pp names/*.?pp node/*.?pp supervise/*.?pp store/*.?pp log/*.cpp
+  elector/lease_elector.cpp os/*.cpp runner/*.cpp net/local.cpp cli/*.cpp)
+list(TRANSFORM mutated PREPEND ${PROJECT_SOURCE_DIR}/src/)
+file(GLOB_RECURSE sources RELATIVE ${PROJECT_SOURCE_DIR}/src CONFIGURE_DEPENDS ${mutated})
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE originals)
 list(TRANSFORM sources PREPEND ${woven_dir}/ OUTPUT_VARIABLE woven)
 list(APPEND woven ${woven_dir}/mutant.hpp)  # the names of all mutants
@@ -25,14 +22,21 @@ add_custom_command(
 
 set(units ${woven})
 list(FILTER units INCLUDE REGEX "\\.cpp$")
-foreach(folder elector node keeper store os runner net cli)
-  set(${folder}_units ${units})
-  list(FILTER ${folder}_units INCLUDE REGEX "/woven/${folder}/")
-  list(FILTER units EXCLUDE REGEX "/woven/${folder}/")
+set(keeper_folders supervise/keeper)
+set(node_folders "(node|log|supervise/driver|supervise/supervisor)")
+foreach(name elector node keeper store os runner net cli)
+  set(folders ${name})
+  if(${name}_folders)
+    set(folders ${${name}_folders})
+  endif()
+  set(${name}_units ${units})
+  list(FILTER ${name}_units INCLUDE REGEX "/woven/${folders}/")
+  list(FILTER units EXCLUDE REGEX "/woven/${folders}/")
 endforeach()
 add_library(ddg_mutated OBJECT ${units})
 target_include_directories(ddg_mutated BEFORE PUBLIC ${woven_dir})
 target_compile_options(ddg_mutated PUBLIC -Wno-error)
+target_link_libraries(ddg_mutated PUBLIC ddg_base)
 ddg_precompile(ddg_mutated FROM ddg_raft)
 
 # mutated/NAME: the program NAME, built from the copy.
@@ -46,9 +50,10 @@ function(ddg_add_mutated name)
     EXPORT_COMPILE_COMMANDS OFF)  # the sources that stand there twice are checked once
 endfunction()
 
-foreach(folder raft membership guard names)
+foreach(folder raft membership keeper_core names)
   get_target_property(tests ${folder}_tests SOURCES)
-  list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/${folder}/)
+  get_target_property(home ${folder}_tests SOURCE_DIR)
+  list(TRANSFORM tests PREPEND ${home}/)
   ddg_add_mutated(${folder}_tests ${tests})
   ddg_use_googletest(mutated_${folder}_tests)
   add_test(NAME mutants.none.${folder} COMMAND mutated_${folder}_tests --gtest_brief=1)
@@ -67,17 +72,17 @@ foreach(folder node runner store)
 endforeach()
 
 # The keeper is compiled into its tests.
-list(FILTER keeper_units EXCLUDE REGEX "/keep\\.cpp$")  # the system calls of a real keeper
+list(FILTER keeper_units EXCLUDE REGEX "/system_host\\.cpp$")  # the system calls of a real keeper
 get_target_property(tests keeper_tests SOURCES)
 ddg_add_mutated(keeper_tests ${tests} ${keeper_units})
-target_link_libraries(mutated_keeper_tests PRIVATE ddg_pretended)
-ddg_add_mutated(death_notice_tests ${PROJECT_SOURCE_DIR}/tests/keeper/death_notice_test.cpp
-  ${woven_dir}/keeper/death_notice.cpp)
+target_link_libraries(mutated_keeper_tests PRIVATE ddg_fake)
+ddg_add_mutated(death_notice_tests ${PROJECT_SOURCE_DIR}/tests/unit/supervise/keeper/death_notice_test.cpp
+  ${woven_dir}/supervise/keeper/death_notice.cpp)
 target_link_libraries(mutated_death_notice_tests PRIVATE ddg_os)
 get_target_property(tests store_tests SOURCES)
-list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/store/)
+list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/store/)
 ddg_add_mutated(store_tests ${tests})
-target_link_libraries(mutated_store_tests PRIVATE ddg_mutated_store ddg_pretended_disk)
+target_link_libraries(mutated_store_tests PRIVATE ddg_mutated_store ddg_fake_disk)
 target_compile_definitions(mutated_store_tests PRIVATE DDG_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 foreach(name keeper death_notice store)
   ddg_use_googletest(mutated_${name}_tests)
@@ -86,36 +91,36 @@ foreach(name keeper death_notice store)
 endforeach()
 
 # Whole nodes in the simulator.
-ddg_add_mutated(duckduckgoose-sim ${PROJECT_SOURCE_DIR}/simulator/sim/main.cpp ${elector_units})
+ddg_add_mutated(duckduckgoose-sim ${PROJECT_SOURCE_DIR}/simulator/program/main.cpp ${elector_units})
 target_link_options(mutated_duckduckgoose-sim PRIVATE -Wl,-z,muldefs)
-get_target_property(tests pond_tests SOURCES)
-list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/sim/)
-ddg_add_mutated(pond_tests ${tests})
-ddg_use_googletest(mutated_pond_tests)
-foreach(name duckduckgoose-sim pond_tests)
-  target_link_libraries(mutated_${name} PRIVATE ddg_mutated_node ddg_mutated_runner ddg_pond)
+get_target_property(tests cluster_tests SOURCES)
+list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/simulator/)
+ddg_add_mutated(cluster_tests ${tests})
+ddg_use_googletest(mutated_cluster_tests)
+foreach(name duckduckgoose-sim cluster_tests)
+  target_link_libraries(mutated_${name} PRIVATE ddg_mutated_node ddg_mutated_runner ddg_sim_commands)
 endforeach()
-file(GLOB scenarios CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/sim/scenarios/*.txt)
-add_test(NAME mutants.none.pond COMMAND mutated_pond_tests --gtest_brief=1)
+file(GLOB scenarios CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/simulator/scenarios/*.txt)
+add_test(NAME mutants.none.cluster COMMAND mutated_cluster_tests --gtest_brief=1)
 add_test(NAME mutants.none.scenarios COMMAND mutated_duckduckgoose-sim run ${scenarios})
 add_test(NAME mutants.none.nodes COMMAND mutated_duckduckgoose-sim nodes --seeds 200)
-set_tests_properties(mutants.none.scenarios mutants.none.nodes mutants.none.pond PROPERTIES
+set_tests_properties(mutants.none.scenarios mutants.none.nodes mutants.none.cluster PROPERTIES
   TIMEOUT 600 LABELS quick)
 
 # The runner on a pretended machine, and the names of a node.
-file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/runner/*.cpp)
+file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/runner/*.cpp)
 ddg_add_mutated(runner_tests ${tests})
 target_link_libraries(mutated_runner_tests PRIVATE ddg_mutated_runner)
-file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/node/*.cpp)
-list(FILTER tests INCLUDE REGEX "/(attempts_test|name_turns_test|pond|runner_lines_test)\\.cpp$")
+file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/node/*.cpp)
+list(FILTER tests INCLUDE REGEX "/(restart_policy_test|name_history_test|test_cluster|runner_server_test)\\.cpp$")
 ddg_add_mutated(node_tests ${tests})
 foreach(name runner node)
-  target_link_libraries(mutated_${name}_tests PRIVATE ddg_mutated_node ddg_pond)
+  target_link_libraries(mutated_${name}_tests PRIVATE ddg_mutated_node ddg_cluster)
 endforeach()
 
 # The processes of this machine.
-set(tests change_hook_test.cpp earlier_run_test.cpp)
-list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/os/)
+set(tests change_hook_test.cpp orphan_reaper_test.cpp)
+list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/os/)
 ddg_add_mutated(os_tests ${tests} ${os_units})
 target_link_libraries(mutated_os_tests PRIVATE ddg_processes)
 
@@ -130,10 +135,10 @@ set(commands ${cli_units})
 list(FILTER commands INCLUDE REGEX "/(handover|only|spread)\\.cpp$")
 list(FILTER cli_units INCLUDE REGEX "/findings")
 get_target_property(tests elector_tests SOURCES)
-list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/elector/)
+list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/elector/)
 ddg_add_partly_mutated(elector_tests elector ${tests} ${elector_units})
-ddg_add_partly_mutated(net_tests net ${PROJECT_SOURCE_DIR}/tests/net/local_test.cpp ${net_units})
-ddg_add_partly_mutated(cli_tests cli ${PROJECT_SOURCE_DIR}/tests/cli/findings_test.cpp ${cli_units})
+ddg_add_partly_mutated(net_tests net ${PROJECT_SOURCE_DIR}/tests/unit/net/local_test.cpp ${net_units})
+ddg_add_partly_mutated(cli_tests cli ${PROJECT_SOURCE_DIR}/tests/unit/cli/findings_test.cpp ${cli_units})
 ddg_add_partly_mutated(duckduckgoose cli ${PROJECT_SOURCE_DIR}/src/cli/main.cpp ${commands})
 target_link_libraries(mutated_duckduckgoose PRIVATE ddg_mutated_node)
 

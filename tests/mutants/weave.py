@@ -100,7 +100,7 @@ def test_of(mutant, killer, listing):
     if program == "process":
         return process_test(listing, [what]), f'PASS_REGULAR_EXPRESSION "{ONE_FAILED}"'
     if program == "scenario":
-        scenario = listing.parent.parent / "sim/scenarios" / f"{what}.txt"
+        scenario = listing.parent.parent / "unit/simulator/scenarios" / f"{what}.txt"
         return f"{simulator} run {scenario}", "WILL_FAIL TRUE"
     if program == "nodes":
         return f"{simulator} nodes --from {what} --seeds 1000", "WILL_FAIL TRUE"

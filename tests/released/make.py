@@ -89,7 +89,7 @@ def make():
     FOLDER.mkdir()
     (FOLDER / "commit").write_text(COMMIT + "\n", encoding="ascii")
     write("options.json", options.offered_by(pond.PROGRAM))
-    frames = options.asked(BUILT / "tests/wire/wire_frames_tool", "print")
+    frames = options.asked(BUILT / "tests/unit/wire/wire_frames_tool", "print")
     (FOLDER / "frames").write_text(frames, encoding="utf-8")
     command("secret", FOLDER / "secret")
     os.chmod(FOLDER / "secret", 0o644)

@@ -3,7 +3,7 @@ options, variables, exit codes, paths, keys, events, metrics and frames.
 
     takes_test.py PROGRAM TOOL [CLIENT]
 
-TOOL is tests/wire/frames_tool.cpp. CLIENT is another program, which runs the commands.
+TOOL is tests/unit/wire/frames_tool.cpp. CLIENT is another program, which runs the commands.
 """
 
 import json

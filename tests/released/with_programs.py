@@ -2,7 +2,7 @@
 
     with_programs.py PROGRAM TOOL
 
-TOOL is tests/wire/frames_tool.cpp. A clone without history fetches the commits from `origin`.
+TOOL is tests/unit/wire/frames_tool.cpp. A clone without history fetches the commits from `origin`.
 """
 
 import pathlib

@@ -15,42 +15,49 @@ import sys
 HOMES = ["src", "simulator"]
 # A folder of them includes only folders of a lower rank. This is the only table of the layers.
 RANKS = {
+    "base": 1,
     "raft": 10,
-    "membership": 11, "guard": 11, "names": 11,
+    "membership": 11, "names": 11,
     "os": 12,
     "store": 20, "wire": 20,
     "trust": 21,
     "net": 30,
-    "elector": 35,
-    "node": 40, "keeper": 40,
-    "runner": 45,
+    "log": 35, "elector": 35,
+    "supervise": 38,
+    "node": 40, "runner": 40,
     "cli": 50,
-    "pretended": 60,
-    "sim": 61,
+    "fake": 60,
+    "core": 61,
+    "explore": 62, "cluster": 62,
+    "program": 63,
 }
 # A folder may have rooms. A room uses only rooms of a lower rank in its folder, and the files that
 # stand directly in the folder may use all.
 ROOMS = {
-    "node/log": 1,
-    "node/self": 2,
-    "node/links": 3, "node/engine": 3,
-    "node/work": 4, "node/names": 4,
-    "node/api": 5,
-    "cli/words": 1,
-    "cli/settings": 2,
-    "cli/ask": 3,
-    "cli/survey": 4,
+    "supervise/keeper_core": 1,
+    "supervise/keeper": 2, "supervise/supervisor": 2,
+    "supervise/driver": 3,
+    "node/history": 1,
+    "node/context": 2,
+    "node/peers": 3, "node/engine": 3,
+    "node/names": 4,
+    "node/status": 5,
+    "node/admin": 6,
+    "node/http": 7,
+    "cli/args": 1,
+    "cli/config": 2,
+    "cli/client": 3,
+    "cli/doctor": 4,
     "cli/commands": 5,
-    "cli/table": 6, "cli/demo": 6,
+    "cli/dispatch": 6, "cli/demo": 6,
 }
-STANDARD_LIBRARY_ONLY = {"raft", "membership", "guard", "names", "sim"}
-NO_SHARING = {"raft", "membership", "guard", "names", "sim", "store", "wire",
-              "elector"}
+VALUES = {"base", "raft", "membership", "names", "supervise/keeper_core"}
+STANDARD_LIBRARY_ONLY = VALUES | {"core", "explore", "cluster", "program"}
+NO_SHARING = STANDARD_LIBRARY_ONLY | {"store", "wire", "elector"}
 # Values that are stepped from outside need none of these: I/O, clocks, threads, global random
 # numbers.
 NOT_IN_VALUES = {"atomic", "condition_variable", "ctime", "filesystem", "fstream", "future",
                  "iostream", "mutex", "random", "shared_mutex", "thread"}
-VALUES = {"raft", "membership", "guard", "names"}
 # Only one folder may include each of these libraries, and not in headers that other folders
 # include.
 KEPT_IN = {"boost/asio": "net", "boost/beast": "net", "boost/system": "net",
@@ -118,6 +125,10 @@ def folder_of(path):
     return path.parts[1] if len(path.parts) > 2 else None
 
 
+def is_in(path, folders):
+    return any(path.is_relative_to(pathlib.Path(path.parts[0], it)) for it in folders)
+
+
 def room_of(path):
     """The room of a file, and its rank. `path` is relative to src/."""
     room = str(path.parent)
@@ -183,16 +194,16 @@ def layers_use_the_standard_library_only(tree):
         for number, quoted, target in tree.includes(path):
             if quoted:
                 continue
-            if folder_of(path) in STANDARD_LIBRARY_ONLY and not re.fullmatch("[a-z_]+", target):
+            if is_in(path, STANDARD_LIBRARY_ONLY) and not re.fullmatch("[a-z_]+", target):
                 yield path, number, f"<{target}> is not of the standard library"
-            if folder_of(path) in VALUES and target in NOT_IN_VALUES:
+            if is_in(path, VALUES) and target in NOT_IN_VALUES:
                 yield path, number, f"a value has no use for <{target}>"
 
 
 @rule
 def values_read_no_clock(tree):
     for path, lines in tree.cpp(*HOMES):
-        if folder_of(path) in STANDARD_LIBRARY_ONLY - {"sim"}:
+        if is_in(path, VALUES):
             for number, line in code_lines(lines):
                 if re.search(r"::now\(|\b(system|steady|high_resolution)_clock\b|\brand\(", line):
                     yield path, number, "time and chance are inputs here"
@@ -377,7 +388,7 @@ def no_private_interface(tree):
 @rule
 def no_friends_and_no_shared_owners(tree):
     for path, lines in tree.cpp(*HOMES):
-        if folder_of(path) in NO_SHARING:
+        if is_in(path, NO_SHARING):
             for number, line in code_lines(lines):
                 found = re.search(r"\b(friend|shared_ptr|weak_ptr)\b", line)
                 if found:

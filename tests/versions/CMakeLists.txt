@@ -2,7 +2,7 @@
 # few of their files. The linker takes these copies and not the files in the libraries.
 set(weave ${CMAKE_CURRENT_SOURCE_DIR}/next_release.py)
 set(woven_dir ${CMAKE_CURRENT_BINARY_DIR}/woven)
-set(changed wire/frame.cpp node/links/frame_link.cpp store/format.cpp)
+set(changed wire/frame.cpp node/peers/frame_link.cpp store/format.cpp)
 list(TRANSFORM changed PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE originals)
 list(TRANSFORM changed PREPEND ${woven_dir}/ OUTPUT_VARIABLE woven)
 set_source_files_properties(${originals} ${PROJECT_SOURCE_DIR}/src/wire/protocol.cpp

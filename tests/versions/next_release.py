@@ -18,7 +18,7 @@ CHANGES = {
          "next::with_unknown_fields(json::write_one_of<Frame>(frame_types, it))"),
     ],
     # The node sends gossip and hears it.
-    "node/links/frame_link.cpp": [
+    "node/peers/frame_link.cpp": [
         (1, "  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {",
          "  if (auto it = next::gossip_after(*theirs_, *frame)) link_.send(std::move(*it));\n"
          "  if (next::is_gossip(*theirs_, *frame)) return;\n"

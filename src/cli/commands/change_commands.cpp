@@ -7,12 +7,12 @@
 #include <string>
 #include <utility>
 
-#include "cli/ask/names.hpp"
-#include "cli/ask/status_text.hpp"
+#include "cli/args/confirm.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/names.hpp"
+#include "cli/client/status_text.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/commands/survival.hpp"
-#include "cli/words/confirm.hpp"
-#include "cli/words/terminal.hpp"
+#include "cli/commands/fault_tolerance.hpp"
 #include "wire/duration.hpp"
 #include "wire/ids.hpp"
 #include "wire/input.hpp"
@@ -25,7 +25,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// The change goes on, or may go on, although this command ends. `text` says what happens now.
-Refusal unfinished(const ParsedCommand& call, const Asked& asked, const std::string& text) {
+CliError unfinished(const ParsedCommand& call, const TargetNode& asked, const std::string& text) {
   const std::string_view command = call.command.name;
   const auto name = call.values.find(Opt::name);
   std::string look = command == "remove" || command == "leave" ? "members" : "status";
@@ -33,13 +33,13 @@ Refusal unfinished(const ParsedCommand& call, const Asked& asked, const std::str
   if (name) look += " --name " + name->text;
   if (call.values.find(Opt::node)) look += " --node " + shell_word(asked.address);
   return {.exit_code = exit_code::try_again,
-          .sentence = "this may still go on: " + text + " `duckduckgoose " + look +
-                      "` shows the end: look there before you repeat it"};
+          .message = "this may still go on: " + text + " `duckduckgoose " + look +
+                     "` shows the end: look there before you repeat it"};
 }
 
 /// The node has not answered in time. If it answers other questions, it works on the change: a
 /// command may need longer to end than this one waits.
-Refusal why_no_answer(const ParsedCommand& call, Asked asked, Refusal refusal) {
+CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError refusal) {
   if (refusal.exit_code != exit_code::try_again) return refusal;
   const auto name = call.values.find(Opt::name);
   asked.timeout = goose_question_max;
@@ -56,13 +56,13 @@ Refusal why_no_answer(const ParsedCommand& call, Asked asked, Refusal refusal) {
 
 /// Removes a node, and prints how many failures the cluster survives afterwards. A removal cannot
 /// be undone. So if the remaining voters would survive no failure, the user must confirm it first.
-Expected<int> ask_removal(const ParsedCommand& call, const Asked& asked, NodeId gone) {
+Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& asked, NodeId gone) {
   auto own = ask_status(asked);
   if (!own) return std::unexpected(own.error());
   const auto told = ask_goose(call.values, asked, std::move(own->status));
   if (!told) return std::unexpected(told.error());
   const wire::Status& status = told->status;
-  const Survival survival = survival_without(status, gone);
+  const FaultTolerance survival = survival_without(status, gone);
   if (is_risky(status, gone)) {
     const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
     if (!is_silent) print_line(warning_of(status, gone));
@@ -82,9 +82,9 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
       {{"promise", &wire::SettingsRequest::promise_ms},
        {"replace-after", &wire::SettingsRequest::replace_after_ms},
        {"shrink-after", &wire::SettingsRequest::shrink_after_ms}}};
-  std::string setting = wire::in_small_letters(wire::plain(word));
+  std::string setting = wire::to_lower(wire::normalize(word));
   std::ranges::replace(setting, '_', '-');  // as in replace_after_ms of the requests
-  const std::string value = wire::plain(text);
+  const std::string value = wire::normalize(text);
   const auto refused = [&](const std::string& why) {
     return std::unexpected(bad_value({.text = value, .source = "set " + setting}, why));
   };
@@ -111,8 +111,8 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
 
 }  // namespace
 
-Expected<int> ask_change(const ParsedCommand& call, const Asked& asked, std::string_view method,
-                         const std::string& target, std::string_view body,
+Expected<int> ask_change(const ParsedCommand& call, const TargetNode& asked,
+                         std::string_view method, const std::string& target, std::string_view body,
                          const std::string& consequence) {
   const auto by_operator = as_operator(call.values, asked);
   if (!by_operator) return std::unexpected(by_operator.error());
@@ -120,8 +120,9 @@ Expected<int> ask_change(const ParsedCommand& call, const Asked& asked, std::str
                      ask(*by_operator, method, only_for(*by_operator, target), body), consequence);
 }
 
-Expected<int> show_change(const ParsedCommand& call, const Asked& asked,
-                          const Expected<net::Reply>& answer, const std::string& consequence) {
+Expected<int> show_change(const ParsedCommand& call, const TargetNode& asked,
+                          const Expected<net::ClientResponse>& answer,
+                          const std::string& consequence) {
   const bool quiet = call.values.has_flag(Opt::quiet);
   const bool json = call.values.has_flag(Opt::json);
   if (!answer) return std::unexpected(why_no_answer(call, asked, answer.error()));
@@ -133,13 +134,13 @@ Expected<int> show_change(const ParsedCommand& call, const Asked& asked,
   const std::string detail = done ? done->detail : std::string{"done"};
   if (answer->status == http_accepted) return std::unexpected(unfinished(call, asked, detail));
   if (json || quiet) return exit_code::success;
-  print_line(Paint{false}(Look::plain, detail));
+  print_line(Colorizer{false}(Style::plain, detail));
   if (!consequence.empty()) print_line(consequence);
   return exit_code::success;
 }
 
-Expected<NodeId> find_node(const Values& values, const Asked& asked, const std::string& text) {
-  const std::string word = in_brackets(wire::in_small_letters(wire::plain(text)));
+Expected<NodeId> find_node(const Values& values, const TargetNode& asked, const std::string& text) {
+  const std::string word = in_brackets(wire::to_lower(wire::normalize(text)));
   if (const auto id = wire::parse_node_id(word)) return *id;
   const auto known = ask_members(values, asked);
   if (!known) return std::unexpected(known.error());

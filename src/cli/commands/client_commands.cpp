@@ -8,12 +8,12 @@
 #include <string>
 #include <thread>
 
-#include "cli/ask/ask.hpp"
-#include "cli/ask/names.hpp"
-#include "cli/ask/status_text.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/client/names.hpp"
+#include "cli/client/status_text.hpp"
 #include "cli/commands/record_commands.hpp"
-#include "cli/survey/survey.hpp"
-#include "cli/words/terminal.hpp"
+#include "cli/doctor/survey.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::cli {
@@ -22,9 +22,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
-constexpr Duration wait_pause = 50ms;  ///< Between two questions of `wait`.
+constexpr Duration wait_interval = 50ms;  ///< Between two questions of `wait`.
 /// Longer, because each question costs the node a TLS handshake, some 2 ms.
-constexpr Duration wait_pause_in_tls = 250ms;
+constexpr Duration wait_interval_in_tls = 250ms;
 
 Duration since(Clock::time_point begin) {
   return std::chrono::duration_cast<Duration>(Clock::now() - begin);
@@ -73,14 +73,15 @@ bool has_cluster_vip(const wire::Status& status) {
 
 /// Prints the names of the cluster below its status. A node of an older release has none, and a
 /// cluster without names prints nothing more.
-void print_names(Asked asked, const Paint& paint) {
+void print_names(TargetNode asked, const Colorizer& paint) {
   asked.timeout = std::min(asked.timeout, goose_question_max);
   if (const auto names = ask_names(asked)) print_lines(names_lines(*names, paint));
 }
 
 /// Only the goose finds out that another machine has an address of --vip too. So a duck does not
 /// answer for itself alone.
-void note_trouble_of_goose(const Values& values, const Asked& asked, wire::NameStatus& status) {
+void note_trouble_of_goose(const Values& values, const TargetNode& asked,
+                           wire::NameStatus& status) {
   if (!has_cluster_vip(status) || status.vip_trouble || status.mode == wire::Mode::goose) return;
   const auto goose = ask_goose(values, asked, status);
   if (!goose || !goose->status.vip_trouble) return;
@@ -101,17 +102,17 @@ Expected<int> run_status(const ParsedCommand& call) {
   if (!asked) return std::unexpected(asked.error());
   auto answer = ask_status(*asked, name->value_or(""));
   if (!answer) {
-    Refusal& why = answer.error();
+    CliError& why = answer.error();
     // No machine has the name or waits for it. 1 would mean that another machine has it.
     if (*name && why.exit_code == exit_code::no) why.exit_code = exit_code::try_again;
     if (!*name && why.exit_code == exit_code::nobody) {
-      why.sentence += "; `duckduckgoose status --all` asks all nodes";
+      why.message += "; `duckduckgoose status --all` asks all nodes";
     }
     return std::unexpected(why);
   }
   wire::NameStatus& status = answer->status;
   const bool is_quiet = call.values.has_flag(Opt::quiet);
-  const Paint paint = Paint::for_output(STDOUT_FILENO, call.values.environment());
+  const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
   if (!is_quiet && call.values.has_flag(Opt::json)) {
     print_body(answer->body);
   } else if (!is_quiet && *name) {
@@ -135,11 +136,11 @@ Expected<int> run_wait(const ParsedCommand& call) {
   if (!name) return std::unexpected(name.error());
   const auto asked = node_asked(call.values, call.command.timeout, call.arguments.front());
   if (!asked) return std::unexpected(asked.error());
-  const Duration pause = asked->credentials ? wait_pause_in_tls : wait_pause;
+  const Duration delay = asked->credentials ? wait_interval_in_tls : wait_interval;
   const Clock::time_point begin = Clock::now();
   const bool must_be_goose = call.values.has_flag(Opt::goose);
   std::optional<wire::NameStatus> last;
-  std::optional<Refusal> refusal;
+  std::optional<CliError> refusal;
   while (since(begin) < asked->timeout) {
     const Duration left = asked->timeout - since(begin);
     const auto answer =
@@ -160,16 +161,16 @@ Expected<int> run_wait(const ParsedCommand& call) {
       if (call.values.has_flag(Opt::json)) {
         print_body(answer->body);
       } else {
-        print_line(Paint{false}(Look::plain, goose_text(answer->status, *name)));
+        print_line(Colorizer{false}(Style::plain, goose_text(answer->status, *name)));
       }
       return exit_code::success;
     } else {
       last = answer->status;
     }
-    std::this_thread::sleep_for(std::clamp(asked->timeout - since(begin), Duration{0}, pause));
+    std::this_thread::sleep_for(std::clamp(asked->timeout - since(begin), Duration{0}, delay));
   }
   if (!last && refusal && *name && refusal->exit_code == exit_code::no) {
-    return refuse(exit_code::try_again, refusal->sentence + " This has not changed within " +
+    return refuse(exit_code::try_again, refusal->message + " This has not changed within " +
                                             wire::to_text(asked->timeout));
   }
   if (!last && refusal) return std::unexpected(*refusal);
@@ -191,7 +192,7 @@ Expected<int> run_members(const ParsedCommand& call) {
     for (const std::string& body : all->bodies) print_body(body);
   } else {
     print_lines(member_lines(all->members, all->asked,
-                             Paint::for_output(STDOUT_FILENO, call.values.environment())));
+                             Colorizer::for_output(STDOUT_FILENO, call.values.environment())));
   }
   if (!all->lack.empty()) print_error(all->lack);
   return exit_code::success;

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/words/command.hpp"
+#include "cli/args/command.hpp"
 
 /// The commands, for table/table.cpp, which says what each of them does. They print their result
 /// and return the exit code. Those that ask a node also have the exit codes of ask().

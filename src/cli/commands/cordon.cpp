@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
-#include "cli/ask/ask.hpp"
-#include "cli/ask/names.hpp"
-#include "cli/ask/status_text.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/client/names.hpp"
+#include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/words/terminal.hpp"
 #include "wire/ids.hpp"
 #include "wire/request.hpp"
 
@@ -21,7 +21,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using NameList = std::vector<wire::SharedName>;
 
-constexpr Duration names_look_pause = std::chrono::milliseconds{100};
+constexpr Duration names_poll_interval = std::chrono::milliseconds{100};
 /// A user who reads nothing for longer begins to wonder.
 constexpr Duration silence_max = std::chrono::seconds{1};
 
@@ -36,7 +36,7 @@ std::vector<std::string> leaving(const NameList& names, NodeId node) {
   return left;
 }
 
-std::string why_still_there(const Asked& asked, const NameList& names, NodeId node) {
+std::string why_still_there(const TargetNode& asked, const NameList& names, NodeId node) {
   if (const auto why = why_no_names(names)) return *why;
   const auto status = ask_status(asked);
   const bool is_cordoned =
@@ -52,13 +52,13 @@ std::string why_still_there(const Asked& asked, const NameList& names, NodeId no
 
 /// Returns when the machine has no name left that another one waits for. An operator may turn the
 /// machine off then.
-Expected<int> await_names(const ParsedCommand& call, Asked asked, NodeId node,
+Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId node,
                           Clock::time_point end) {
   asked.timeout = std::min(asked.timeout, goose_question_max);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   const bool is_json = call.values.has_flag(Opt::json);
   Clock::time_point silent_until = Clock::now() + silence_max;
-  for (;; std::this_thread::sleep_for(names_look_pause)) {
+  for (;; std::this_thread::sleep_for(names_poll_interval)) {
     const auto names = ask_names(asked);
     const bool is_over = Clock::now() >= end;
     if (!names) {
@@ -67,7 +67,7 @@ Expected<int> await_names(const ParsedCommand& call, Asked asked, NodeId node,
       if (!may_answer_later) return exit_code::success;  // a release without names
       if (!is_over) continue;
       return refuse(exit_code::try_again,
-                    "nobody says which names are still there: " + names.error().sentence);
+                    "nobody says which names are still there: " + names.error().message);
     }
     const auto left = leaving(*names, node);
     if (left.empty()) {
@@ -90,8 +90,8 @@ Expected<int> await_names(const ParsedCommand& call, Asked asked, NodeId node,
 
 /// A goose hands over before it is cordoned. Its command may need longer to end than a node waits
 /// with its answer. So this asks again, which changes nothing more.
-Expected<net::Reply> ask_until_cordoned(Asked asked, std::string_view target,
-                                        const std::string& body, Clock::time_point end) {
+Expected<net::ClientResponse> ask_until_cordoned(TargetNode asked, std::string_view target,
+                                                 const std::string& body, Clock::time_point end) {
   auto answer = ask(asked, "POST", only_for(asked, std::string{target}), body);
   while (answer && answer->status == http_accepted && Clock::now() < end) {
     asked.timeout = std::chrono::duration_cast<Duration>(end - Clock::now());
@@ -107,7 +107,7 @@ struct Held {
   std::string name;  ///< Empty: the goose.
   std::string address;
 };
-std::vector<Held> held_by(Asked asked, NodeId node) {
+std::vector<Held> held_by(TargetNode asked, NodeId node) {
   asked.timeout = std::min(asked.timeout, goose_question_max);
   std::vector<Held> held;
   const auto add = [&](const std::string& name, const std::optional<wire::GooseStatus>& holder) {

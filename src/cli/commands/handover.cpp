@@ -3,7 +3,7 @@
 #include <string>
 #include <thread>
 
-#include "cli/ask/status_text.hpp"
+#include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/record_commands.hpp"
@@ -15,11 +15,11 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr Duration pause_of_looks = std::chrono::milliseconds{100};
+constexpr Duration poll_interval = std::chrono::milliseconds{100};
 
 /// Says which node has taken over, as a node does that has waited for it.
-Expected<net::Reply> outcome(const std::string& name, const wire::HandoverRequest& request,
-                             const wire::Status& before, const wire::Status& now) {
+Expected<net::ClientResponse> outcome(const std::string& name, const wire::HandoverRequest& request,
+                                      const wire::Status& before, const wire::Status& now) {
   const std::string where = place_of(*now.goose);
   const std::string is_there = name.empty() ? where + " is the goose" : name + " is on " + where;
   if (before.goose && before.goose->id == now.goose->id) {
@@ -28,20 +28,21 @@ Expected<net::Reply> outcome(const std::string& name, const wire::HandoverReques
   if (name.empty() && request.to && *request.to != wire::to_text(now.goose->id)) {
     return refuse(exit_code::no, "the wanted node did not take over: " + is_there);
   }
-  return net::Reply{.status = 200, .body = wire::to_json(wire::Done{.detail = is_there + "."})};
+  return net::ClientResponse{.status = 200,
+                             .body = wire::to_json(wire::Done{.detail = is_there + "."})};
 }
 
 }  // namespace
 
-Expected<net::Reply> hand_over(Asked asked, const wire::NameStatus& before,
-                               const wire::HandoverRequest& request) {
+Expected<net::ClientResponse> hand_over(TargetNode asked, const wire::NameStatus& before,
+                                        const wire::HandoverRequest& request) {
   const Clock::time_point end = Clock::now() + asked.timeout;
   const std::string& name = before.name;
   auto answer = ask(asked, "POST", only_for(asked, wire::target_of(name, "/handover")),
                     wire::to_json(request));
   if (!answer || answer->status != http_accepted) return answer;
   asked.timeout = std::min(asked.timeout, goose_question_max);
-  for (; Clock::now() < end; std::this_thread::sleep_for(pause_of_looks)) {
+  for (; Clock::now() < end; std::this_thread::sleep_for(poll_interval)) {
     const auto now = ask_status(asked, name);
     const bool is_over = now && now->status.goose && now->status.token > before.token;
     if (is_over) return outcome(name, request, before, now->status);
@@ -73,7 +74,7 @@ Expected<int> run_handover(const ParsedCommand& call) {
   }
   if (const std::string& word = call.arguments.front(); !word.empty()) {
     if (to) return refuse(exit_code::usage, "NODE and --to name the same thing; give one of them");
-    to = Sourced{.text = word, .source = "NODE"};
+    to = SettingValue{.text = word, .source = "NODE"};
   }
   wire::HandoverRequest request;
   if (const auto because = call.values.find(Opt::because)) request.because = because->text;

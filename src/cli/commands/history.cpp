@@ -10,16 +10,16 @@
 #include <iterator>
 #include <utility>
 
-#include "cli/ask/ask.hpp"
-#include "cli/ask/at_once.hpp"
-#include "cli/ask/status_text.hpp"
+#include "cli/client/client.hpp"
+#include "cli/client/parallel.hpp"
+#include "cli/client/status_text.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/settings/own_data.hpp"
-#include "cli/survey/merged_history.hpp"
-#include "cli/survey/survey.hpp"
+#include "cli/config/own_data.hpp"
+#include "cli/doctor/merged_history.hpp"
+#include "cli/doctor/survey.hpp"
 #include "membership/words.hpp"
 #include "net/loop.hpp"
-#include "node/log/history.hpp"
+#include "node/history/history.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -42,13 +42,13 @@ std::string length_text(const wire::PastTenure& tenure, std::optional<wire::Wall
   if (!tenure.lasted_ms && !end) return "-";
   const milliseconds length =
       tenure.lasted_ms ? milliseconds{*tenure.lasted_ms} : std::max(*end - tenure.from, 0ms);
-  return (tenure.is_guess("lasted_ms") ? "over " : "") + wire::rough_text(length);
+  return (tenure.is_guess("lasted_ms") ? "over " : "") + wire::format_duration(length);
 }
 
 std::string gap_text(const wire::PastTenure& tenure) {
   if (!tenure.gap_ms) return "-";
   return (tenure.is_guess("gap_ms") ? "up to " : "") +
-         wire::rough_text(milliseconds{*tenure.gap_ms});
+         wire::format_duration(milliseconds{*tenure.gap_ms});
 }
 
 /// Asks with an operator's certificate if this user can read the secret. Strangers do not get the
@@ -66,7 +66,7 @@ Expected<wire::History> ask_history(const Values& values, const std::string& add
 
 /// Asks all nodes, and prints those that have not answered. `name`: empty for the history of the
 /// cluster.
-std::vector<SeenBy> ask_all(const ParsedCommand& call, const Asked& asked,
+std::vector<SeenBy> ask_all(const ParsedCommand& call, const TargetNode& asked,
                             const wire::Status& status, const std::string& name) {
   std::vector<std::string> addresses;
   addresses.reserve(status.members.size());
@@ -96,7 +96,7 @@ std::vector<SeenBy> ask_all(const ParsedCommand& call, const Asked& asked,
 
 /// Asks the node that the user means. If that is the one of this machine and it does not answer,
 /// asks another one of its cluster: who looks for the reason of a crash sits at that machine.
-Expected<StatusAnswer> ask_any_status(const ParsedCommand& call, Asked& asked) {
+Expected<StatusAnswer> ask_any_status(const ParsedCommand& call, TargetNode& asked) {
   auto answer = ask_status(asked);
   const bool is_silent = !answer && (answer.error().exit_code == exit_code::nobody ||
                                      answer.error().exit_code == exit_code::try_again);
@@ -110,7 +110,7 @@ Expected<StatusAnswer> ask_any_status(const ParsedCommand& call, Asked& asked) {
 }
 
 /// The token of the machine that has the name now. None: no machine has it.
-Expected<std::optional<Token>> token_of(const Asked& asked, const std::string& name) {
+Expected<std::optional<Token>> token_of(const TargetNode& asked, const std::string& name) {
   const auto answer = ask_status(asked, name);
   const bool is_misspelt = !answer && answer.error().exit_code == exit_code::usage;
   if (is_misspelt) return std::unexpected(answer.error());
@@ -124,7 +124,8 @@ std::string no_goose_text(const std::vector<wire::PastTenure>& tenures, const st
   if (tenures.empty()) text += " yet";
   if (!tenures.empty() && tenures.front().until) {
     const wire::WallTime since = *tenures.front().until;
-    text += " since " + local_text(since) + ", for " + wire::rough_text(std::max(now - since, 0ms));
+    text += " since " + local_text(since) + ", for " +
+            wire::format_duration(std::max(now - since, 0ms));
   }
   return why.empty() ? text : text + ", because " + why;
 }
@@ -148,7 +149,7 @@ std::optional<wire::History> kept_history(const ParsedCommand& call) {
 }  // namespace
 
 std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
-                                       std::optional<wire::WallTime> now, const Paint& paint,
+                                       std::optional<wire::WallTime> now, const Colorizer& paint,
                                        std::size_t columns) {
   std::vector<std::string> titles{"GOOSE", "TOKEN", "FROM", "FOR", "GAP"};
   if (columns >= columns_beside) titles.emplace_back("BECAUSE");
@@ -156,7 +157,7 @@ std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenu
   for (const wire::PastTenure& it : tenures) {
     const bool is_present = now && !it.until;
     const std::string why = it.cause + (it.because ? ": " + *it.because : "");
-    table.add({{.text = place_of(it.goose), .look = is_present ? Look::green : Look::plain},
+    table.add({{.text = place_of(it.goose), .look = is_present ? Style::green : Style::plain},
                {.text = std::to_string(it.token.value)},
                {.text = from_text(it)},
                {.text = length_text(it, now)},
@@ -203,11 +204,11 @@ Expected<int> run_history(const ParsedCommand& call) {
     print_line(wire::to_json(wire::History{status.cluster_id.value_or(ClusterId{}), tenures}));
     return code;
   }
-  const Paint paint = Paint::for_output(STDOUT_FILENO, call.values.environment());
+  const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
   // Programs that read the table want a line for each tenure.
   const std::size_t columns = is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
   if (!present) {
-    const std::string text = *name ? **name + " is on no machine" : paint(Look::red, no_goose);
+    const std::string text = *name ? **name + " is on no machine" : paint(Style::red, no_goose);
     for (const std::string& line : folded(text, columns, 2)) print_line(line);
     if (tenures.empty()) return code;
   }

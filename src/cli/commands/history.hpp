@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/words/terminal.hpp"
+#include "cli/args/terminal.hpp"
 #include "wire/history.hpp"
 
 namespace duckduckgoose::cli {
@@ -13,7 +13,7 @@ namespace duckduckgoose::cli {
 /// goose. If a row needs more than `columns`, the reason stands below it.
 [[nodiscard]] std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
                                                      std::optional<wire::WallTime> now,
-                                                     const Paint& paint,
+                                                     const Colorizer& paint,
                                                      std::size_t columns = no_columns);
 
 }  // namespace duckduckgoose::cli

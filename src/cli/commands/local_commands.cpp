@@ -1,10 +1,10 @@
 #include <cstdio>
 
+#include "cli/args/terminal.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/settings/lost_settings.hpp"
-#include "cli/settings/node_settings.hpp"
-#include "cli/settings/own_data.hpp"
-#include "cli/words/terminal.hpp"
+#include "cli/config/lost_settings.hpp"
+#include "cli/config/node_settings.hpp"
+#include "cli/config/own_data.hpp"
 #include "node/node.hpp"
 #include "store/directory.hpp"
 #include "store/format.hpp"

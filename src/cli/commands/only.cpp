@@ -14,17 +14,17 @@
 #include <string>
 #include <utility>
 
-#include "cli/ask/ask.hpp"
-#include "cli/settings/job.hpp"
-#include "cli/settings/secret_file.hpp"
-#include "cli/words/terminal.hpp"
-#include "guard/guard.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/config/job.hpp"
+#include "cli/config/secret_file.hpp"
 #include "net/address.hpp"
 #include "net/loop.hpp"
-#include "os/containment.hpp"
 #include "os/descriptor.hpp"
 #include "os/ports.hpp"
-#include "os/standby.hpp"
+#include "os/process/containment.hpp"
+#include "os/process/watchdog_process.hpp"
+#include "supervise/keeper_core/keeper_core.hpp"
 #include "wire/address.hpp"
 #include "wire/error.hpp"
 #include "wire/request.hpp"
@@ -35,7 +35,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration first_question_max = 5s;
-constexpr Duration pause_after_refusal = 20ms;
+constexpr Duration delay_after_refusal = 20ms;
 /// The clocks of two machines, and so the starts of their cron jobs, differ by less.
 constexpr Duration moment = 1s;
 
@@ -46,7 +46,7 @@ bool is_final(unsigned http_status) { return http_status == 403 || http_status =
 /// `until`. With a name it is a hold on that name: no other machine gets it.
 class Hold {
  public:
-  Hold(Asked asked, std::string name) : asked_{std::move(asked)}, name_{std::move(name)} {}
+  Hold(TargetNode asked, std::string name) : asked_{std::move(asked)}, name_{std::move(name)} {}
 
   /// Asks for the first hold. Its time counts from before the question. False: the node is a duck.
   /// Error: the node does not answer, has no contact with a goose, or is the goose and gives no
@@ -90,10 +90,10 @@ class Hold {
   }
 
   /// Asks for a longer hold. False: the node gave none, and the last one still counts.
-  bool renew(Duration patience) {
+  bool renew(Duration timeout) {
     const Instant sent = net::Loop::now();
     const std::uint64_t wanted = *status_.promise_ms;
-    const auto answer = ask({asked_.address, patience, asked_.credentials}, "POST",
+    const auto answer = ask({asked_.address, timeout, asked_.credentials}, "POST",
                             only_for(asked_, wire::target_of(name_, "/hold")),
                             wire::to_json(wire::HoldRequest{wanted}));
     if (answer && is_final(answer->status)) refusal_ = refusal_in(asked_, *answer);
@@ -129,12 +129,12 @@ class Hold {
                 ", the command was run on no machine");
   }
 
-  Asked asked_;
+  TargetNode asked_;
   std::string name_;  ///< Empty: the leadership of the cluster is held.
   wire::NameStatus status_;
   Duration pace_{0};
   Instant until_;
-  std::optional<Refusal> refusal_;  ///< Set if asking again does not help.
+  std::optional<CliError> refusal_;  ///< Set if asking again does not help.
 };
 
 /// The program that `only` runs, from its start until all its processes are dead. A standby kills
@@ -194,7 +194,7 @@ class Run {
     if (!exit_code_ || os::Containment::has_group(process_)) {
       os::Containment::signal(process_, SIGKILL);
     }
-    static_cast<void>(containment_.kill_all(getpid(), 0, guard::patience_with_killed));
+    static_cast<void>(containment_.kill_all(getpid(), 0, keeper::kill_timeout));
     reap();
   }
   [[nodiscard]] std::optional<int> exit_code() const { return exit_code_; }
@@ -204,7 +204,7 @@ class Run {
  private:
   /// A little later than this process kills the program itself.
   [[nodiscard]] static Instant last_moment(const Hold& hold) {
-    return hold.until() - guard::kill_margin(hold.promise()) / 2;
+    return hold.until() - keeper::kill_margin(hold.promise()) / 2;
   }
 
   /// A shell dies of SIGTERM at once. The programs that it has started need their time to finish.
@@ -234,7 +234,7 @@ class Run {
 
   os::Containment containment_;
   Descriptor signals_;
-  os::Standby standby_;
+  os::WatchdogProcess standby_;
   pid_t process_ = 0;
   std::optional<int> exit_code_;
   bool is_told_to_end_ = false;
@@ -255,8 +255,8 @@ enum class End { by_itself, survived_signal, hold_is_over };
 /// before the hold is over. A program that got an operator's signal has to end by itself.
 End run_while_held(Run& run, Hold& hold) {
   for (;;) {
-    const Duration grace = guard::grace_default(hold.promise());
-    const Duration margin = guard::kill_margin(hold.promise());
+    const Duration grace = keeper::grace_default(hold.promise());
+    const Duration margin = keeper::kill_margin(hold.promise());
     const Instant ends_at = hold.until() - margin - grace;
     const Instant now = net::Loop::now();
     if (run.ends_before(std::min(ends_at, now + grace / 2))) return End::by_itself;
@@ -265,12 +265,12 @@ End run_while_held(Run& run, Hold& hold) {
     if (left <= 0us || run.told_to_stop_by()) continue;
     const bool is_renewed = hold.renew(left);
     run.may_go_on(hold);
-    const Instant next = std::min(ends_at, net::Loop::now() + pause_after_refusal);
+    const Instant next = std::min(ends_at, net::Loop::now() + delay_after_refusal);
     if (!is_renewed && run.ends_before(next)) return End::by_itself;
   }
   const bool is_told = run.told_to_stop_by().has_value();
   if (!is_told) run.end();
-  const bool has_ended = run.ends_before(hold.until() - guard::kill_margin(hold.promise()));
+  const bool has_ended = run.ends_before(hold.until() - keeper::kill_margin(hold.promise()));
   if (!is_told) return End::hold_is_over;
   return has_ended || run.exit_code() ? End::by_itself : End::survived_signal;
 }
@@ -278,7 +278,7 @@ End run_while_held(Run& run, Hold& hold) {
 /// A node that listens on this machine only ignores the machine's secret, so it cannot be asked
 /// inside TLS. Without TLS any process could answer in its place while it is off, and the job would
 /// run although this machine is not the goose. So the port must belong to root or to this user.
-bool ignores_secret(const Values& values, Asked asked) {
+bool ignores_secret(const Values& values, TargetNode asked) {
   const auto file = find_secret_file(values, false);
   const auto address = wire::parse_address(asked.address);
   const bool is_default = file && file->source == "default";
@@ -290,7 +290,7 @@ bool ignores_secret(const Values& values, Asked asked) {
 }
 
 /// The node to ask. Error: somebody else could answer in its place.
-Expected<Asked> trusted_node(const Values& values) {
+Expected<TargetNode> trusted_node(const Values& values) {
   auto asked = node_asked(values, first_question_max);
   if (!asked) return std::unexpected(asked.error());
   const auto is_lab = values.is_on(Opt::insecure);
@@ -341,7 +341,7 @@ Expected<int> run_only(const ParsedCommand& call) {
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
   Run run{*std::move(containment), Descriptor{signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC)}, hold,
           call.main_words};
-  if (net::Loop::now() >= hold.until() - guard::kill_margin(hold.promise())) {
+  if (net::Loop::now() >= hold.until() - keeper::kill_margin(hold.promise())) {
     return refuse(exit_code::try_again, "the hold was over before " + call.program.front() +
                                             " could be started: try again");
   }

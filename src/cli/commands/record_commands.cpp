@@ -8,9 +8,9 @@
 #include <span>
 #include <thread>
 
-#include "cli/ask/status_text.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/status_text.hpp"
 #include "cli/commands/store_client.hpp"
-#include "cli/words/terminal.hpp"
 #include "store/fresh.hpp"
 #include "wire/duration.hpp"
 
@@ -19,7 +19,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration pause_of_reads = 100ms;
+constexpr Duration read_interval = 100ms;
 
 /// Refuses an option that would change nothing, because no node is asked.
 Expected<std::unique_ptr<StoreClient>> open_store(const ParsedCommand& call,
@@ -33,15 +33,16 @@ Expected<std::unique_ptr<StoreClient>> open_store(const ParsedCommand& call,
   return StoreClient::open(call);
 }
 
-std::string machine_in(const elector::Sight& sight) {
-  return sight.record ? std::string{elector::machine_of(sight.record->holder)} : "";
+std::string machine_in(const elector::ReadResult& read_result) {
+  return read_result.record ? std::string{elector::machine_of(read_result.record->holder)} : "";
 }
 
-/// The record, with the question for another machine: see elector::Record::asks.
-Expected<elector::Swap> question(const elector::Sight& sight, const std::string& to) {
+/// The record, with the question for another machine: see elector::LeaseRecord::asks.
+Expected<elector::CompareAndSwap> question(const elector::ReadResult& read_result,
+                                           const std::string& to) {
   const auto nonce = store::random_bits();
-  if (!nonce) return refuse(exit_code::disk, nonce.error().sentence);
-  elector::Swap swap{.version = sight.version, .record = *sight.record};
+  if (!nonce) return refuse(exit_code::disk, nonce.error().message);
+  elector::CompareAndSwap swap{.version = read_result.version, .record = *read_result.record};
   swap.record.asks = to;
   swap.record.nonce = *nonce;
   return swap;
@@ -81,7 +82,7 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
     }
     if (machine.empty() || !now->record->asks.empty() || !now->record->heir.empty()) {
       is_asked = true;
-      std::this_thread::sleep_for(pause_of_reads);
+      std::this_thread::sleep_for(read_interval);
     } else if (is_asked) {  // the holder has looked in vain
       const std::string who = to == elector::anybody ? "no other machine waits for it"
                                                      : fmt::format("{} does not wait for it", to);
@@ -99,36 +100,36 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
 
 }  // namespace
 
-std::string record_text(const std::string& name, const elector::Sight& sight) {
-  if (!sight.record) {
+std::string record_text(const std::string& name, const elector::ReadResult& read_result) {
+  if (!read_result.record) {
     return "the store has no record of " + name +
-           (sight.version.empty() ? "" : ", but other text") +
+           (read_result.version.empty() ? "" : ", but other text") +
            ": the first `duckduckgoose run --elector` writes one";
   }
-  const elector::Record& record = *sight.record;
+  const elector::LeaseRecord& record = *read_result.record;
   const std::string cause = elector::cause_of(record);
   const std::string because = cause.empty() ? "" : ", because " + cause;
   if (!record.holder.empty()) {
     const auto since = std::chrono::milliseconds{record.token.value / 1000};
-    return name + " is on " + machine_in(sight) + " since " + local_text(wire::WallTime{since}) +
-           because;
+    return name + " is on " + machine_in(read_result) + " since " +
+           local_text(wire::WallTime{since}) + because;
   }
   if (!record.heir.empty()) {
     return name + " moves to " + std::string{elector::machine_of(record.heir)} + because;
   }
   if (record.wait == Duration{0}) return name + " is on no machine" + because;
   return "the record of " + name + " is new, so all machines wait for " +
-         wire::rough_text(record.wait) + ": an earlier holder may still run";
+         wire::format_duration(record.wait) + ": an earlier holder may still run";
 }
 
 Expected<int> run_status_of_record(const ParsedCommand& call) {
   const auto store = open_store(call, std::array{Opt::elector, Opt::name, Opt::quiet});
   if (!store) return std::unexpected(store.error());
-  const auto sight = (*store)->read();
-  if (!sight) return std::unexpected(sight.error());
+  const auto read_result = (*store)->read();
+  if (!read_result) return std::unexpected(read_result.error());
   const bool is_quiet = call.values.has_flag(Opt::quiet);
-  if (!is_quiet) print_line(record_text((*store)->name(), *sight));
-  const std::string machine = machine_in(*sight);
+  if (!is_quiet) print_line(record_text((*store)->name(), *read_result));
+  const std::string machine = machine_in(*read_result);
   if (machine.empty()) return exit_code::try_again;
   return is_quiet && machine != (*store)->machine() ? exit_code::no : exit_code::success;
 }

@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "cli/ask/ask.hpp"
-#include "cli/ask/at_once.hpp"
-#include "cli/settings/own_data.hpp"
-#include "cli/words/confirm.hpp"
-#include "cli/words/terminal.hpp"
-#include "membership/founding.hpp"
+#include "cli/args/confirm.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/client/parallel.hpp"
+#include "cli/config/own_data.hpp"
+#include "membership/bootstrap.hpp"
 #include "membership/words.hpp"
 #include "names/messages.hpp"
 #include "net/loop.hpp"
@@ -71,8 +71,8 @@ StatusAnswers ask_at_all(const Record& record) {
 }
 
 /// The sentence without its advice, which is for a node that should answer.
-std::string reason_in(const Refusal& refusal) {
-  return refusal.no_answer.empty() ? refusal.sentence : refusal.no_answer;
+std::string reason_in(const CliError& refusal) {
+  return refusal.no_answer.empty() ? refusal.message : refusal.no_answer;
 }
 
 Poll ask_others(const Record& record) {
@@ -150,7 +150,7 @@ void wait_for_grants(Instant asked) {
   }
 }
 
-std::unexpected<Refusal> no_record(const std::string& path) {
+std::unexpected<CliError> no_record(const std::string& path) {
   return refuse(exit_code::configuration,
                 "there is no record in " + path + ": name another directory with --data");
 }

@@ -14,21 +14,21 @@
 #include <system_error>
 #include <utility>
 
-#include "cli/settings/job.hpp"
-#include "cli/settings/name_file.hpp"
-#include "cli/settings/node_settings.hpp"
-#include "cli/settings/run_elector.hpp"
-#include "cli/settings/unit.hpp"
-#include "cli/settings/unit_notes.hpp"
-#include "cli/words/complain.hpp"
-#include "cli/words/terminal.hpp"
-#include "keeper/keep.hpp"
-#include "names/line.hpp"
+#include "cli/args/complain.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/config/job.hpp"
+#include "cli/config/name_file.hpp"
+#include "cli/config/node_settings.hpp"
+#include "cli/config/run_elector.hpp"
+#include "cli/config/unit.hpp"
+#include "cli/config/unit_notes.hpp"
+#include "log/log.hpp"
+#include "names/runner_protocol.hpp"
 #include "net/local.hpp"
-#include "node/log/log.hpp"
-#include "os/command_line.hpp"
-#include "os/program.hpp"
+#include "os/process/command_line.hpp"
+#include "os/process/program.hpp"
 #include "runner/run.hpp"
+#include "supervise/keeper/system_host.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -126,9 +126,9 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
 
 /// Names the file if the error is about one of its settings. Otherwise people would look for it in
 /// /etc/default/duckduckgoose.
-Refusal with_place(Refusal why, const NameFile& file, const std::string& name) {
+CliError with_place(CliError why, const NameFile& file, const std::string& name) {
   if (file.settings.contains(why.setting)) {
-    why.sentence = std::string{names_folder} + "/" + name + ": " + why.sentence;
+    why.message = std::string{names_folder} + "/" + name + ": " + why.message;
   }
   return why;
 }
@@ -155,11 +155,11 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   if (!*job) {
     const auto containment = containment_in(call.values);
     if (!containment) return std::unexpected(containment.error());
-    job->emplace(node::JobSettings{.job = {.command = {},
-                                           .on_goose = {},
-                                           .on_duck = {},
-                                           .health = {},
-                                           .containment = *containment}});
+    job->emplace(supervise::JobSettings{.job = {.command = {},
+                                                .on_goose = {},
+                                                .on_duck = {},
+                                                .health = {},
+                                                .containment = *containment}});
   }
   const auto data = call.values.data_directory();
   const std::string folder = data ? data->text : std::string{};
@@ -209,7 +209,7 @@ Expected<Unit> unit_in(const NameFile& file, const std::string& name, bool has_e
 /// is killed too, the last hook ends them before this machine may take the name again.
 Expected<void> end_with_name(const Unit& unit, const Values& values, bool has_run,
                              runner::Settings& runner) {
-  node::JobSettings& settings = *runner.job;
+  supervise::JobSettings& settings = *runner.job;
   os::Job& job = settings.job;
   if (job.warm || job.containment.level() == os::Level::pidns) {
     return refuse(exit_code::configuration,
@@ -242,22 +242,22 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   const std::filesystem::path shared = std::filesystem::path{settings.notes.front()}.parent_path();
   std::error_code ignored;  // the runner names the reason, or takes another folder
   std::filesystem::create_directories(shared, ignored);
-  node::Log words = last_words(settings.log);
+  Log words = last_words(settings.log);
   if (!has_terminal() && !settings.job->has_command()) {
     settings.ignore = [&words](int signal) {
       words.info("signal", std::string{signal == SIGHUP ? "SIGHUP" : "SIGUSR1"} +
                                " does nothing to a runner without a command; SIGTERM stops it");
     };
   }
-  const auto be_runner = [&](int line, os::SharedPulse pulse) {
+  const auto be_runner = [&](int line, os::SharedLiveness liveness) {
     os::show_as(names::runner_process, call.main_words);
     settings.keeper = line;
-    settings.pulse = std::move(pulse);
+    settings.liveness = std::move(liveness);
     std::optional<UnitWatcher> watcher;  // Its thread begins after the fork.
     if (unit) settings.present_warnings = [&it = watcher.emplace(*unit)] { return it.notes(); };
     return note_end(settings.log, runner::run(settings));
   };
-  const auto say = [&words](const std::string& sentence) { words.error("keeper", sentence); };
+  const auto say = [&words](const std::string& message) { words.error("keeper", message); };
   const int exit_code =
       keeper::keep(settings.job->job, say, be_runner, settings.ignore,
                    {.child = "the runner",
@@ -309,7 +309,7 @@ Expected<int> run_name(const ParsedCommand& call) {
     program = {program_of_units(), "unit", "follow", unit->name, unit->group};
   }
   for (const std::string& it : file.warnings) {
-    complain(&call.command, call.values, node::LogLevel::warn, it);
+    complain(&call.command, call.values, LogLevel::warn, it);
   }
   const ParsedCommand whole{.command = call.command,
                             .values = call.values.in(environment_for(call, file.settings)),
@@ -327,7 +327,7 @@ Expected<int> run_name(const ParsedCommand& call) {
     if (!can) return std::unexpected(can.error());
   }
   const int exit_code = run(*settings, whole, *elector, unit);
-  if (exit_code != 0) return std::unexpected(Refusal{exit_code, {}});  // the runner has logged why
+  if (exit_code != 0) return std::unexpected(CliError{exit_code, {}});  // the runner has logged why
   return exit_code::success;
 }
 

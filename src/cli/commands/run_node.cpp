@@ -2,20 +2,20 @@
 #include <functional>
 #include <utility>
 
+#include "cli/args/complain.hpp"
+#include "cli/args/terminal.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/settings/job.hpp"
-#include "cli/settings/lost_settings.hpp"
-#include "cli/settings/node_settings.hpp"
-#include "cli/words/complain.hpp"
-#include "cli/words/terminal.hpp"
-#include "keeper/keep.hpp"
-#include "node/log/log.hpp"
+#include "cli/config/job.hpp"
+#include "cli/config/lost_settings.hpp"
+#include "cli/config/node_settings.hpp"
+#include "log/log.hpp"
 #include "node/node.hpp"
-#include "os/change_hook.hpp"
-#include "os/command_line.hpp"
+#include "os/process/change_hook.hpp"
+#include "os/process/command_line.hpp"
 #include "store/format.hpp"
 #include "store/fresh.hpp"
 #include "store/version.hpp"
+#include "supervise/keeper/system_host.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
@@ -24,7 +24,7 @@ namespace {
 /// A node without a terminal ignores os::for_services. logrotate may send SIGHUP to the nodes of
 /// all machines in the same minute. If that ended them, systemd would not start them again, because
 /// their exit code would be 0. With a terminal SIGHUP is the end of its session.
-std::function<void(int)> ignore_into(node::Log& log) {
+std::function<void(int)> ignore_into(Log& log) {
   return [&log](int signal) {
     const std::string name = signal == SIGHUP ? "SIGHUP" : "SIGUSR1";
     log.info("signal", name + " does nothing to a node without a terminal; SIGTERM stops it");
@@ -32,16 +32,15 @@ std::function<void(int)> ignore_into(node::Log& log) {
 }
 
 /// Starts the process that runs the on-change hook. None: there is no such hook.
-Expected<std::optional<int>> start_change_hook(const ParsedCommand& call,
-                                               const node::LogSettings& log) {
+Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const LogSettings& log) {
   const auto command = call.values.find(Opt::on_change);
   if (!command || command->text.empty()) return std::nullopt;
   const auto run_id = store::random_bits();
-  if (!run_id) return refuse(exit_code::disk, run_id.error().sentence);
+  if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto line = os::start_change_hook(
       {.command = command->text,
        .run_id = wire::hex_text(*run_id),
-       .say = [&log](const std::string& sentence) { node::Log{log}.warn("hook", sentence); },
+       .say = [&log](const std::string& message) { Log{log}.warn("hook", message); },
        .main_words = call.main_words});
   if (!line) return refuse(exit_code::try_again, "cannot run the on-change hook: " + line.error());
   return line->release();
@@ -69,20 +68,20 @@ Expected<int> run_node(const ParsedCommand& call) {
   // reaches the limit for its size. The second now makes a save fail.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
-  const auto be_node = [&](std::optional<int> line, os::SharedPulse pulse) {
+  const auto be_node = [&](std::optional<int> line, os::SharedLiveness liveness) {
     if (line) os::show_as("ddg-node", call.main_words);  // the keeper keeps the name of the program
     settings->keeper = line;
-    settings->pulse = std::move(pulse);
+    settings->liveness = std::move(liveness);
     return note_end(settings->log, node::run(*settings));
   };
-  node::Log words = last_words(settings->log);
-  const auto say = [&words](const std::string& sentence) { words.error("keeper", sentence); };
+  Log words = last_words(settings->log);
+  const auto say = [&words](const std::string& message) { words.error("keeper", message); };
   if (!has_terminal() && call.program.empty()) settings->ignore = ignore_into(words);
   std::optional<os::Job> kept;
   if (settings->job) kept = settings->job->job;
   const int exit_code =
       *is_alone ? be_node({}, {}) : keeper::keep(std::move(kept), say, be_node, settings->ignore);
-  if (exit_code != 0) return std::unexpected(Refusal{exit_code, {}});  // the node has logged why
+  if (exit_code != 0) return std::unexpected(CliError{exit_code, {}});  // the node has logged why
   return exit_code::success;
 }
 

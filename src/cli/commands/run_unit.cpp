@@ -17,17 +17,17 @@
 #include <utility>
 #include <vector>
 
+#include "cli/args/terminal.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/settings/name_file.hpp"
-#include "cli/settings/unit.hpp"
-#include "cli/words/terminal.hpp"
+#include "cli/config/name_file.hpp"
+#include "cli/config/unit.hpp"
 #include "names/messages.hpp"
-#include "os/cgroup.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
-#include "os/processes.hpp"
-#include "os/program.hpp"
-#include "runner/program_line.hpp"
+#include "os/process/cgroup.hpp"
+#include "os/process/processes.hpp"
+#include "os/process/program.hpp"
+#include "runner/library_channel.hpp"
 #include "runner/start_socket.hpp"
 
 namespace duckduckgoose::cli {
@@ -35,9 +35,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration look_every = 10s;
-constexpr Duration pause_min = 10ms;
-constexpr Duration pause_max = 1s;
+constexpr Duration unit_poll_interval = 10s;
+constexpr Duration backoff_min = 10ms;
+constexpr Duration backoff_max = 1s;
 constexpr int looks_in_vain = 10;
 
 volatile std::sig_atomic_t is_told_to_end = 0;
@@ -59,7 +59,7 @@ std::string started_file() {
 /// Gives systemd a job, such as "start". False: there is no job, and the reason was printed.
 bool queue_job(const std::string& job, const std::string& unit) {
   const Reply reply = systemctl(job + " --no-block " + shell_word(unit) + " 2>&1");
-  if (reply.is_well) return true;
+  if (reply.is_ok) return true;
   const std::string why =
       reply.is_late ? "systemd does not answer" : reply.output.substr(0, reply.output.find('\n'));
   print_error(fmt::format("`systemctl {} {}` has failed: {}", job, unit, why));
@@ -90,18 +90,18 @@ int follow(const std::string& unit, const os::Cgroup& group) {
   if (!queue_job("start", unit)) return exit_code::try_again;
   bool is_stopping = false;
   bool is_stuck = false;
-  Duration pause = pause_min;
-  for (Instant look_at{};;) {
+  Duration backoff = backoff_min;
+  for (Instant poll_at{};;) {
     if ((is_told_to_end != 0 || is_stuck) && !std::exchange(is_stopping, true)) {
       if (!queue_job("stop", unit)) return exit_code::try_again;
     }
     // A service may leave processes behind that go on, so this also looks now and then.
-    if (!group.is_empty() && os::now() < look_at) {
+    if (!group.is_empty() && os::now() < poll_at) {
       group.await_end(1s);
-      pause = pause_min;
+      backoff = backoff_min;
       continue;
     }
-    look_at = os::now() + look_every;
+    poll_at = os::now() + unit_poll_interval;
     const auto state = ask_systemd(unit);
     if (!state) {
       const bool has_lost_question = is_told_to_end != 0 && !is_stopping;  // SIGTERM hits it too
@@ -116,9 +116,9 @@ int follow(const std::string& unit, const os::Cgroup& group) {
           fmt::format("{0} has ended: {1}; `systemctl status {0}` says more", unit, result));
       return exit_code::try_again;
     }
-    is_stuck = pause == pause_max && waits_in_vain(*state, group);
-    std::this_thread::sleep_for(pause);
-    pause = std::min(2 * pause, pause_max);
+    is_stuck = backoff == backoff_max && waits_in_vain(*state, group);
+    std::this_thread::sleep_for(backoff);
+    backoff = std::min(2 * backoff, backoff_max);
   }
 }
 
@@ -144,7 +144,7 @@ bool has_started(const UnitProperties& unit) {
 /// True: ExecStopPost= was killed, or may not have run. None: systemd does not answer.
 std::optional<bool> kill_unit(const std::string& unit, const os::Cgroup& group, bool is_thawed) {
   bool was_killed = false;
-  for (int in_vain = 0;; std::this_thread::sleep_for(pause_min)) {
+  for (int in_vain = 0;; std::this_thread::sleep_for(backoff_min)) {
     // A process that came into a frozen group may be ExecStopPost=, so systemd is asked first.
     const bool is_frozen = os::contents_of(group.path() + "/cgroup.freeze").starts_with('1');
     if (!is_thawed && !is_frozen) static_cast<void>(group.freeze_and_kill());
@@ -163,7 +163,7 @@ std::optional<bool> kill_unit(const std::string& unit, const os::Cgroup& group, 
     is_thawed = is_thawed ? !has_started(*state) : only_cleans_up(*state, group);
     if (is_thawed && !has_ended(*state)) {
       group.thaw();
-      group.await_end(pause_max);
+      group.await_end(backoff_max);
       continue;
     }
     if (is_any) static_cast<void>(group.freeze_and_kill());

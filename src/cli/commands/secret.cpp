@@ -1,4 +1,4 @@
-#include "cli/settings/secret_file.hpp"
+#include "cli/config/secret_file.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/args/terminal.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/words/terminal.hpp"
 #include "trust/own_names.hpp"
 #include "trust/pem.hpp"
 #include "trust/secret.hpp"

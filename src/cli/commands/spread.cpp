@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <map>
 
-#include "cli/ask/ask.hpp"
-#include "cli/ask/names.hpp"
-#include "cli/ask/status_text.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/client/names.hpp"
+#include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/words/terminal.hpp"
 #include "names/messages.hpp"
 #include "wire/ids.hpp"
 
@@ -54,7 +54,7 @@ std::uint64_t priority_of(const Values& values, const wire::WaitingNode& node,
 }
 
 /// Moves the name, and returns all names when another machine has it.
-Expected<NameList> carry_out(const Values& values, const Asked& asked, const Move& move) {
+Expected<NameList> carry_out(const Values& values, const TargetNode& asked, const Move& move) {
   const auto before = ask_status(asked, move.name);
   if (!before) return std::unexpected(before.error());
   const auto answer = hand_over(asked, before->status, {.to = wire::to_text(move.to.id)});

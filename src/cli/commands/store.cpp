@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "cli/words/terminal.hpp"
+#include "cli/args/terminal.hpp"
 #include "elector/kubernetes.hpp"
 
 namespace duckduckgoose::cli {
@@ -48,7 +48,7 @@ Expected<int> run_store(const ParsedCommand& call) {
   } else {
     return refuse(exit_code::usage, wire::quoted(what) + " is none of read, swap and watch");
   }
-  if (!done) return refuse(done.error().exit_code, std::move(done.error().sentence));
+  if (!done) return refuse(done.error().exit_code, std::move(done.error().message));
   return exit_code::success;
 }
 

@@ -18,15 +18,15 @@ Expected<std::unique_ptr<StoreClient>> StoreClient::open(const ParsedCommand& ca
   client->place_ = settings->place;
   client->store_ = settings->open(
       client->loop_,
-      {.say = [it = client.get()](const std::string& sentence) { it->trouble_ = sentence; },
+      {.say = [it = client.get()](const std::string& message) { it->trouble_ = message; },
        .on_dead = [] {}});  // each request ends in time, also then
   return client;
 }
 
-Expected<elector::Sight> StoreClient::read() {
-  std::optional<elector::Sight> shown;
-  store_->read([this, &shown](const std::optional<elector::Sight>& sight) {
-    shown = sight;
+Expected<elector::ReadResult> StoreClient::read() {
+  std::optional<elector::ReadResult> shown;
+  store_->read([this, &shown](const std::optional<elector::ReadResult>& read_result) {
+    shown = read_result;
     loop_.stop();
   });
   loop_.run();
@@ -34,7 +34,7 @@ Expected<elector::Sight> StoreClient::read() {
   return refuse(exit_code::nobody, place_ + " does not answer: " + trouble_);
 }
 
-void StoreClient::swap(const elector::Swap& swap) {
+void StoreClient::swap(const elector::CompareAndSwap& swap) {
   store_->swap(swap, [this] { loop_.stop(); });
   loop_.run();
 }

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "cli/settings/run_elector.hpp"
+#include "cli/config/run_elector.hpp"
 #include "net/loop.hpp"
 
 namespace duckduckgoose::cli {
@@ -15,9 +15,9 @@ class StoreClient {
   [[nodiscard]] static Expected<std::unique_ptr<StoreClient>> open(const ParsedCommand& call);
 
   /// 69: the store does not answer.
-  [[nodiscard]] Expected<elector::Sight> read();
+  [[nodiscard]] Expected<elector::ReadResult> read();
   /// Only the next read shows if the record was replaced.
-  void swap(const elector::Swap& swap);
+  void swap(const elector::CompareAndSwap& swap);
 
   [[nodiscard]] const std::string& name() const { return elector_.name(); }
   /// The name of this machine in a record.

@@ -3,8 +3,8 @@
 #include <string>
 #include <thread>
 
+#include "cli/args/terminal.hpp"
 #include "cli/commands/store_client.hpp"
-#include "cli/words/terminal.hpp"
 #include "store/fresh.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
@@ -15,7 +15,7 @@ namespace {
 /// A script that compares and writes in two steps mostly fails in one of the first five.
 constexpr int races = 30;
 
-elector::Record new_record() {
+elector::LeaseRecord new_record() {
   return {.holder = "try",
           .token = Token{net::Loop::unix_ms() * 1000},
           .nonce = store::random_bits().value_or(0)};
@@ -23,8 +23,8 @@ elector::Record new_record() {
 
 /// A machine replaces the record, and looks if it has.
 struct Try {
-  elector::Record written = new_record();
-  Expected<elector::Sight> seen{};
+  elector::LeaseRecord written = new_record();
+  Expected<elector::ReadResult> seen{};
 
   Try() = default;
   Try(StoreClient& store, const std::string& version) {
@@ -34,12 +34,12 @@ struct Try {
   [[nodiscard]] bool has_won() const { return seen && seen->record == written; }
 };
 
-std::unexpected<Refusal> flaw(const std::string& sentence) {
-  return refuse(exit_code::no, "the script cannot be used: " + sentence);
+std::unexpected<CliError> flaw(const std::string& message) {
+  return refuse(exit_code::no, "the script cannot be used: " + message);
 }
 
 /// `what`: the record that stays as it is.
-std::unexpected<Refusal> does_not_write(const StoreClient& store, const std::string& what) {
+std::unexpected<CliError> does_not_write(const StoreClient& store, const std::string& what) {
   return flaw("`swap` does not replace " + what +
               (store.trouble().empty() ? "" : ": " + store.trouble()));
 }
@@ -72,10 +72,10 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
   const Try first{a, before->version};
   const Duration took = net::Loop::now() - began;
   if (!first.seen) return std::unexpected(first.seen.error());
-  for (const elector::Sight& sight : {*before, *first.seen}) {
-    if (sight.version.empty() || sight.record) continue;
+  for (const elector::ReadResult& read_result : {*before, *first.seen}) {
+    if (read_result.version.empty() || read_result.record) continue;
     return flaw("`read` must print the record and nothing else, and it prints " +
-                wire::quoted(sight.version));
+                wire::quoted(read_result.version));
   }
   if (!first.has_won()) return does_not_write(a, "the record");
   // The first write may have made the record, and stores do that with another request.
@@ -91,7 +91,7 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
   return "the script can be used: in " + std::to_string(races) +
          " races of two machines none has replaced the record of the other. To write and read "
          "takes " +
-         wire::rough_text(took);
+         wire::format_duration(took);
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ Descriptor take_signals() {
 
 }  // namespace
 
-Console::Console(bool draws, const Paint& paint) : paint_{paint}, signals_{take_signals()} {
+Console::Console(bool draws, const Colorizer& paint) : paint_{paint}, signals_{take_signals()} {
   termios now{};
   if (!draws || !is_terminal(STDIN_FILENO) || !is_terminal(STDOUT_FILENO) ||
       tcgetattr(STDIN_FILENO, &now) != 0) {

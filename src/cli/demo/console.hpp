@@ -18,13 +18,13 @@ class Console {
   /// SIGINT, SIGTERM, SIGHUP and SIGQUIT no longer end this process; wait() reports them instead.
   /// Create this object before any thread is started. `draws`: draw on the terminal, if there is
   /// one.
-  Console(bool draws, const Paint& paint);
+  Console(bool draws, const Colorizer& paint);
   ~Console();
   Console(const Console&) = delete;
   Console& operator=(const Console&) = delete;
 
   [[nodiscard]] bool draws() const { return saved_.has_value(); }
-  [[nodiscard]] const Paint& paint() const { return paint_; }
+  [[nodiscard]] const Colorizer& paint() const { return paint_; }
   [[nodiscard]] static Size size();
 
   void draw(const std::vector<std::string>& lines);
@@ -37,7 +37,7 @@ class Console {
   [[nodiscard]] Input wait(Duration limit);
 
  private:
-  Paint paint_;
+  Colorizer paint_;
   Descriptor signals_;
   std::optional<termios> saved_;  ///< The terminal's settings before the demo changed them.
   bool input_has_ended_ = false;

@@ -5,10 +5,10 @@
 
 #include <utility>
 
+#include "cli/args/terminal.hpp"
 #include "cli/demo/console.hpp"
-#include "cli/demo/pond.hpp"
-#include "cli/demo/show.hpp"
-#include "cli/words/terminal.hpp"
+#include "cli/demo/demo_cluster.hpp"
+#include "cli/demo/demo_ui.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -20,9 +20,10 @@ Expected<int> number_of_nodes(const Values& values) {
   const auto given = values.find(Opt::nodes);
   if (!given) return 3;
   const int min = values.has_flag(Opt::show_once) ? nodes_for_once_min : 1;
-  if (const auto count = whole_number(given->text, min, demo::Pond::nodes_max)) return *count;
+  if (const auto count = whole_number(given->text, min, demo::DemoCluster::nodes_max))
+    return *count;
   return refuse_value(*given,
-                      fmt::format("is no number from {} to {}{}", min, demo::Pond::nodes_max,
+                      fmt::format("is no number from {} to {}{}", min, demo::DemoCluster::nodes_max,
                                   min > 1 ? ": --once kills one of the nodes" : ""));
 }
 
@@ -32,10 +33,11 @@ Expected<int> run_demo(const ParsedCommand& call) {
   const auto count = number_of_nodes(call.values);
   if (!count) return std::unexpected(count.error());
   const bool once = call.values.has_flag(Opt::show_once);
-  demo::Console console{!once, Paint::for_output(STDOUT_FILENO, call.values.environment())};
-  auto pond = demo::Pond::make();
-  if (!pond) return refuse(exit_code::disk, "cannot make a place for the demo: " + pond.error());
-  demo::Show show{*std::move(pond), console};
+  demo::Console console{!once, Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
+  auto cluster = demo::DemoCluster::make();
+  if (!cluster)
+    return refuse(exit_code::disk, "cannot make a place for the demo: " + cluster.error());
+  demo::DemoUi show{*std::move(cluster), console};
   return once ? show.once(*count) : show.live(*count);
 }
 

@@ -15,7 +15,7 @@
 #include <tuple>
 #include <utility>
 
-#include "os/program.hpp"
+#include "os/process/program.hpp"
 
 namespace duckduckgoose::cli::demo {
 namespace {
@@ -23,7 +23,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int attempts_max = 100;
-constexpr auto attempts_pause = 20ms;
+constexpr auto attempts_delay = 20ms;
 
 /// Removes the folder. If some nodes may still be dying, it tries several times, because one of
 /// them may make the folder again.
@@ -32,7 +32,7 @@ void remove_folder(const std::string& path, bool are_nodes_dead) {
     std::error_code error;
     std::filesystem::remove_all(path, error);
     if (!error && !std::filesystem::exists(path, error) && are_nodes_dead) return;
-    std::this_thread::sleep_for(attempts_pause);
+    std::this_thread::sleep_for(attempts_delay);
   }
 }
 

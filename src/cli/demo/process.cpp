@@ -9,8 +9,8 @@
 #include <thread>
 
 #include "os/descriptor.hpp"
-#include "os/processes.hpp"
-#include "os/program.hpp"
+#include "os/process/processes.hpp"
+#include "os/process/program.hpp"
 
 namespace duckduckgoose::cli::demo {
 namespace {

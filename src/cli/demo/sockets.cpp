@@ -14,9 +14,9 @@
 #include <sstream>
 #include <system_error>
 
-#include "os/netlink.hpp"
-#include "os/processes.hpp"
-#include "os/program.hpp"
+#include "os/process/processes.hpp"
+#include "os/process/program.hpp"
+#include "os/vip/netlink.hpp"
 
 namespace duckduckgoose::cli::demo {
 namespace {

@@ -29,11 +29,11 @@ std::string cut_to(std::string text, std::size_t columns) {
 
 std::string plight_of(const DemoNode& node) {
   switch (node.plight) {
-    case Plight::running:
+    case NodeFault::running:
       return node.is_cut ? "cut off" : "runs";
-    case Plight::stopped:
+    case NodeFault::stopped:
       return node.is_cut ? "stopped, cut off" : "stopped (SIGSTOP)";
-    case Plight::dead:
+    case NodeFault::dead:
       return "dead";
   }
   std::unreachable();
@@ -42,7 +42,8 @@ std::string plight_of(const DemoNode& node) {
 /// Whether `node` hears `other`. A link stays open for a while after a node was cut off or stopped,
 /// but nothing comes over it.
 bool hears(const DemoNode& node, const DemoNode& other) {
-  if (!node.status || node.is_cut || other.is_cut || other.plight != Plight::running) return false;
+  if (!node.status || node.is_cut || other.is_cut || other.plight != NodeFault::running)
+    return false;
   return std::ranges::any_of(node.status->members, [&](const wire::MemberStatus& member) {
     return member.address == relay_address(other) && member.connected;
   });
@@ -61,9 +62,9 @@ std::string heard_by(const DemoNode& node, std::span<const DemoNode> nodes) {
   return text;
 }
 
-Look look_of(const DemoNode& node) {
-  if (node.plight != Plight::running || node.is_cut) return Look::red;
-  return node.status && node.status->mode == wire::Mode::goose ? Look::green : Look::plain;
+Style look_of(const DemoNode& node) {
+  if (node.plight != NodeFault::running || node.is_cut) return Style::red;
+  return node.status && node.status->mode == wire::Mode::goose ? Style::green : Style::plain;
 }
 
 std::string role_of(const DemoNode& node) {
@@ -91,7 +92,7 @@ std::string heading(std::span<const DemoNode> nodes) {
   std::string text = "the goose is " + name_of(*goose);
   if (goose->status->term) text += ", term " + std::to_string(goose->status->term->value);
   if (goose->status->since_ms) {
-    text += ", for " + wire::rough_text(std::chrono::milliseconds{
+    text += ", for " + wire::format_duration(std::chrono::milliseconds{
                            static_cast<std::int64_t>(*goose->status->since_ms)});
   }
   if (goose->status->voters && goose->status->voters_connected) {
@@ -140,10 +141,10 @@ const DemoNode* goose_among(std::span<const DemoNode> nodes) {
 }
 
 std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
-                                    const Paint& paint) {
+                                    const Colorizer& paint) {
   Table table{{"  #", "USERS ASK AT", "IS", "TERM", "HEARS", "PROCESS", "STATE"}};
   for (const DemoNode& node : nodes) {
-    const Look look = look_of(node);
+    const Style look = look_of(node);
     const bool has_term = node.status && node.status->term;
     table.add({{.text = (node.number == chosen ? "> " : "  ") + std::to_string(node.number),
                 .look = look},
@@ -151,7 +152,7 @@ std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
                {.text = role_of(node), .look = look},
                {.text = has_term ? std::to_string(node.status->term->value) : "-"},
                {.text = heard_by(node, nodes)},
-               {.text = node.plight == Plight::dead ? "-" : std::to_string(node.process)},
+               {.text = node.plight == NodeFault::dead ? "-" : std::to_string(node.process)},
                {.text = plight_of(node), .look = look}});
   }
   return table.lines(paint);
@@ -159,12 +160,12 @@ std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
 
 std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
                                  std::span<const std::string> events, Size size,
-                                 const Paint& paint) {
+                                 const Colorizer& paint) {
   const bool has_goose = goose_among(nodes) != nullptr;
   std::vector<std::string> lines;
   lines.push_back(
-      paint(Look::bold, "DuckDuckGoose") + "  " +
-      paint(has_goose ? Look::green : Look::red, cut_to(heading(nodes), size.columns - 15)));
+      paint(Style::bold, "DuckDuckGoose") + "  " +
+      paint(has_goose ? Style::green : Style::red, cut_to(heading(nodes), size.columns - 15)));
   const std::string why = because(nodes);
   lines.push_back(why.empty() ? why : cut_to("because " + why, size.columns));
   lines.emplace_back();
@@ -177,18 +178,18 @@ std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
     lines.push_back(cut_to(event, size.columns));
   }
   if (size.rows > lines.size() + 1) lines.resize(size.rows - 1);
-  lines.push_back(paint(Look::inverse, cut_to(std::string{keys_text}, size.columns)));
+  lines.push_back(paint(Style::inverse, cut_to(std::string{keys_text}, size.columns)));
   return lines;
 }
 
-std::string Chronicle::arrival(const DemoNode& goose, std::span<const DemoNode> nodes) const {
+std::string ChangeNarrator::arrival(const DemoNode& goose, std::span<const DemoNode> nodes) const {
   std::string text = name_of(goose) + " is the goose";
   if (goose.status->term) text += ", term " + std::to_string(goose.status->term->value);
   if (gap_) text += ", after " + milliseconds(*gap_) + " without one";
   return text + ": " + with_names(goose.status->cause, nodes);
 }
 
-std::vector<std::string> Chronicle::look(std::span<const DemoNode> nodes, Duration now) {
+std::vector<std::string> ChangeNarrator::narrate(std::span<const DemoNode> nodes, Duration now) {
   std::vector<std::string> news;
   const DemoNode* const goose = goose_among(nodes);
   if (goose == nullptr) {

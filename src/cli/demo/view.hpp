@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/demo/pond.hpp"
-#include "cli/words/terminal.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/demo/demo_cluster.hpp"
 
 namespace duckduckgoose::cli::demo {
 
@@ -24,7 +24,7 @@ namespace duckduckgoose::cli::demo {
 
 /// One row for each node: its name, its state, and the nodes that it hears.
 [[nodiscard]] std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
-                                                  const Paint& paint);
+                                                  const Colorizer& paint);
 
 inline constexpr std::string_view keys_text =
     "choose 1-9 g(oose); k(ill -9) s(top) c(ut off) b(ring back) t(erm) a(dd) q(uit)";
@@ -39,13 +39,13 @@ struct Size {
 /// the screen.
 [[nodiscard]] std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
                                                std::span<const std::string> events, Size size,
-                                               const Paint& paint);
+                                               const Colorizer& paint);
 
 /// Finds what has changed between two looks at the nodes.
-class Chronicle {
+class ChangeNarrator {
  public:
   /// One sentence for each change. `now` may count from any beginning.
-  [[nodiscard]] std::vector<std::string> look(std::span<const DemoNode> nodes, Duration now);
+  [[nodiscard]] std::vector<std::string> narrate(std::span<const DemoNode> nodes, Duration now);
 
   /// How long there was no goose before the present one.
   [[nodiscard]] std::optional<Duration> gap() const { return gap_; }

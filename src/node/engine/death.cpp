@@ -1,5 +1,11 @@
 #include "node/engine/death.hpp"
 
+#include <utility>
+#include <vector>
+
+#include "net/address.hpp"
+#include "wire/address.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -35,6 +41,40 @@ std::string death_request(const Incarnation& who, const DeathProof& proof) {
       "POST /death HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
       "Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{}",
       body.size(), body);
+}
+
+namespace {
+
+/// The numeric addresses at which a voter may listen, the likeliest first. None of them needs a
+/// lookup. The voter may only speak from those in `met_at`. So they come first only if `address`
+/// leads there too, else last.
+std::vector<std::string> places_of(const wire::Address& address,
+                                   const std::vector<std::string>& met_at) {
+  std::vector<std::string> places = net::sockaddrs_of(address);
+  for (const std::string& it : met_at) {
+    const auto met = wire::parse_address(it);
+    if (!met) continue;
+    for (std::string& place : net::sockaddrs_of(*met)) {
+      const bool listens_there = std::erase(places, place) > 0;
+      places.insert(listens_there ? places.begin() : places.end(), std::move(place));
+    }
+  }
+  return places;
+}
+
+}  // namespace
+
+keeper::Proof proof_for_keeper(const Configuration& config,
+                               const membership::AddressBook& address_book, const Incarnation& mine,
+                               const DeathProof& proof) {
+  keeper::Proof prepared{
+      .request = death_request(mine, proof), .answer = std::string{death_was_heard}, .voters = {}};
+  for (const Member& voter : config.members) {
+    const auto address = wire::parse_address(voter.address);
+    if (voter.id == mine.id || !address) continue;
+    prepared.voters.push_back(places_of(*address, address_book.places_of(voter.id)));
+  }
+  return prepared;
 }
 
 Release release_by(const wire::DeathRequest& request) {

@@ -3,7 +3,10 @@
 #include <string>
 #include <string_view>
 
+#include "membership/address_book.hpp"
+#include "raft/configuration.hpp"
 #include "raft/message.hpp"
+#include "supervise/keeper_core/messages.hpp"
 #include "wire/request.hpp"
 
 /// How the death of a node is proven: its keeper shows bytes that only the node and its keeper
@@ -17,6 +20,12 @@ namespace duckduckgoose::node {
 
 /// The answer of a voter that has read this request begins with these bytes.
 inline constexpr std::string_view death_was_heard = "HTTP/1.1 204 ";
+
+/// Tells a keeper how to prove the death of the incarnation `mine`, and to which voters: all
+/// others, at their addresses and where they were met.
+[[nodiscard]] keeper::Proof proof_for_keeper(const Configuration& config,
+                                             const membership::AddressBook& address_book,
+                                             const Incarnation& mine, const DeathProof& proof);
 
 /// The Release that the request stands for. It is not checked here, because only the core knows the
 /// right nonce.

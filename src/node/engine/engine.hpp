@@ -8,14 +8,14 @@
 #include <string>
 #include <vector>
 
-#include "membership/neighbours.hpp"
-#include "membership/upkeep.hpp"
+#include "membership/address_book.hpp"
+#include "membership/reconcile.hpp"
 #include "net/loop.hpp"
-#include "node/engine/keeper_line.hpp"
+#include "node/context/context.hpp"
 #include "node/engine/step_watcher.hpp"
-#include "node/self/context.hpp"
 #include "raft/raft.hpp"
 #include "store/directory.hpp"
+#include "supervise/driver/keeper_channel.hpp"
 #include "wire/metrics.hpp"
 
 /// The core of this node, on its disk and with the time of its loop.
@@ -50,7 +50,7 @@ class EngineOwner {
 /// which question, and gives each caller its answer.
 class Engine {
  public:
-  Engine(const Context& context, membership::Neighbours& neighbours, EngineOwner& owner,
+  Engine(const Context& context, membership::AddressBook& address_book, EngineOwner& owner,
          const Record& record);
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
@@ -145,20 +145,21 @@ class Engine {
 
  private:
   Said process_events();
-  Said take(const Event& event);
+  Said apply(const Event& event);
   using Written = std::expected<void, store::StoreError>;
   [[nodiscard]] Written write(const std::function<Written()>& write_it);
   void profiles_changed(bool at_once);
   void choose_preferred();
   void stand_aside();
-  bool do_upkeep_once();
+  bool reconcile_once();
   void hand_over_to(NodeId successor);
-  bool carry_out(const membership::Upkeep& change, const membership::LeaderView& leader_view);
+  bool carry_out(const membership::Reconciliation& change,
+                 const membership::LeaderView& leader_view);
   void arm();
   void refresh_record();
   [[nodiscard]] bool may_cost_lease() const;
   [[nodiscard]] bool is_dispensable() const;
-  [[nodiscard]] Duration first_refresh_pause() const;
+  [[nodiscard]] Duration first_refresh_delay() const;
   void note_save_time(Duration took);
   [[nodiscard]] std::optional<store::StoreError> disk_trouble() const;
   [[nodiscard]] Record with_addresses(Record record) const;
@@ -169,7 +170,7 @@ class Engine {
   [[nodiscard]] membership::PeerView own_view() const;
 
   const Context& context_;
-  membership::Neighbours& neighbours_;
+  membership::AddressBook& address_book_;
   EngineOwner& owner_;
   StepWatcher& watcher_;
   DeathProof proof_;  ///< Proves the death of this incarnation. Only its keeper may ever see it.
@@ -190,7 +191,7 @@ class Engine {
   bool stands_aside_ = false;
   Instant aside_until_;  ///< Until then the rest of the node wants to stand aside.
   /// The last change by upkeep, if the core has refused it. The owner hears of it only once.
-  std::optional<membership::Upkeep> refused_change_;
+  std::optional<membership::Reconciliation> refused_change_;
   net::Timer timer_;
   std::optional<Instant> wake_at_;
   Duration save_time_{0};  ///< How long a save may take, as far as this node knows.
@@ -199,7 +200,7 @@ class Engine {
   std::optional<Record> hot_;
   wire::Histogram record_writes_;
   bool is_processing_ = false;
-  bool upkeep_is_due_ = false;  ///< Something has happened that upkeep should look at.
+  bool reconcile_is_due_ = false;  ///< Something has happened that upkeep should look at.
   bool failed_ = false;
 };
 

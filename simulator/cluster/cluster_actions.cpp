@@ -1,0 +1,311 @@
+#include <algorithm>
+#include <numeric>
+
+#include "cluster/cluster_chaos.hpp"
+#include "fake/http.hpp"
+#include "wire/ids.hpp"
+#include "wire/status.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+constexpr std::uint16_t asked_port = 4001;
+constexpr Duration asked_for = std::chrono::seconds{10};
+
+std::string word_of(ClusterAction action) {
+  constexpr std::array<std::string_view, pond_actions> words{
+      "start",       "kill",        "cut power", "stop",           "freeze",
+      "isolate",     "cut one way", "heal",      "change weather", "wipe",
+      "wipe voters", "back up",     "restore",   "move",           "ask",
+      "confirm",     "hold",        "hand over", "remove",         "set promise",
+      "set limits",  "kill keeper", "kill both", "freeze keeper",  "interrupt"};
+  return std::string{words.at(std::to_underlying(action))};
+}
+
+}  // namespace
+
+void ClusterChaos::act() {
+  const std::uint32_t all = std::accumulate(plan_.weights.begin(), plan_.weights.end(), 0U);
+  std::uint64_t chosen = prng_.below(all);
+  std::size_t action = 0;
+  while (chosen >= plan_.weights.at(action)) chosen -= plan_.weights.at(action++);
+  take(static_cast<ClusterAction>(action));
+  if (names_) names_->act(plan_.promise);
+  note_the_dead();
+}
+
+std::size_t ClusterChaos::goose_or_any() {
+  return prng_.below(2) == 0 ? cluster_.goose().value_or(any_place()) : any_place();
+}
+
+void ClusterChaos::take(ClusterAction action) {
+  const std::size_t place = goose_or_any();
+  cluster_.tell(word_of(action) + " n" + std::to_string(place + 1));
+  ++faults_;
+  switch (action) {
+    case ClusterAction::start:
+      return start_all();
+    case ClusterAction::kill:
+      if (plan_.has_programs) cluster_.resume(place);  // otherwise no process could end the command
+      return cluster_.kill(place);
+    case ClusterAction::cut_power:
+      return cluster_.cut_power(place);
+    case ClusterAction::kill_keeper:
+      programs_.excuse_hook(place);
+      return cluster_.kill_keeper(place);
+    case ClusterAction::kill_both:
+      return kill_both(place);
+    case ClusterAction::interrupt:
+      programs_.excuse_hook(place);
+      return cluster_.interrupt(place);
+    case ClusterAction::stop:
+      return cluster_.stop(place);
+    case ClusterAction::freeze:
+    case ClusterAction::freeze_keeper:
+      return freeze(place, action);
+    case ClusterAction::wipe:
+      if (may_lose_disk(place)) cluster_.wipe(place);
+      return;
+    case ClusterAction::wipe_voters:
+      return wipe_voters();
+    case ClusterAction::back_up:
+      return cluster_.back_up(place);
+    case ClusterAction::restore:
+      if (!may_lose_disk(place) || !cluster_[place].backup) return;
+      restored_.insert(place);
+      programs_.lose(place);
+      return cluster_.restore(place);
+    case ClusterAction::move:
+      return cluster_.move(place);
+    case ClusterAction::isolate:
+    case ClusterAction::cut_one_way:
+    case ClusterAction::heal:
+    case ClusterAction::change_weather:
+      return take_on_network(action);
+    case ClusterAction::ask:
+    case ClusterAction::confirm:
+    case ClusterAction::hold:
+      return ask(action);
+    case ClusterAction::remove:
+      return remove_some();
+    case ClusterAction::hand_over:
+    case ClusterAction::set_promise:
+    case ClusterAction::set_limits:
+      return change(action);
+  }
+}
+
+/// If neither node nor keeper can run, no process can end the command (docs/safety.md). So this
+/// freezes only one of them, and no node whose keeper may be late.
+void ClusterChaos::freeze(std::size_t place, ClusterAction action) {
+  cluster_.resume(place);
+  if (action == ClusterAction::freeze && plan_.has_programs && plan_.late_keepers > 0) return;
+  if (action == ClusterAction::freeze) {
+    cluster_.freeze(place);
+  } else {
+    programs_.excuse_hook(place);
+    cluster_.freeze_keeper(place);
+  }
+  cluster_.world.call_at(cluster_.world.now() + prng_.up_to(3 * plan_.promise), 0,
+                         [this, place] { cluster_.resume(place); });
+}
+
+void ClusterChaos::take_on_network(ClusterAction action) {
+  fake::World& world = cluster_.world;
+  const std::size_t a = goose_or_any();
+  const std::size_t b = any_place();
+  if (action == ClusterAction::heal) {
+    world.heal_all();
+  } else if (action == ClusterAction::change_weather) {
+    set_weather(make_pond_weather(prng_, plan_.promise));
+    if (plan_.has_bad_names) spoil_name(b);
+  } else if (action == ClusterAction::cut_one_way) {
+    world.cut(cluster_[a].machine, cluster_[b].machine);
+  } else {
+    isolate(a);
+  }
+}
+
+/// From now on the name of this machine leads to another one, or nowhere, or only after a while.
+void ClusterChaos::spoil_name(std::size_t place) {
+  constexpr Duration longest = std::chrono::seconds{10};
+  fake::NameRecord& name = cluster_.world.names[name_of_place(place)];
+  switch (prng_.below(3)) {
+    case 0:
+      name.address = cluster_.world.machine(cluster_[any_place()].machine).address;
+      break;
+    case 1:
+      name.address.clear();
+      break;
+    default:
+      name.after = prng_.up_to(longest);
+      break;
+  }
+}
+
+void ClusterChaos::isolate(std::size_t place) {
+  for (std::size_t other = 0; other < cluster_.ducks().size(); ++other) {
+    if (other == place) continue;
+    cluster_.world.cut(cluster_[place].machine, cluster_[other].machine);
+    cluster_.world.cut(cluster_[other].machine, cluster_[place].machine);
+  }
+}
+
+/// No node of a cluster without a goose has asked for votes yet. Then the cluster may lose all its
+/// disks, and its nodes found another one.
+bool ClusterChaos::is_before_first_election() {
+  if (was_led_) return false;
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    if (cluster_[place].lives() && cluster_.status(place).term.value_or(Term{}) > Term{})
+      return false;
+  }
+  return true;
+}
+
+/// The README promises nothing if a majority of the disks is lost, or the only disk.
+bool ClusterChaos::may_lose_disk(std::size_t place) {
+  if (is_before_first_election()) return true;
+  if (plan_.founders == 1 && place == 0) return false;
+  const auto goose = cluster_.goose();
+  if (!goose || *goose == place) return false;
+  const wire::Status status = cluster_.status(*goose);
+  // The goose may not have noticed yet that another disk was lost. And it may be about to replace a
+  // voter that has been silent for long and is back at this moment.
+  std::vector<std::size_t> others = voters();
+  std::erase_if(others, [&](std::size_t it) { return it == place || !cluster_.status(it).goose; });
+  return status.tolerates.value_or(0) > 0 && others.size() > status.voters.value_or(0) / 2;
+}
+
+/// Asks any node, from any machine.
+void ClusterChaos::ask(ClusterAction action) {
+  const std::size_t place = goose_or_any();
+  fake::Question question{
+      .from = cluster_[any_place()].machine, .to = cluster_[place].machine, .port = asked_port};
+  if (action == ClusterAction::confirm) question.target = "/status?confirm=quorum";
+  if (action == ClusterAction::hold) {
+    question.target = "/status?hold=" + std::to_string(prng_.below(2000));
+  }
+  const Instant asked = cluster_.world.now();
+  fake::ask(question, asked_for, [this, asked](const std::optional<net::Response>& answer) {
+    if (!answer || answer->status != 200) return;
+    const Instant now = cluster_.world.now();
+    const auto status = wire::parse_status(answer->body);
+    if (!status) return checker_.violate("api", status.error().reason, now);
+    checker_.hear(*status, asked, now);
+  });
+}
+
+/// The places of all running nodes that the goose counts among the voters, ascending.
+std::vector<std::size_t> ClusterChaos::voters() {
+  std::vector<std::size_t> places;
+  const auto goose = cluster_.goose();
+  if (!goose) return places;
+  const auto members = cluster_.status(*goose).members;
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    if (!cluster_[place].lives()) continue;
+    const NodeId id = cluster_[place].node->id();
+    const auto is_it = [id](const wire::MemberStatus& it) { return it.voter && it.id == id; };
+    if (std::ranges::any_of(members, is_it)) places.push_back(place);
+  }
+  return places;
+}
+
+/// If all founders lose their disks, they found another cluster. The other nodes must notice that
+/// theirs is lost, and join the new one. The last disk may be lost later. Then the other founders
+/// may have joined the old cluster again.
+void ClusterChaos::wipe_voters() {
+  const auto goose = cluster_.goose();
+  if (!goose || !removed_.empty() || plan_.founders == 1) return;
+  const wire::Status status = cluster_.status(*goose);
+  if (status.voters != plan_.founders) return;
+  // A service may still run under the old promise, which the next cluster does not know.
+  if (names_ && std::chrono::milliseconds{status.promise_ms.value_or(0)} > plan_.promise) return;
+
+  const std::vector<std::size_t> places = voters();
+  if (places.size() != plan_.founders || places.back() != plan_.founders - 1) return;
+  is_lost_ = true;
+  const std::size_t last = prng_.below(plan_.founders);
+  for (std::size_t place = 0; place < plan_.founders; ++place) {
+    if (place != last) cluster_.wipe(place);
+  }
+  if (prng_.below(2) == 0) {
+    start_all();
+    cluster_.run_for(prng_.up_to(10 * plan_.promise));
+  }
+  cluster_.wipe(last);
+  // A node that voted before may not have heard that it does not any more. Its operator has to
+  // reset it, as its log says.
+  for (std::size_t place = plan_.founders; place < cluster_.ducks().size(); ++place) {
+    const bool may_vote =
+        !cluster_[place].lives() || cluster_.status(place).role != wire::ShownRole::observer;
+    if (may_vote) cluster_.wipe(place);
+  }
+  // The next cluster cannot know when the address of the last goose disappears from its machine.
+  for (const std::size_t place : places) {
+    cluster_.world.addresses.remove_all(cluster_[place].machine);
+  }
+  // An operator would have to reset a node that comes back with a copy of the old cluster.
+  for (SimCluster::Duck& duck : cluster_.ducks()) duck.backup.reset();
+  changes_.founded({plan_.promise}, cluster_.world.now());
+}
+
+void ClusterChaos::send(const fake::Question& question, const ChangeChecker::Change& change) {
+  const auto request = changes_.asked(change, cluster_.world.now());
+  fake::ask(question, asked_for, [this, request](const std::optional<net::Response>& answer) {
+    if (!answer) return;
+    cluster_.tell("answer " + std::to_string(answer->status) + " " + answer->body);
+    changes_.answered(request, answer->status, cluster_.world.now());
+  });
+}
+
+void ClusterChaos::change(ClusterAction action) {
+  fake::Question question{.from = cluster_[any_place()].machine,
+                          .to = cluster_[any_place()].machine,
+                          .port = asked_port,
+                          .method = net::Method::post,
+                          .target = "/handover",
+                          .body = "{}"};
+  ChangeChecker::Change change;
+  if (action == ClusterAction::set_promise) {
+    const auto wanted = std::chrono::milliseconds{50 + prng_.below(1000)};
+    longest_promise_ = std::max<Duration>(longest_promise_, wanted);
+    shortest_promise_ = std::min<Duration>(shortest_promise_, wanted);
+    change.promise = wanted;
+    question.target = "/settings";
+    question.body = "{\"promise_ms\":" + std::to_string(wanted.count()) + "}";
+  } else if (action == ClusterAction::set_limits) {
+    question.target = "/settings";
+    question.body = "{\"replace_after_ms\":1000,\"shrink_after_ms\":3000}";
+  }
+  send(question, change);
+}
+
+/// Removes one node, or nearly half of them at once.
+void ClusterChaos::remove_some() {
+  const std::size_t most = (cluster_.ducks().size() - 1) / 2;
+  std::size_t count = prng_.below(2) == 0 ? 1 : most;
+  for (std::size_t place = goose_or_any(); count > 0 && removed_.size() < most; --count) {
+    remove(place);
+    place = (place + 1) % cluster_.ducks().size();
+  }
+}
+
+void ClusterChaos::remove(std::size_t place) {
+  if (!cluster_[place].lives()) return;
+  removed_.push_back(cluster_[place].node->id());
+  // No node may look for its cluster only on machines that were removed (docs/operating.md).
+  const std::string other = name_of_place((place + 1) % cluster_.ducks().size()) + ":4001";
+  for (std::size_t at = plan_.founders; at < cluster_.ducks().size(); ++at) {
+    std::vector<std::string>& join = cluster_[at].settings.join;
+    if (std::ranges::find(join, other) == join.end()) join.push_back(other);
+  }
+  send({.from = cluster_[any_place()].machine,
+        .to = cluster_[any_place()].machine,
+        .port = asked_port,
+        .method = net::Method::delete_,
+        .target = "/members/" + wire::to_text(removed_.back())},
+       {.removed = removed_.back()});
+}
+
+}  // namespace duckduckgoose::sim

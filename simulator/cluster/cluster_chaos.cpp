@@ -1,0 +1,434 @@
+#include "cluster/cluster_chaos.hpp"
+
+#include <algorithm>
+
+#include "core/names.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+using std::chrono::seconds;
+
+/// After the last fault the nodes have so long to find each other, and the promises below to elect
+/// a goose.
+constexpr Duration finding_time = seconds{10};
+constexpr int promises_to_settle = 20;
+/// A voter that stops is there for so long, if no other node becomes the goose meanwhile. Only then
+/// it can start again.
+constexpr Duration stopping_time = seconds{1};
+/// As long as disks or packets are slow, a candidate may ask for six times the promise. Voters that
+/// restart then have to wait for so long.
+constexpr int promises_if_answers_are_slow = 7;
+/// If the only voter has got another address, no node can tell the others. It looks for them when
+/// it has noticed that its links are dead.
+constexpr Duration lone_voter_time = seconds{50};
+
+/// A node whose programs have failed stays a duck for 1 min, and tries its on-duck hook again after
+/// 30 s at most.
+constexpr Duration aside_time = seconds{90};
+/// As long as faults happen, no command runs for longer, except one that runs until it is stopped.
+constexpr Duration program_time = seconds{3};
+
+/// A node may still believe in a dead link. So all must follow the goose for so long.
+constexpr int promises_until_certain = 5;
+
+/// The time from the start of the last founder to the first election.
+constexpr Duration founding_time = std::chrono::milliseconds{20};
+constexpr Duration delay_at_founding = seconds{1};
+
+/// By then the goose has made all its changes of the voters.
+constexpr Duration upkeep_time = seconds{3};
+/// A node looks every 30 s if its name still leads to it.
+constexpr Duration own_name_time = seconds{40};
+constexpr int promises_of_peace = 6;
+
+}  // namespace
+
+ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
+    : prng_{seed * 0x9e3779b97f4a7c15U + 1},
+      programs_chance_{~seed},
+      plan_{make_pond_plan(prng_)},
+      programs_{checker_, plan_.nodes},
+      changes_{checker_},
+      longest_promise_{plan_.promise},
+      shortest_promise_{plan_.promise},
+      cluster_{prng_.next()} {
+  add_keepers(plan_, Prng{programs_chance_.next()});
+  add_foundings_in_vain(plan_, Prng{seed ^ 0x5bd1e995});
+  add_names(plan_, Prng{seed ^ 0x1b873593});
+  add_parts(plan_, Prng{seed ^ 0x7feb352d});
+  add_guards(plan_, Prng{seed ^ 0x846ca68b});
+  add_storm(plan_, Prng{seed ^ 0xba8adf64});
+  cluster_.on_line = [this](std::size_t place, std::string_view line) { hear_line(place, line); };
+  cluster_.world.addresses.on_change = [this](std::size_t place, bool is_here) {
+    see_address(place, is_here);
+  };
+  cluster_.on_program = [this](const fake::Program& program) { see(program); };
+  cluster_.world.programs.behaviour = [this](const fake::Program& program) {
+    return behaviour_of(program);
+  };
+  cluster_.cores.on_violation = [this](PlaceIndex place, const Violation& it) {
+    checker_.violate(it.invariant, name_of_place(place) + ": " + it.what, cluster_.world.now());
+  };
+  cluster_.keeper_delay = [this] { return keeper_delay(); };
+  node::Settings settings;
+  settings.listen = "0.0.0.0";
+  settings.insecure = true;
+  if (plan_.has_keepers) settings.keeper = 0;
+  if (plan_.has_programs) settings.job = make_job();
+  for (std::size_t place = 0; place < plan_.founders; ++place) {
+    const std::string host =
+        plan_.has_names ? name_of_place(place) : "10.0.0." + std::to_string(place + 1);
+    settings.join.push_back(host + ":4001");
+  }
+  for (std::size_t place = 0; place < plan_.nodes; ++place) {
+    const bool is_founder = place < plan_.founders;
+    settings.expect = is_founder ? std::optional{plan_.founders} : std::nullopt;
+    settings.promise = plan_.promise;
+    if (place < plan_.mistaken) settings.promise = longest_promise_ = 2 * plan_.promise;
+    const NodeDuty& part = plan_.parts[place];
+    settings.host = part.host;
+    settings.priority = part.priority;
+    settings.observer = part.wants_no_vote;
+    node::Settings its = settings;
+    if (!part.works) its.job.reset();
+    if (plan_.has_vip && its.job) its.job->job.addresses.front().is_guarded = part.guards_address;
+    const std::size_t added = cluster_.add(std::move(its));
+    cluster_.world.machine(cluster_[added].machine).fast = part.fast;
+  }
+  changes_.founded({plan_.promise, longest_promise_}, cluster_.world.now());
+  if (!with_names) return;
+  names_.emplace(cluster_, checker_, Prng{seed ^ 0x2545f491}, [this](const std::string& text) {
+    cluster_.tell(text);
+    // A machine that could not do the work waits for the name again after a minute.
+    if (text.find("msg=\"waits for ") != std::string::npos) return;
+    ++lines_;
+    last_line_ = text;
+  });
+}
+
+ChaosResult ClusterChaos::run() {
+  ChaosResult result;
+  found();
+  if (!is_over()) bad_weather();
+  if (!is_over()) clear_sky(result);
+  if (!is_over()) drill();
+  result.violation = checker_.violation();
+  cluster_.add_to(result);
+  result.counts.faults = faults_;
+  result.elections = checker_.tenures();
+  return result;
+}
+
+/// If the log has a new goose, no other node may say at this instant that it is the goose. The
+/// nodes are asked a moment later, because this one is still in the middle of a step.
+void ClusterChaos::hear_line(std::size_t place, std::string_view line) {
+  const auto is_about = [line](std::string_view event) {
+    return line.find(event) != std::string_view::npos;
+  };
+  const std::string text = name_of_place(place) + " " + std::string{line};
+  cluster_.tell(text);
+  // A link to a machine that has lost its power may end late, when a node sends something.
+  if (!is_about(" event=link ")) {
+    ++lines_;
+    last_line_ = text;
+  }
+  const bool is_refused = is_about(" event=refused ") || is_about(" event=wait ");
+  if (is_refused && is_about("duckduckgoose reset")) {
+    refused_.insert(place);
+    if (!restored_.contains(place))
+      checker_.violate("nothing forgotten", text, cluster_.world.now());
+  }
+  if (is_about(" event=new_id ")) refused_.erase(place);
+  // A preference is no reason for another goose, and neither is a better set of voters.
+  if (is_about(" event=gives_way ") && (!plan_.has_programs || can_work(place))) {
+    checker_.violate("no needless goose", text, cluster_.world.now());
+  }
+  if (is_about(" event=goose ")) {
+    was_led_ = true;
+    cluster_.world.call_at(cluster_.world.now(), 0, [this] { look_at_all(); });
+  }
+}
+
+std::vector<wire::Status> ClusterChaos::all_statuses() {
+  std::vector<wire::Status> all;
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    if (cluster_[place].lives()) all.push_back(cluster_.status(place));
+  }
+  return all;
+}
+
+void ClusterChaos::look_at_all() { checker_.look(all_statuses(), cluster_.world.now()); }
+
+void ClusterChaos::found() {
+  if (plan_.foundings_in_vain > 0) found_in_vain();
+  if (plan_.is_founded_in_storm) set_weather(plan_.faults);
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    if (prng_.below(2) == 0) cluster_.run_for(prng_.up_to(plan_.promise));
+    static_cast<void>(cluster_.start(place));
+    if (!plan_.is_founded_in_storm) continue;
+    cluster_.run_for(prng_.up_to(founding_time));
+    act();
+  }
+  if (names_) names_->start();
+  cluster_.run_for(prng_.up_to(2 * plan_.promise));
+}
+
+/// Packets are late, so one founder has founded the cluster before the others have. These lose
+/// their disks then. So the cluster never gets a goose, and its only node has to give it up.
+void ClusterChaos::found_in_vain() {
+  fake::FaultProfile& faults = cluster_.world.faults;
+  faults.delay_max = std::max(faults.delay_min, prng_.up_to(delay_at_founding));
+  const auto is_member = [this](std::size_t place) {
+    return cluster_[place].lives() && cluster_.status(place).cluster_id.has_value();
+  };
+  const auto is_founded = [&] {
+    for (std::size_t place = 0; place < plan_.founders; ++place) {
+      if (is_member(place)) return true;
+    }
+    return false;
+  };
+  for (std::size_t i = 0; i < plan_.foundings_in_vain; ++i) {
+    start_all();
+    static_cast<void>(cluster_.run_until(is_founded, 10 * delay_at_founding));
+    for (std::size_t place = 0; place < plan_.founders && is_before_first_election(); ++place) {
+      if (!is_member(place) && prng_.below(4) > 0) cluster_.wipe(place);
+    }
+    cluster_.run_for(prng_.up_to(delay_at_founding));
+  }
+}
+
+void ClusterChaos::set_weather(const fake::FaultProfile& faults) {
+  cluster_.world.faults = faults;
+  if (plan_.late_packets > 0 && prng_.below(2) == 0) {
+    cluster_.world.faults.late = plan_.late_packets;
+    cluster_.world.faults.late_max = plan_.promise * 5 / 4;
+  }
+  const fake::FaultProfile& now = cluster_.world.faults;
+  had_slow_answers_ = had_slow_answers_ || now.slow_saves > 0 || now.late > 0;
+}
+
+void ClusterChaos::bad_weather() {
+  set_weather(plan_.faults);
+  for (std::size_t i = 0; i < plan_.actions && !is_over(); ++i) {
+    cluster_.run_for(prng_.up_to(plan_.gap_max));
+    act();
+  }
+}
+
+/// A node that waits because its settings differ from those of the others is started again with the
+/// right ones.
+void ClusterChaos::correct_settings() {
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    if (std::exchange(cluster_[place].settings.promise, plan_.promise) == plan_.promise) continue;
+    cluster_.kill(place);
+  }
+}
+
+/// Starts all nodes that do not run, as a service manager does. An operator does what the log says:
+/// `duckduckgoose reset`, where the data are an old copy.
+void ClusterChaos::start_all() {
+  note_the_dead();
+  correct_settings();
+  for (const std::size_t place : std::exchange(refused_, {})) cluster_.wipe(place);
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    static_cast<void>(cluster_.start(place));
+  }
+  if (names_) names_->start();
+}
+
+/// Each new machine has the settings of the one that it replaces or copies.
+bool ClusterChaos::can_work(std::size_t place) { return cluster_[place].settings.job.has_value(); }
+
+/// A node that can do the work is there, and no operator has removed it.
+bool ClusterChaos::has_worker() {
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    const bool is_there = cluster_[place].lives() && can_work(place);
+    if (is_there && cluster_.status(place).role != wire::ShownRole::removed) return true;
+  }
+  return false;
+}
+
+/// Says in a sentence why the cluster is not settled yet. Empty: all nodes follow one goose, except
+/// those that an operator has removed.
+std::string ClusterChaos::who_is_not_settled() {
+  const auto goose = cluster_.goose();
+  if (!goose) return "there is no goose";
+  const wire::Status leading = cluster_.status(*goose);
+  const bool must_work = plan_.has_programs && has_worker();
+  if (must_work && !programs_.runs(*goose, SimProgram::command)) {
+    return name_of_place(*goose) + ", the goose, does not run the command";
+  }
+  const bool must_have_address = must_work && plan_.has_vip;
+  const bool has_address = !must_have_address || has_address_.contains(cluster_[*goose].machine);
+  if (!has_address || !leading.has_vip.value_or(true)) {
+    return "the goose does not have its address";
+  }
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    const std::string name = name_of_place(place);
+    if (!cluster_[place].lives()) {
+      const auto& ended = cluster_[place].ended;
+      return name + " does not run" + (ended ? ": " + ended->message : "");
+    }
+    const wire::Status it = cluster_.status(place);
+    const bool was_removed = std::ranges::find(removed_, it.id) != removed_.end();
+    if (it.role == wire::ShownRole::removed && was_removed) continue;
+    const bool follows = it.cluster_id == leading.cluster_id && it.goose &&
+                         it.goose->id == leading.id && it.token == leading.token;
+    if (!follows) return name + " does not follow the goose: " + it.cause;
+  }
+  return {};
+}
+
+void ClusterChaos::clear_sky(ChaosResult& result) {
+  cluster_.tell("the faults stop");
+  fake::World& world = cluster_.world;
+  is_clear_ = true;
+  if (names_) names_->calm();
+  world.faults = {};
+  world.heal_all();
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    cluster_.resume(place);
+    world.names[name_of_place(place)] = {.address = world.machine(cluster_[place].machine).address};
+  }
+  const Instant began = world.now();
+  expect_goose();
+  if (is_over()) return;
+  const bool may_stand_aside = plan_.has_programs && plan_.bad_programs > 0;
+  Duration limit = finding_time + (may_stand_aside ? aside_time : Duration{0}) +
+                   promises_to_settle * longest_promise_;
+  if (plan_.has_programs) cluster_.run_for(program_time);
+  bool is_in_time = settles_until(began + limit);
+  if (is_over()) return;
+  const auto goose = cluster_.goose();
+  if (!is_in_time && goose && cluster_.status(*goose).voters == 1U) {
+    limit += lone_voter_time;
+    is_in_time = settles_until(began + limit);
+    if (is_over()) return;
+  }
+  if (!is_in_time) {
+    checker_.violate("one cluster with a goose",
+                     in_ms(limit) + " after the faults have stopped, " + who_is_not_settled(),
+                     world.now());
+    return;
+  }
+  result.is_clean = true;
+  result.goose_after = static_cast<double>((settled_ - began).count()) /
+                       static_cast<double>(longest_promise_.count());
+  expect_peace();
+}
+
+/// The README promises a goose one promise and an election after the faults. If programs fail or
+/// keepers are late, their node stands aside for a while. A cluster that was lost has to be founded
+/// again first.
+void ClusterChaos::expect_goose() {
+  const bool may_stand_aside = plan_.bad_programs + plan_.late_keepers > 0;
+  if ((plan_.has_programs && may_stand_aside) || is_lost_ || !was_led_) return;
+  const int promises = had_slow_answers_ ? promises_if_answers_are_slow : promises_to_elect;
+  const Duration limit = reunion_time + stopping_time + promises * longest_promise_;
+  const auto is_there = [this] {
+    start_all();
+    return is_over() || cluster_.goose().has_value();
+  };
+  if (cluster_.run_until(is_there, limit)) return;
+  checker_.violate("a goose after the faults", "there is none after " + in_ms(limit),
+                   cluster_.world.now());
+}
+
+bool ClusterChaos::settles_until(Instant end) {
+  fake::World& world = cluster_.world;
+  const auto is_there = [this] {
+    start_all();
+    return is_over() || is_settled();
+  };
+  while (world.now() < end && cluster_.run_until(is_there, end - world.now())) {
+    settled_ = world.now();
+    cluster_.run_for(promises_until_certain * longest_promise_);
+    if (is_there()) return true;
+  }
+  return false;
+}
+
+/// No host has two votes more than the host of a node that could vote instead. So no host has a
+/// majority where that can be avoided.
+void ClusterChaos::expect_spread() {
+  const auto goose = cluster_.goose();
+  const std::vector<std::size_t> all = voters();
+  if (!goose || all.size() < 3) return;
+  const auto host_of = [this](std::size_t place) {
+    return cluster_[place].settings.host.value_or(name_of_place(place));
+  };
+  const auto votes_on = [&](const std::string& host) {
+    return std::ranges::count(all, host, host_of);
+  };
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    const bool could_vote = cluster_[place].lives() && !cluster_[place].settings.observer &&
+                            cluster_.status(place).role == wire::ShownRole::observer;
+    if (!could_vote) continue;
+    for (const std::size_t voter : all) {
+      if (voter == *goose || votes_on(host_of(voter)) <= votes_on(host_of(place)) + 1) continue;
+      checker_.violate("spread",
+                       name_of_place(voter) + " votes, and " + name_of_place(place) +
+                           " is on a host with fewer votes",
+                       cluster_.world.now());
+    }
+  }
+}
+
+/// Each node says an address that leads to it. So no two nodes have the same one, and new nodes
+/// find the cluster. But nobody tells a removed node where it is when it has lost its last link.
+std::string ClusterChaos::wrong_address() {
+  for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
+    const SimCluster::Duck& duck = cluster_[place];
+    if (!duck.lives() || cluster_.status(place).role == wire::ShownRole::removed) continue;
+    const std::string& said = duck.node->address();
+    const std::string host = said.substr(0, said.rfind(':'));
+    const auto name = cluster_.world.names.find(host);
+    const std::string& leads_to = name == cluster_.world.names.end() ? host : name->second.address;
+    if (leads_to == cluster_.world.machine(duck.machine).address) continue;
+    return name_of_place(place) + " says that it is at " + said;
+  }
+  return {};
+}
+
+/// The goose stays, and no node writes to its log. But TCP may repeat a packet half a minute after
+/// the faults, and a line that comes too often is written later. So there are more tries.
+void ClusterChaos::expect_peace() {
+  if (names_) {
+    cluster_.run_for(std::max(names_->stopping_until() - cluster_.world.now(), Duration{0}));
+    names_->start();
+  }
+  cluster_.run_for(upkeep_time + promises_of_peace * longest_promise_);
+  const auto is_complete = [this] {
+    const auto goose = cluster_.goose();
+    const wire::Status status = goose ? cluster_.status(*goose) : wire::Status{};
+    return status.voters == status.voters_connected;
+  };
+  const bool was_complete = is_complete();
+  const std::size_t tenures = checker_.tenures();
+  bool is_quiet = false;
+  for (int tries = 0; tries < 6 && !is_quiet; ++tries) {
+    const std::uint64_t lines = lines_;
+    cluster_.run_for(promises_of_peace * longest_promise_);
+    is_quiet = lines_ == lines;
+  }
+  const Instant now = cluster_.world.now();
+  if (checker_.tenures() != tenures) checker_.violate("peace", "the goose has changed", now);
+  // If a voter is missing, the log says so again and again, until another node takes its place.
+  if (!is_quiet && was_complete && is_complete()) {
+    checker_.violate("peace", "somebody still logs: " + last_line_, now);
+  }
+  if (!is_settled()) checker_.violate("peace", who_is_not_settled(), now);
+  const std::string missing =
+      names_ && names_->are_everywhere() ? names_->who_is_missing() : std::string{};
+  if (!missing.empty()) checker_.violate("a machine for each name", missing, now);
+  if (was_complete && is_complete()) expect_spread();
+  if (!cluster_.run_until([this] { return wrong_address().empty(); }, own_name_time)) {
+    checker_.violate("addresses", wrong_address(), cluster_.world.now());
+  }
+  if (const auto goose = cluster_.goose())
+    changes_.look(cluster_.status(*goose), all_statuses(), now);
+}
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,132 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/change_checker.hpp"
+#include "cluster/cluster_checker.hpp"
+#include "cluster/cluster_plan.hpp"
+#include "cluster/name_checker.hpp"
+#include "cluster/program_checker.hpp"
+#include "cluster/sim_cluster.hpp"
+#include "core/chaos.hpp"
+#include "fake/http.hpp"
+
+namespace duckduckgoose::sim {
+
+/// One run with whole nodes. They found a cluster, and faults happen to it. Then the faults stop.
+/// From then on all nodes must follow one goose, and nothing may change any more.
+class ClusterChaos {
+ public:
+  /// `with_names`: all machines also want the same names.
+  explicit ClusterChaos(std::uint64_t seed, bool with_names = false);
+
+  /// Appends all events and the logs of all nodes to `text`, which must outlive the run.
+  void log_to(std::string* text) { cluster_.log = text; }
+
+  [[nodiscard]] ChaosResult run();
+
+ private:
+  void found();
+  void found_in_vain();
+  void set_weather(const fake::FaultProfile& faults);
+  void bad_weather();
+  void clear_sky(ChaosResult& result);
+  void expect_goose();
+  void expect_peace();
+  void expect_spread();
+  [[nodiscard]] std::string wrong_address();
+  void hear_line(std::size_t place, std::string_view line);
+  [[nodiscard]] std::vector<wire::Status> all_statuses();
+  void look_at_all();
+  [[nodiscard]] bool is_over() const { return checker_.violation().has_value(); }
+  void start_all();
+  void correct_settings();
+  [[nodiscard]] bool can_work(std::size_t place);
+  [[nodiscard]] bool has_worker();
+  [[nodiscard]] bool is_settled() { return who_is_not_settled().empty(); }
+  [[nodiscard]] std::string who_is_not_settled();
+  [[nodiscard]] bool settles_until(Instant end);
+
+  // pond_work.cpp
+  [[nodiscard]] supervise::JobSettings make_job();
+  [[nodiscard]] fake::Behaviour behaviour_of(const fake::Program& program);
+  [[nodiscard]] fake::Behaviour bad_behaviour_of(SimProgram program);
+  [[nodiscard]] Duration keeper_delay();
+  void kill_both(std::size_t place);
+  void see(const fake::Program& program);
+  void see_address(std::size_t place, bool is_here);
+  void note_the_dead();
+  void expect_failed_hooks_to_be_shown();
+
+  // pond_actions.cpp
+  void act();
+  void take(ClusterAction action);
+  void take_on_network(ClusterAction action);
+  void ask(ClusterAction action);
+  void wipe_voters();
+  [[nodiscard]] std::vector<std::size_t> voters();
+  void change(ClusterAction action);
+  void remove_some();
+  void remove(std::size_t place);
+  void send(const fake::Question& question, const ChangeChecker::Change& change = {});
+  void spoil_name(std::size_t place);
+  void isolate(std::size_t place);
+  void freeze(std::size_t place, ClusterAction action);
+  [[nodiscard]] bool may_lose_disk(std::size_t place);
+  [[nodiscard]] bool is_before_first_election();
+  [[nodiscard]] std::size_t any_place() { return prng_.below(cluster_.ducks().size()); }
+  [[nodiscard]] std::size_t goose_or_any();
+
+  // pond_drills.cpp
+  void drill();
+  void lose_network(Duration promise);
+  void remove_many(std::size_t goose);
+  void exchange_voters(std::size_t goose);
+  void lose_majority();
+  void clone_voter(std::size_t goose);
+  void lose_holder(std::size_t goose, Duration promise);
+  void roll();
+  void replace(std::size_t place, bool leaves);
+  [[nodiscard]] std::optional<net::Response> answer_of(std::size_t place, net::Method method,
+                                                       const std::string& target);
+
+  /// After an outage the voters find each other, and the promise and an election follow.
+  static constexpr Duration reunion_time = std::chrono::milliseconds{500};
+  static constexpr int promises_to_elect = 2;
+
+  Prng prng_;
+  Prng programs_chance_;  ///< For the programs of the goose.
+  ClusterPlan plan_;
+  ClusterChecker checker_;
+  ProgramChecker programs_;
+  ChangeChecker changes_;
+  bool is_clear_ = false;    ///< The faults have stopped.
+  std::uint64_t lines_ = 0;  ///< In the logs of all nodes.
+  std::string last_line_;
+  std::set<std::size_t> refused_;      ///< Places of nodes that the others take for old copies.
+  std::set<std::size_t> has_address_;  ///< Places of machines that have the address of the goose.
+  std::set<std::size_t> restored_;     ///< Places where an operator has put old data back.
+  bool was_led_ = false;               ///< Some node has been the goose.
+  bool is_lost_ = false;               ///< The disks of all voters were lost.
+  bool had_slow_answers_ = false;
+  std::vector<NodeId> removed_;  ///< An operator has asked for their removal.
+  Instant settled_;              ///< When all nodes followed one goose again.
+  Duration longest_promise_{0};  ///< Of all that an operator has set.
+  Duration shortest_promise_{0};
+  std::uint64_t faults_ = 0;
+  std::optional<NameChecker> names_;
+  SimCluster cluster_;  ///< At the end, because its nodes log until they are destroyed.
+};
+
+/// The same with names.
+class ClusterNamesChaos : public ClusterChaos {
+ public:
+  explicit ClusterNamesChaos(std::uint64_t seed) : ClusterChaos{seed, true} {}
+};
+
+}  // namespace duckduckgoose::sim

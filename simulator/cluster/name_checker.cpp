@@ -1,0 +1,193 @@
+#include "cluster/name_checker.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <csignal>
+#include <ranges>
+#include <string_view>
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr Duration longest_stop = milliseconds{20};
+constexpr Duration longest_command = milliseconds{2000};
+constexpr Duration quick_hook = milliseconds{2};
+constexpr Duration slow_hook = milliseconds{1000};
+
+/// The command of this name is a standby (--warm). Its hooks are "web up" and "web down".
+constexpr std::string_view warm_name = "web";
+
+}  // namespace
+
+Token token_of(const fake::Program& program) {
+  constexpr std::string_view variable = "DUCK_TOKEN=";
+  Token token;
+  for (const std::string& it : program.what.environment) {
+    if (!it.starts_with(variable)) continue;
+    std::from_chars(it.data() + variable.size(), it.data() + it.size(), token.value);
+  }
+  return token;
+}
+
+NameChecker::NameChecker(SimCluster& cluster, ClusterChecker& checker, Prng prng,
+                         std::function<void(const std::string&)> on_line)
+    : cluster_{cluster},
+      checker_{checker},
+      prng_{prng},
+      on_line_{std::move(on_line)},
+      are_everywhere_{prng_.below(2) == 0} {}
+
+const std::vector<std::string>& NameChecker::all() {
+  static const std::vector<std::string> names{"mail", "report", "web"};
+  return names;
+}
+
+std::string NameChecker::name_in(const std::string& word) { return word.substr(0, word.find(' ')); }
+
+bool NameChecker::is_one(const std::string& word) {
+  return std::ranges::find(all(), name_in(word)) != all().end();
+}
+
+void NameChecker::start() {
+  for (const SimCluster::Duck& duck : cluster_.ducks()) {
+    for (const std::string& name : all()) {
+      const auto [at, is_new] = runners_.try_emplace({duck.machine, name}, nullptr);
+      if (is_new && (are_everywhere_ || prng_.below(3) == 0)) {
+        at->second = &cluster_.add_runner(duck.machine, name);
+        supervise::JobSettings& settings = *at->second->settings.job;
+        if (name == warm_name) {
+          settings.job.on_goose = name + " up";
+          settings.job.on_duck = name + " down";
+          settings.job.warm = settings.stop_timeout = slow_hook;
+        }
+        at->second->on_line = [this, who = name_of_place(duck.machine) + " " + name + ": "](
+                                  std::string_view line) { on_line_(who + std::string{line}); };
+      }
+      if (at->second != nullptr) at->second->start();
+    }
+  }
+}
+
+/// If neither a runner nor its keeper can run, no process ends the command (docs/safety.md). So
+/// this freezes only one of them.
+void NameChecker::act(Duration promise) {
+  if (runners_.empty() || prng_.below(2) == 0) return;
+  const auto chosen =
+      std::next(runners_.begin(), static_cast<std::ptrdiff_t>(prng_.below(runners_.size())));
+  SimCluster::Runner* const runner = chosen->second;
+  if (runner == nullptr) return;
+  runner->resume();
+  constexpr std::array<std::string_view, 6> words{"kill",   "kill the keeper of",   "kill both of",
+                                                  "freeze", "freeze the keeper of", "stop"};
+  const std::size_t action = prng_.below(words.size());
+  on_line_(std::string{words.at(action)} + " " + name_of_place(runner->machine) + " " +
+           chosen->first.second);
+  switch (action) {
+    case 0:
+      return runner->kill();
+    case 1:
+      return runner->kill_keeper();
+    case 2:
+      return runner->kill_both();
+    case 3:
+      runner->freeze();
+      break;
+    case 4:
+      runner->freeze_keeper();
+      break;
+    default:
+      if (runner->keeper) runner->keeper->take_signal(SIGTERM);
+      stopping_until_ = std::max(
+          stopping_until_, cluster_.world.now() + runner->settings.job->stop_timeout + slow_hook);
+      return;
+  }
+  cluster_.world.call_at(cluster_.world.now() + prng_.up_to(3 * promise), 0,
+                         [runner] { runner->resume(); });
+}
+
+void NameChecker::calm() {
+  is_calm_ = true;
+  for (SimCluster::Runner* const runner : runners_ | std::views::values) {
+    if (runner != nullptr) runner->resume();
+  }
+  // A standby may have so long to end after its runner was killed.
+  cluster_.world.call_at(cluster_.world.now() + 2 * slow_hook, 0, [this] { start(); });
+}
+
+fake::Behaviour NameChecker::behaviour_of(const fake::Program& program) {
+  if (name_in(program.what.words.back()) != program.what.words.back()) {
+    const bool is_bad = !is_calm_ && prng_.below(8) == 0;
+    return {.runs_for = prng_.up_to(is_bad ? slow_hook : quick_hook),
+            .exit_code = is_bad ? static_cast<int>(prng_.below(2)) : 0};
+  }
+  fake::Behaviour command{.stops_after = prng_.up_to(longest_stop)};
+  if (is_calm_) return command;
+  if (prng_.below(4) == 0) command.stops_after.reset();
+  if (prng_.below(4) == 0) command.runs_for = prng_.up_to(longest_command);
+  return command;
+}
+
+void NameChecker::see(const fake::Program& program) {
+  const std::string& word = program.what.words.back();
+  const std::string name = name_in(word);
+  const std::string what = name_of_place(program.machine) + " " + word;
+  const Instant now = cluster_.world.now();
+  auto& commands = commands_[name];
+  const auto is_here = [&](const auto& it) { return it.second.machine == program.machine; };
+  // The work of a standby begins with its first hook. It ends with its second one, or with it.
+  const bool is_up = word.ends_with(" up");
+  if (program.exit_code) {
+    on_line_(what + " ends: " + std::to_string(*program.exit_code));
+    if (!is_up && (word == name || *program.exit_code == 0)) std::erase_if(commands, is_here);
+    if (word == warm_name) standbys_.erase(program.machine);
+    return;
+  }
+  if (word == warm_name) standbys_.insert(program.machine);
+  // If the standby has just died, and its keeper has not noticed it yet, no program hears the hook.
+  const bool is_heard = is_up && standbys_.contains(program.machine);
+  if (name == warm_name && !is_heard) return on_line_(what + " starts");
+  if (is_up) std::erase_if(commands, is_here);  // it has failed, and runs again
+  const Token token = token_of(program);
+  on_line_(what + " starts with token " + std::to_string(token.value));
+  if (!commands.empty()) {
+    checker_.violate(
+        "one holder",
+        what + " starts, and it still runs on " + name_of_place(commands.begin()->second.machine),
+        now);
+  }
+  Turn& last = last_[name];
+  if (token < last.token || (token == last.token && program.run_id != last.run_id)) {
+    checker_.violate("growing tokens", what + " has an old token", now);
+  }
+  last = {.token = token, .run_id = program.run_id};
+  commands[program.id] = {.machine = program.machine, .token = token};
+}
+
+std::optional<fake::MachineIndex> NameChecker::holder_of(const std::string& name) const {
+  const auto found = commands_.find(name);
+  if (found == commands_.end() || found->second.empty()) return std::nullopt;
+  return found->second.begin()->second.machine;
+}
+
+std::map<std::string, Token> NameChecker::tokens() const {
+  std::map<std::string, Token> tokens;
+  for (const auto& [name, commands] : commands_) {
+    if (!commands.empty()) tokens[name] = commands.begin()->second.token;
+  }
+  return tokens;
+}
+
+std::string NameChecker::who_is_missing() const {
+  std::string missing;
+  for (const std::string& name : all()) {
+    if (!holder_of(name)) missing += (missing.empty() ? "" : ", ") + name;
+  }
+  return missing.empty() ? missing : "no machine has " + missing;
+}
+
+}  // namespace duckduckgoose::sim

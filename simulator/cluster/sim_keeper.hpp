@@ -1,0 +1,101 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "fake/world.hpp"
+#include "net/local.hpp"
+#include "net/loop.hpp"
+#include "supervise/keeper/host.hpp"
+#include "supervise/keeper/keeper.hpp"
+
+namespace duckduckgoose::sim {
+
+/// The keeper of a node or of a runner on a pretended machine. It is the same code as for users, in
+/// a process of its own, which can be killed and frozen.
+class SimKeeper final : public keeper::Host {
+ public:
+  struct Listener {
+    std::function<void()> kill_node;
+    std::function<void(const std::string&)> say;
+    std::function<void()> on_release;  ///< The voters are about to hear that the node is dead.
+    std::function<void()> on_end;      ///< The process is about to end by itself.
+    std::function<Duration()> delay;   ///< How long it waits for a core before its next turn.
+  };
+  /// Begins a process on that machine.
+  SimKeeper(fake::World& world, fake::MachineIndex machine, Listener listener);
+  /// As SIGKILL, if the process still lives.
+  ~SimKeeper() override;
+  SimKeeper(const SimKeeper&) = delete;
+  SimKeeper& operator=(const SimKeeper&) = delete;
+
+  /// The process of the node has begun.
+  void watch(fake::ProcessId node, std::optional<os::Job> job);
+  void node_ended(int exit_code, std::optional<int> signal);
+  void take_signal(int number);
+
+  [[nodiscard]] fake::ProcessId process() const { return process_; }
+  [[nodiscard]] const os::SharedLiveness& shared() const { return shared_; }
+  /// The number in World::lines that the node gets.
+  [[nodiscard]] int line() const { return static_cast<int>(process_); }
+
+  /// As runner::StoreSettings::mailbox.
+  static constexpr const char* mailbox = "mailbox";
+  /// The keeper has connected to it.
+  [[nodiscard]] bool has_mail() const { return has_mail_; }
+
+  // For keeper::Keeper.
+  [[nodiscard]] Instant now() const override;
+  [[nodiscard]] pid_t id() const override { return static_cast<pid_t>(process_); }
+  [[nodiscard]] std::optional<int> next_signal() override;
+  [[nodiscard]] std::optional<std::string_view> next_message() override;
+  [[nodiscard]] std::optional<Death> next_death() override;
+  [[nodiscard]] os::Liveness& liveness() override { return *shared_; }
+  void tell(const keeper::FromKeeper& message) override;
+  void kill_node() override { listener_.kill_node(); }
+  void say(const std::string& message) override { listener_.say(message); }
+  std::size_t prepare(keeper::Proof proof) override;
+  void release() override;
+  [[nodiscard]] Told told() override { return std::exchange(told_, {}); }
+  void wake_at(std::optional<Instant> at) override;
+
+ private:
+  /// A voter that is being told of the death.
+  struct Voter {
+    std::size_t open = 0;  ///< So many of its places may still answer.
+    bool is_settled = false;
+  };
+  void wake();
+  void run_once();
+  void ask(std::size_t voter, const std::string& place);
+  void ask_here(std::size_t voter, const std::string& path);
+  void hear(std::size_t voter, bool is_taken);
+
+  fake::World& world_;
+  fake::MachineIndex machine_;
+  Listener listener_;
+  std::unique_ptr<net::Loop> loop_;
+  fake::ProcessId process_;
+  std::optional<keeper::Keeper> keeper_;
+  os::SharedLiveness shared_ = std::make_shared<os::Liveness>();
+  std::deque<int> signals_;
+  std::deque<std::string> messages_;
+  std::string message_;  ///< The one that is being read.
+  std::optional<Death> node_death_;
+  keeper::Proof proof_;
+  std::vector<Voter> voters_;
+  std::vector<std::unique_ptr<net::LocalConnection>> lines_;  ///< To the node of this machine.
+  Told told_;
+  net::TimerId timer_;
+  bool has_mail_ = false;
+  bool is_woken_ = false;  ///< It waits for a core.
+};
+
+}  // namespace duckduckgoose::sim

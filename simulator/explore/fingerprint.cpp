@@ -1,0 +1,217 @@
+#include "explore/fingerprint.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <type_traits>
+#include <variant>
+#include <vector>
+
+#include "core/names.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+/// Adds values member by member. Each structured binding lists all members of a structure. So when
+/// a structure gets a new member, this file does not compile until the binding lists it, too.
+class Fingerprint {
+ public:
+  Fingerprint(const Renaming& names, Instant now) : names_(names), now_(now) {}
+
+  template <class... Parts>
+  std::uint64_t of(const Parts&... parts) {
+    (see(parts), ...);
+    return hash_;
+  }
+
+ private:
+  void see(std::uint64_t number) { hash_ = stirred(hash_ ^ number); }
+  void see(bool flag) { see(std::uint64_t{flag}); }
+  template <class Enum>
+    requires std::is_enum_v<Enum>
+  void see(Enum value) {
+    see(static_cast<std::uint64_t>(value));
+  }
+  template <class Tag>
+  void see(Strong<Tag> number) {
+    see(number.value);
+  }
+  void see(NodeId id) { see(id == NodeId{} ? names_.size() : std::uint64_t{names_[place_of(id)]}); }
+  void see(Duration length) { see(static_cast<std::uint64_t>(length.count())); }
+  /// A time at which something ends. Once it has passed it makes no difference when that was.
+  void see(Instant end) { see(std::max(end - now_, Duration{0})); }
+  /// A time in the past that still makes a difference, for example when a round was sent.
+  void see_past(Instant stamp) { see(now_ - stamp); }
+  /// A time that is partly random: the step in which it is reached.
+  void see_wait(Instant end) {
+    see(std::max(end - now_ + time_step - Duration{1}, Duration{0}) / time_step);
+  }
+  void see(Duration::rep steps) { see(static_cast<std::uint64_t>(steps)); }
+
+  template <class Value>
+  void see(const std::optional<Value>& value) {
+    see(value.has_value());
+    if (value) see(*value);
+  }
+  template <class... Values>
+  void see(const std::variant<Values...>& value) {
+    see(std::uint64_t{value.index()});
+    std::visit([this](const auto& it) { this->see(it); }, value);
+  }
+  /// The order of the items makes no difference. `of_item` turns an item into a number.
+  template <class Items, class OfItem>
+  void see_all(const Items& items, OfItem of_item) {
+    std::uint64_t sum = 0;
+    for (const auto& item : items) sum += of_item(Fingerprint{names_, now_}, item);
+    see(sum);
+  }
+  template <class Item>
+  void see(const std::vector<Item>& items) {
+    see_all(items, [](Fingerprint print, const Item& item) { return print.of(item); });
+  }
+
+  // Parts of records and messages.
+  void see(const Incarnation& it) { of(it.id, it.starts); }
+  void see(const ConfigVersion& it) { of(it.term, it.version); }
+  void see(const Member& it) {
+    const auto& [id, address, may_lead] = it;
+    of(id, may_lead);
+  }
+  void see(const Removed& it) {
+    const auto& [id, by] = it;
+    of(id, by);
+  }
+  void see(const Configuration& it) {
+    const auto& [stamp, token_base, promise, limits, members, removed] = it;
+    of(stamp, promise, members, removed);
+  }
+  void see(const Seen& it) {
+    const auto& [who, saves] = it;
+    see(who);
+  }
+  void see(const Record& it) {
+    const auto& [saves, node, starts, cluster, term, voted_for, promise_max, config, seen, slot,
+                 addresses] = it;
+    of(node.id, starts, term, voted_for, promise_max, config, seen);
+  }
+  void see(const Release& it) {
+    const auto& [incarnation, term, reason, successor, proof] = it;
+    of(incarnation, term, reason, successor);
+  }
+
+  // Bodies of messages.
+  void see(const Heartbeat& it) {
+    const auto& [round, promise, cause] = it;
+    of(round, promise);
+  }
+  void see(const HeartbeatReply& it) {
+    const auto& [round, refused, aside] = it;
+    of(round, refused, aside);
+  }
+  void see(const VoteRequest& it) {
+    const auto& [pre, asked, round, promise, release] = it;
+    of(pre, asked, round, promise, release);
+  }
+  void see(const VoteReply& it) {
+    const auto& [pre, asked, round, ballot] = it;
+    of(pre, asked, round, ballot);
+  }
+  void see(const Notice& it) {
+    const auto& [leader, cause] = it;
+    see(leader);
+  }
+  void see(const Rejected& it) { see(it.refusal); }
+  void see(const Message& it) {
+    const auto& [cluster, from, to, saves, term, stamp, config, body] = it;
+    of(from, to, term, stamp, config, body);
+  }
+
+  // The memory of a core.
+  void see(const Promise& it) {
+    const auto& [to, term, until] = it;
+    if (until > now_) of(to, term, until);
+  }
+  void see(const Promises& it) { see(it.state()); }
+  void see(const Releases& it) {
+    const auto& [entries, last] = it.state();
+    see_all(entries,
+            [](Fingerprint print, const auto& entry) { return print.of(entry.who, entry.term); });
+    see(last);
+  }
+  void see(const IncarnationTable& it) {
+    see_all(it.state(), [](Fingerprint print, const auto& known) {
+      const auto& [seen, cloned] = known;
+      return print.of(seen, cloned);
+    });
+  }
+  void see(const LinkedPeer& it) {
+    const auto& [who, member] = it;
+    of(who, member);
+  }
+  void see(const SentRound& it) {
+    const auto& [id, stamp, promise] = it;
+    of(id, promise);
+    see_past(stamp);
+  }
+  void see(const Lease& it) {
+    const auto& [rounds, counted] = it.state();
+    see_all(rounds, [](Fingerprint print, const SentRound& round) { return print.of(round); });
+    see_all(counted, [this](Fingerprint print, const auto& known) {
+      const auto& [voter, deadline, promise, heard] = known;
+      return print.of(voter, deadline, promise, now_ - heard);
+    });
+  }
+
+  // Roles.
+  void see(const Follower& it) {
+    const auto& [leader, heard, campaign_at, cause] = it;
+    see(leader);
+    if (leader) see_wait(campaign_at);  // without a leader a tick of the search ends this wait
+  }
+  void see(const PreCandidate& it) {
+    const auto& [round, asked, ask_again_at, cause, granted] = it;
+    of(round, asked, granted);
+  }
+  void see(const Candidate& it) {
+    const auto& [round, give_up_at, cause, granted, refused] = it;
+    of(round, granted, refused);
+    see_wait(give_up_at);
+  }
+  void see(const Leader::Progress& it) {
+    const auto& [id, heard, acknowledged, aside_until] = it;
+    of(id, acknowledged, aside_until);
+    see_past(heard);
+  }
+  void see(const Leader::Change& it) {
+    const auto& [ticket, before] = it;
+    see(before);
+  }
+  void see(const Leader::Question& it) { see_past(it.asked); }
+  void see(const Drain& it) {
+    const auto& [reason, successor, ticket] = it;
+    of(reason, successor);
+  }
+  void see(const Leader& it) {
+    const auto& [tenure, cause, lease, since, round_at, heartbeat_at, notice_at, progress, change,
+                 inherited, questions, drain] = it;
+    of(tenure.term, lease, heartbeat_at, notice_at, progress, change, inherited, questions, drain);
+    see_past(round_at);
+  }
+
+  const Renaming& names_;
+  Instant now_;
+  std::uint64_t hash_ = 0;
+};
+
+}  // namespace
+
+std::uint64_t fingerprint(const Raft& core, Instant now, const Renaming& names) {
+  return std::apply([&](const auto&... parts) { return Fingerprint{names, now}.of(parts...); },
+                    core.state());
+}
+
+std::uint64_t fingerprint(const Message& message, const Renaming& names) {
+  return Fingerprint{names, Instant{}}.of(message);
+}
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,172 @@
+#include <algorithm>
+#include <utility>
+
+#include "explore/holder_prints.hpp"
+#include "explore/holder_search.hpp"
+
+/// What HolderSearch checks in each state, and how it tells the story of the last one.
+namespace duckduckgoose::sim {
+
+namespace {
+
+/// If the faults stop, each name has a holder after 3.5 promises, and after 5.5 if the promise was
+/// just made shorter.
+constexpr std::size_t steps_to_holders = 7;
+constexpr std::size_t steps_to_holders_after_change = 11;
+
+using HolderEvent = HolderMachines::Event;
+
+}  // namespace
+
+void HolderSearch::check(const State& state) {
+  for (std::size_t name = 0; name < world_.names; ++name) {
+    std::string holders;
+    std::size_t count = 0;
+    for (std::size_t place = 0; place < world_.machines; ++place) {
+      if (!machines_[state.machines.at(place)].runs(name)) continue;
+      holders += (count++ == 0 ? "n" : " and n") + std::to_string(place + 1);
+    }
+    if (count > 1) violate("one holder", holders + " have the name " + holder_name(name), state);
+  }
+}
+
+bool HolderSearch::are_all_held(const State& state) const {
+  for (std::size_t name = 0; name < world_.names; ++name) {
+    bool is_held = false;
+    for (std::size_t place = 0; place < world_.machines; ++place) {
+      is_held = is_held || machines_[state.machines.at(place)].runs(name);
+    }
+    if (!is_held) return false;
+  }
+  return true;
+}
+
+/// From now on everything works: nodes start again, voters elect, and all messages arrive. This is
+/// tried from one in eight states. If a name is lost for ever in one state, it is so in all that
+/// follow.
+void HolderSearch::check_that_names_get_holders(State state) {
+  const std::uint64_t print =
+      print_of(state.machines, state.allocator, state.tokens, state.step, state.term, state.goose,
+               state.renewed, state.are_free, state.promise);
+  constexpr std::uint64_t one_in = 8;
+  // The messages under way do not count, so many states are alike here.
+  if (print % one_in != 0 || !hopeful_.add(print, 0)) return;
+  state.mail.fill(none);
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    const HolderMachine& machine = machines_[state.machines.at(place)];
+    if (!machine.agent) move_machine(state, place, {HolderEvent::Kind::start});
+    for (std::size_t name = 0; name < world_.names; ++name) {
+      const HolderMachine& started = machines_[state.machines.at(place)];
+      if (started.runs(name) && !started.is_linked.at(name)) {
+        move_machine(state, place, {HolderEvent::Kind::link, static_cast<Index>(name)});
+      }
+    }
+  }
+  const std::size_t steps = world_.was_longer ? steps_to_holders_after_change : steps_to_holders;
+  for (std::size_t step = 0; !violation_; ++step) {
+    if (state.allocator == none && state.are_free) lead(state, step % world_.machines);
+    constexpr int rounds = 3;
+    for (int round = 0; round < rounds && state.allocator != none; ++round) {
+      for (std::size_t place = 0; place < world_.machines; ++place) {
+        move_machine(state, place, {HolderEvent::Kind::ask, state.term});
+        for (Index& mail : state.mail) {
+          if (mail != none) read(state, std::exchange(mail, none));
+        }
+      }
+    }
+    check(state);
+    if (are_all_held(state)) return;
+    if (step == steps) return violate("vacant", "a name gets no holder any more", state);
+    pass(state, true);
+  }
+}
+
+void HolderSearch::violate(std::string invariant, std::string what, const State& state) {
+  if (violation_) return;
+  violation_ = Violation{std::move(invariant), std::move(what), TrueTime{state.step * fast_step}};
+}
+
+void HolderSearch::add(const State& state) {
+  check(state);
+  const bool is_new = seen_.add(print_of_state(state), static_cast<std::uint32_t>(states_.size()));
+  if (is_new || violation_) states_.push_back(state);
+  if (is_new && !violation_) check_that_names_get_holders(state);
+}
+
+std::uint64_t HolderSearch::print_of_state(const State& state) {
+  const HolderTally& left = state.left;
+  return print_of(state.machines, state.mail, state.allocator, state.old_ledger, state.tokens,
+                  left.time, left.questions, left.repeats, left.elections, left.crashes,
+                  left.machines, left.ends, left.handovers, state.step, state.term, state.goose,
+                  state.old_goose, state.old_term, state.renewed, state.are_free, state.can_prove,
+                  state.promise);
+}
+
+std::vector<HolderSearch::Index> HolderSearch::path_to_last() const {
+  std::vector<Index> path{static_cast<Index>(states_.size() - 1)};
+  while (states_[path.back()].move.kind != Move::Kind::begin) {
+    path.push_back(states_[path.back()].parent);
+  }
+  std::ranges::reverse(path);
+  return path;
+}
+
+std::string HolderSearch::story() const {
+  std::string text;
+  for (const Index index : path_to_last()) text += "  " + text_of(states_[index]) + "\n";
+  return text;
+}
+
+std::string HolderSearch::text_of(const State& state) const {
+  const std::string node = "n" + std::to_string(state.move.place + 1);
+  const std::string name = holder_name(state.move.detail);
+  switch (state.move.kind) {
+    case Move::Kind::begin: {
+      std::string text = "n1 leads. Clocks:";
+      for (std::size_t place = 0; place < world_.machines; ++place) {
+        text += machines_[state.machines.at(place)].is_fast ? " fast" : " slow";
+      }
+      return text;
+    }
+    case Move::Kind::time:
+      return "half a promise passes";
+    case Move::Kind::time_and_promises:
+      return "half a promise passes, and the goose renews its lease";
+    case Move::Kind::read:
+    case Move::Kind::read_and_repeat: {
+      const HolderMail& mail = mails_[states_[state.parent].mail.at(state.move.detail)];
+      const std::string who = "n" + std::to_string(mail.node + 1);
+      const bool is_question = std::holds_alternative<names::RenewRequest>(mail.content);
+      const bool repeats = state.move.kind == Move::Kind::read_and_repeat;
+      return (is_question ? "the goose reads the question of " + who : who + " reads an answer") +
+             (repeats ? ", which comes again later" : "");
+    }
+    case Move::Kind::ask:
+      return node + " asks";
+    case Move::Kind::ask_old:
+      return node + " asks the goose whose lease is over";
+    case Move::Kind::lead:
+      return node + " becomes the goose";
+    case Move::Kind::crash:
+      return "the node " + node + " crashes, and its commands go on";
+    case Move::Kind::die:
+      return "the machine of " + node + " dies";
+    case Move::Kind::start:
+      return node + " starts again";
+    case Move::Kind::link:
+      return node + " hears from the runner of " + name + ", whose command runs";
+    case Move::Kind::end:
+      return "on " + node + " the command of " + name + " ends";
+    case Move::Kind::want_shorter:
+      return "an operator wants a shorter promise";
+    case Move::Kind::get_shorter:
+      return "the promise gets shorter";
+    case Move::Kind::hand_over:
+      return "the goose hands over";
+    case Move::Kind::prove_death:
+      return "the voters get the proof that the last goose is dead";
+  }
+  std::unreachable();
+}
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,105 @@
+#include "explore/holder_machine.hpp"
+
+#include <utility>
+
+#include "explore/holder_prints.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+constexpr ClusterId cluster{1};
+
+/// Each connection of a runner has its own.
+names::RunnerId line_of(const HolderMachine& machine, std::size_t name) {
+  return {machine.starts * holder_names_max + name + 1};
+}
+
+void link(HolderMachine& machine, Instant now, std::size_t name) {
+  machine.is_linked.at(name) =
+      machine.agent->come(now, line_of(machine, name), holder_name(name), names::priority_default);
+}
+
+}  // namespace
+
+std::string holder_name(std::size_t index) { return index == 0 ? "mail" : "web"; }
+
+Instant clock_at(bool is_fast, std::size_t step) {
+  constexpr Instant begin{std::chrono::seconds{10}};
+  return begin + static_cast<int>(step) * (is_fast ? fast_step : slow_step);
+}
+
+HolderMachines::Index HolderMachines::begin(std::size_t place, bool is_fast) {
+  HolderMachine machine{.place = static_cast<std::uint8_t>(place), .is_fast = is_fast};
+  start(machine, clock_at(is_fast, 0));
+  return keep(std::move(machine));
+}
+
+HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event event) {
+  const std::uint64_t key = print_of(index, step, event.kind, event.detail);
+  if (const auto known = step_of_.find(key)) return steps_[*known];
+  HolderMachine machine = kept_[index];
+  const Instant now = clock_at(machine.is_fast, step);
+  Index question = none;
+  using Kind = Event::Kind;
+  if (event.kind == Kind::ask) {
+    if (auto asked =
+            machine.agent->question(now, Term{event.detail}, names::Transport::own_frame)) {
+      const HolderMail mail{machine.place, static_cast<std::uint8_t>(step), std::move(*asked)};
+      question = mails_.keep(mail, print_of(mail));
+    }
+  } else if (event.kind == Kind::read) {
+    machine.agent->read(now, std::get<names::RenewResponse>(mails_[event.detail].content));
+  } else if (event.kind == Kind::crash || event.kind == Kind::die) {
+    machine.agent.reset();
+    machine.is_linked.fill(false);
+    if (event.kind == Kind::die) machine.runners = {};
+  } else if (event.kind == Kind::start) {
+    start(machine, now);
+  } else if (event.kind == Kind::link) {
+    link(machine, now, event.detail);
+  } else if (event.kind == Kind::end) {
+    machine.runners.at(event.detail).is(names::ClaimState::waits);
+  }
+  talk(machine, now);
+  const Step result{keep(std::move(machine)), question};
+  step_of_.add(key, steps_.keep(result, key));
+  return result;
+}
+
+/// A runner that waits connects at once. One whose command still runs connects later.
+void HolderMachines::start(HolderMachine& machine, Instant now) const {
+  ++machine.starts;
+  machine.agent.emplace(
+      names::NameAgent::Options{.starts = machine.starts,
+                                .cluster = cluster,
+                                .promise = holder_promise * (world_.was_longer ? 2 : 1)},
+      now);
+  for (std::size_t name = 0; name < world_.names; ++name) {
+    if (!machine.runs(name)) link(machine, now, name);
+  }
+}
+
+void HolderMachines::talk(HolderMachine& machine, Instant now) const {
+  for (std::size_t name = 0; name < world_.names; ++name) {
+    names::RunnerLease& runner = machine.runners.at(name);
+    // When its time is over, the processes of the command are dead.
+    if (runner.until() && now >= *runner.until()) runner.is(names::ClaimState::waits);
+    if (!machine.is_linked.at(name)) {
+      // Its node has ended, so the runner looks for the next one.
+      if (machine.agent && !runner.until()) link(machine, now, name);
+      if (!machine.is_linked.at(name)) continue;
+    }
+    runner.read(machine.agent->ask(now, line_of(machine, name), runner.ask(now)));
+  }
+  // Its calls are for runners that have just asked.
+  if (machine.agent) static_cast<void>(machine.agent->effects(now, {}));
+}
+
+HolderMachines::Index HolderMachines::keep(HolderMachine machine) {
+  const std::uint64_t print = print_of(machine.place, machine.is_fast, machine.starts,
+                                       machine.agent, machine.runners, machine.is_linked);
+  return kept_.keep(std::move(machine), print);
+}
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,104 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "explore/holder_world.hpp"
+#include "explore/table.hpp"
+#include "names/name_agent.hpp"
+#include "names/runner_lease.hpp"
+
+namespace duckduckgoose::sim {
+
+inline constexpr std::size_t holder_names_max = 2;
+
+/// The text of a name by its index.
+[[nodiscard]] std::string holder_name(std::size_t index);
+
+/// The time that one clock shows after `step` steps.
+[[nodiscard]] Instant clock_at(bool is_fast, std::size_t step);
+
+/// A message between a node and the goose.
+struct HolderMail {
+  std::uint8_t node = 0;  ///< The node that asks.
+  std::uint8_t step = 0;  ///< When it was sent.
+  std::variant<names::RenewRequest, names::RenewResponse> content{};
+};
+
+/// Keeps each different value once, and numbers them.
+template <class T>
+class Kept {
+ public:
+  std::uint32_t keep(T value, std::uint64_t print) {
+    if (const auto known = places_.find(print)) return *known;
+    const auto place = static_cast<std::uint32_t>(values_.size());
+    values_.push_back(std::move(value));
+    places_.add(print, place);
+    return place;
+  }
+  [[nodiscard]] const T& operator[](std::uint32_t place) const { return values_[place]; }
+
+ private:
+  std::deque<T> values_;
+  Table places_;
+};
+
+/// A machine with its node, and a runner for each name. All of them are the real code. The line
+/// between runner and node takes no time.
+struct HolderMachine {
+  std::uint8_t place = 0;
+  bool is_fast = false;
+  std::uint8_t starts = 0;
+  std::optional<names::NameAgent> agent{};  ///< None: the node does not run.
+  std::array<names::RunnerLease, holder_names_max> runners{};
+  std::array<bool, holder_names_max> is_linked{};
+
+  [[nodiscard]] bool runs(std::size_t name) const { return runners.at(name).until().has_value(); }
+};
+
+/// All states of single machines that a search has reached. Each step is computed only once,
+/// because the machines are combined in many ways.
+class HolderMachines {
+ public:
+  using Index = std::uint32_t;
+  static constexpr Index none = ~Index{0};
+
+  /// `detail` is a name, a term or a message.
+  struct Event {
+    enum class Kind : std::uint8_t { time, read, ask, crash, die, start, link, end };
+    Kind kind = Kind::time;
+    Index detail = 0;
+  };
+  struct Step {
+    Index next = 0;
+    Index question = none;
+  };
+
+  /// Both must live on.
+  HolderMachines(const HolderWorld& world, Kept<HolderMail>& mails)
+      : world_(world), mails_(mails) {}
+
+  /// A machine that has just been switched on.
+  [[nodiscard]] Index begin(std::size_t place, bool is_fast);
+  [[nodiscard]] Step after(Index machine, std::size_t step, Event event);
+  [[nodiscard]] const HolderMachine& operator[](Index machine) const { return kept_[machine]; }
+
+ private:
+  void start(HolderMachine& machine, Instant now) const;
+  void talk(HolderMachine& machine, Instant now) const;
+  [[nodiscard]] Index keep(HolderMachine machine);
+
+  const HolderWorld& world_;
+  Kept<HolderMail>& mails_;
+  Kept<HolderMachine> kept_;
+  Kept<Step> steps_;
+  Table step_of_;
+};
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,315 @@
+#include "explore/holder_search.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/names.hpp"
+#include "explore/holder_prints.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+/// After so many steps no voter is bound by a promise any more.
+constexpr std::size_t steps_of_promise = 2;
+
+using HolderEvent = HolderMachines::Event;
+
+}  // namespace
+
+/// One first state for each combination of clocks. n1 has led for long, the last machine has all
+/// names, and the others wait for them.
+HolderSearch::HolderSearch(const HolderWorld& world) : world_(world), machines_(world, mails_) {
+  for (std::size_t clocks = 0; clocks < std::size_t{1} << world.machines; ++clocks) {
+    State first{.promise = world.was_longer ? Promise::is_long : Promise::is_short};
+    for (std::size_t place = 0; place < world.machines; ++place) {
+      first.machines.at(place) = machines_.begin(place, (clocks >> place & 1U) != 0);
+    }
+    lead(first, 0);
+    const std::size_t wait = 2 * steps_of_promise * (world.was_longer ? 2 : 1) + 1;
+    while (first.step < wait) pass(first, true);
+    first.mail.fill(none);
+    for (std::size_t place = world.machines; place-- > 0;) {
+      move_machine(first, place, {HolderEvent::Kind::ask, first.term});
+      while (first.mail.front() != none) read(first, std::exchange(first.mail.front(), none));
+    }
+    first.left = world.limits;
+    add(first);
+  }
+}
+
+void HolderSearch::run(std::size_t states_max) {
+  while (next_ < states_.size() && states_.size() < states_max && !violation_) go_on_from(next_++);
+}
+
+void HolderSearch::go_on_from(Index index) {
+  using Kind = Move::Kind;
+  const State state = states_[index];
+  const HolderTally& left = state.left;
+  const bool is_led = state.allocator != none;
+  if (left.time > 0) {
+    try_move(index, Kind::time);
+    if (is_led) try_move(index, Kind::time_and_promises);
+  }
+  for (std::size_t i = 0; i < mail_max && state.mail.at(i) != none; ++i) {
+    try_move(index, Kind::read, 0, i);
+    if (left.repeats > 0) try_move(index, Kind::read_and_repeat, 0, i);
+  }
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    const HolderMachine& machine = machines_[state.machines.at(place)];
+    const bool is_up = machine.agent.has_value();
+    const bool may_ask = is_up && left.questions > 0;
+    if (may_ask && is_led) try_move(index, Kind::ask, place);
+    if (may_ask && state.old_ledger != none) try_move(index, Kind::ask_old, place);
+    if (is_up && !is_led && state.are_free && left.elections > 0) {
+      try_move(index, Kind::lead, place);
+    }
+    if (is_up && left.crashes > 0) try_move(index, Kind::crash, place);
+    if (left.machines > 0) try_move(index, Kind::die, place);
+    if (!is_up) try_move(index, Kind::start, place);
+    for (std::size_t name = 0; name < world_.names; ++name) {
+      if (!machine.runs(name)) continue;
+      if (is_up && !machine.is_linked.at(name)) try_move(index, Kind::link, place, name);
+      if (left.ends > 0) try_move(index, Kind::end, place, name);
+    }
+  }
+  if (is_led && state.promise == Promise::is_long) try_move(index, Kind::want_shorter);
+  if (is_led && may_get_shorter(state)) try_move(index, Kind::get_shorter);
+  if (is_led && left.handovers > 0) try_move(index, Kind::hand_over);
+  if (!is_led && state.can_prove && !state.are_free) try_move(index, Kind::prove_death);
+}
+
+void HolderSearch::try_move(Index index, Move::Kind kind, std::size_t place, std::size_t detail) {
+  if (violation_) return;
+  State next = states_[index];
+  next.parent = index;
+  next.move = {kind, static_cast<std::uint8_t>(place), static_cast<std::uint8_t>(detail)};
+  make(next, next.move);
+  tidy(next);
+  add(next);
+}
+
+void HolderSearch::make(State& state, Move move) {
+  HolderTally& left = state.left;
+  switch (move.kind) {
+    case Move::Kind::begin:
+      return;
+    case Move::Kind::time:
+    case Move::Kind::time_and_promises:
+      --left.time;
+      return pass(state, move.kind == Move::Kind::time_and_promises);
+    case Move::Kind::read:
+      return read(state, std::exchange(state.mail.at(move.detail), none));
+    case Move::Kind::read_and_repeat:
+      --left.repeats;
+      return read(state, state.mail.at(move.detail));
+    case Move::Kind::ask:
+      --left.questions;
+      return move_machine(state, move.place, {HolderEvent::Kind::ask, state.term});
+    case Move::Kind::ask_old:
+      --left.questions;
+      return move_machine(state, move.place, {HolderEvent::Kind::ask, state.old_term});
+    case Move::Kind::lead:
+      --left.elections;
+      return lead(state, move.place);
+    case Move::Kind::crash:
+      --left.crashes;
+      return crash(state, move.place, false);
+    case Move::Kind::die:
+      --left.machines;
+      return crash(state, move.place, true);
+    case Move::Kind::start:
+      return move_machine(state, move.place, {HolderEvent::Kind::start});
+    case Move::Kind::link:
+      return move_machine(state, move.place, {HolderEvent::Kind::link, move.detail});
+    case Move::Kind::end:
+      --left.ends;
+      return move_machine(state, move.place, {HolderEvent::Kind::end, move.detail});
+    case Move::Kind::want_shorter: {
+      names::NameAllocator allocator = ledgers_[state.allocator];
+      static_cast<void>(allocator.next_promise(now_at(state, state.goose), holder_promise));
+      const std::uint64_t print = print_of(allocator);
+      state.allocator = ledgers_.keep(std::move(allocator), print);
+      state.promise = Promise::gets_shorter;
+      return;
+    }
+    case Move::Kind::get_shorter:
+      state.promise = Promise::is_short;
+      return;
+    case Move::Kind::hand_over:
+      --left.handovers;
+      end_tenure(state);
+      state.are_free = true;
+      return;
+    case Move::Kind::prove_death:
+      state.are_free = true;
+      return;
+  }
+  std::unreachable();
+}
+
+/// Gives the event to the machine. If a command starts by that, its token must be higher than all
+/// before it.
+void HolderSearch::move_machine(State& state, std::size_t place, HolderEvent event) {
+  Index& index = state.machines.at(place);
+  const HolderMachine& before = machines_[index];
+  const HolderMachines::Step step = machines_.after(index, state.step, event);
+  index = step.next;
+  if (step.question != none) post(state, step.question);
+  const HolderMachine& after = machines_[index];
+  for (std::size_t name = 0; name < world_.names; ++name) {
+    const auto token = after.runners.at(name).token();
+    if (!after.runs(name) || (before.runs(name) && before.runners.at(name).token() == token)) {
+      continue;
+    }
+    std::uint32_t& highest = state.tokens.at(name);
+    const auto number = static_cast<std::uint32_t>(token->value);
+    if (number <= highest) {
+      violate("token",
+              "the token of " + holder_name(name) + " is " + std::to_string(number) + " after " +
+                  std::to_string(highest),
+              state);
+    }
+    highest = std::max(highest, number);
+  }
+}
+
+/// Half a promise passes. `renews`: then the goose reaches a majority.
+void HolderSearch::pass(State& state, bool renews) {
+  ++state.step;
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    move_machine(state, place, {HolderEvent::Kind::time});
+  }
+  if (state.step >= state.renewed + steps_of_promise) state.are_free = true;
+  if (state.allocator == none) return;
+  if (now_at(state, state.goose) >= authority(state, false).lease_end) {
+    if (world_.hears_the_old) {
+      state.old_ledger = state.allocator;
+      state.old_goose = state.goose;
+      state.old_term = state.term;
+    }
+    return end_tenure(state);
+  }
+  if (renews) {
+    state.renewed = state.step;
+    state.are_free = false;
+  }
+  step_ledger(state, none, false);
+}
+
+void HolderSearch::read(State& state, Index index) {
+  const HolderMail& mail = mails_[index];
+  if (std::holds_alternative<names::RenewResponse>(mail.content)) {
+    const bool is_up = machines_[state.machines.at(mail.node)].agent.has_value();
+    if (is_up) move_machine(state, mail.node, {HolderEvent::Kind::read, index});
+    return;
+  }
+  if (state.allocator != none) step_ledger(state, index, false);
+  if (state.old_ledger != none) step_ledger(state, index, true);
+}
+
+/// The goose reads a question, or only looks at the time. Its answers are sent. Each step of a
+/// Ledger is computed only once.
+void HolderSearch::step_ledger(State& state, Index question, bool is_old) {
+  Index& kept = is_old ? state.old_ledger : state.allocator;
+  const std::uint8_t goose = is_old ? state.old_goose : state.goose;
+  const std::uint64_t key =
+      print_of(kept, question, is_old, machines_[state.machines.at(goose)].is_fast, state.step,
+               state.renewed, state.promise);
+  auto known = step_of_ledger_.find(key);
+  if (!known) {
+    known = static_cast<std::uint32_t>(ledger_steps_.size());
+    step_of_ledger_.add(key, *known);
+    ledger_steps_.push_back(computed(state, question, is_old));
+  }
+  const LedgerStep& step = ledger_steps_[*known];
+  kept = step.next;
+  for (const Index answer : step.answers) {
+    if (answer != none) post(state, answer);
+  }
+}
+
+HolderSearch::LedgerStep HolderSearch::computed(const State& state, Index question, bool is_old) {
+  const Instant now = now_at(state, is_old ? state.old_goose : state.goose);
+  names::NameAllocator allocator = ledgers_[is_old ? state.old_ledger : state.allocator];
+  if (question != none) {
+    const HolderMail& mail = mails_[question];
+    const auto& asked = std::get<names::RenewRequest>(mail.content);
+    const Incarnation from{.id = id_of(mail.node, 0), .starts = asked.number >> 32U};
+    allocator.on_request(now, from, asked, names::Transport::own_frame);
+  }
+  LedgerStep step;
+  std::size_t count = 0;
+  for (auto& [to, answer] : allocator.effects(now, authority(state, is_old)).answers) {
+    HolderMail mail{static_cast<std::uint8_t>(place_of(to.id)), state.step, std::move(answer)};
+    const std::uint64_t print = print_of(mail);
+    step.answers.at(count++) = mails_.keep(std::move(mail), print);
+  }
+  const std::uint64_t print = print_of(allocator);
+  step.next = ledgers_.keep(std::move(allocator), print);
+  return step;
+}
+
+void HolderSearch::lead(State& state, std::size_t place) {
+  ++state.term;
+  state.goose = static_cast<std::uint8_t>(place);
+  state.renewed = state.step;
+  state.are_free = false;
+  state.can_prove = false;
+  // A new goose does not know what an operator wanted.
+  if (state.promise == Promise::gets_shorter) state.promise = Promise::is_long;
+  const Tenure tenure{.who = {}, .term = Term{state.term}, .token = Token{state.term}};
+  names::NameAllocator allocator{tenure, authority(state, false).promise, now_at(state, place)};
+  const std::uint64_t print = print_of(allocator);
+  state.allocator = ledgers_.keep(std::move(allocator), print);
+}
+
+void HolderSearch::end_tenure(State& state) { state.allocator = none; }
+
+void HolderSearch::crash(State& state, std::size_t place, bool whole_machine) {
+  move_machine(state, place, {whole_machine ? HolderEvent::Kind::die : HolderEvent::Kind::crash});
+  if (state.goose != place) return;
+  end_tenure(state);
+  state.can_prove = !whole_machine;
+}
+
+/// A message that finds no place is lost.
+void HolderSearch::post(State& state, Index mail) {
+  if (std::ranges::find(state.mail, mail) != state.mail.end()) return;
+  const auto place = std::ranges::find(state.mail, none);
+  if (place != state.mail.end()) *place = mail;
+}
+
+/// Drops the messages that can have no effect any more, so that more states are alike.
+void HolderSearch::tidy(State& state) const {
+  const std::size_t oldest = 2 * steps_of_promise * (world_.was_longer ? 2 : 1);
+  for (Index& index : state.mail) {
+    if (index == none) continue;
+    const HolderMail& mail = mails_[index];
+    const auto* const question = std::get_if<names::RenewRequest>(&mail.content);
+    const bool is_for_nobody = question != nullptr && !world_.hears_the_old &&
+                               (state.allocator == none || question->term.value != state.term);
+    if (is_for_nobody || state.step >= mail.step + oldest) index = none;
+  }
+  std::ranges::sort(state.mail);
+}
+
+Instant HolderSearch::now_at(const State& state, std::size_t place) const {
+  return clock_at(machines_[state.machines.at(place)].is_fast, state.step);
+}
+
+names::GrantAuthority HolderSearch::authority(const State& state, bool is_old) const {
+  const bool is_fast = machines_[state.machines.at(state.goose)].is_fast;
+  const Instant lease_end = clock_at(is_fast, state.renewed) + minus_clock_drift(holder_promise);
+  return {.lease_end = is_old ? Instant{} : lease_end,
+          .promise = holder_promise * (state.promise == Promise::is_short ? 1 : 2),
+          .version = 1};
+}
+
+bool HolderSearch::may_get_shorter(const State& state) const {
+  if (state.promise != Promise::gets_shorter) return false;
+  names::NameAllocator allocator = ledgers_[state.allocator];
+  return allocator.next_promise(now_at(state, state.goose), holder_promise).has_value();
+}
+
+}  // namespace duckduckgoose::sim

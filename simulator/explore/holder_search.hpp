@@ -1,0 +1,136 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/violation.hpp"
+#include "explore/holder_machine.hpp"
+#include "explore/holder_world.hpp"
+#include "explore/table.hpp"
+#include "names/name_allocator.hpp"
+
+namespace duckduckgoose::sim {
+
+/// Goes through all that can happen between a goose that gives names away, the nodes that ask for
+/// them, and their commands. In each state a name has one holder at most, and its tokens grow. And
+/// if the faults stopped there, each name would soon have a holder.
+class HolderSearch {
+ public:
+  explicit HolderSearch(const HolderWorld& world);
+
+  /// Until it has seen all states, or some `states_max` of them, or one that breaks an invariant.
+  void run(std::size_t states_max);
+
+  [[nodiscard]] bool has_seen_all() const { return next_ == states_.size(); }
+  [[nodiscard]] std::size_t states() const { return states_.size(); }
+  /// The number of events that led to the last state.
+  [[nodiscard]] std::size_t depth() const { return path_to_last().size() - 1; }
+  [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
+  /// The events that lead to the last state, a line each.
+  [[nodiscard]] std::string story() const;
+
+ private:
+  using Index = HolderMachines::Index;
+  static constexpr Index none = HolderMachines::none;
+  static constexpr std::size_t machines_max = 3;
+  static constexpr std::size_t mail_max = 4;  ///< More messages are lost.
+
+  /// An event. `place` is a machine; `detail` is a name, or the place of a message.
+  struct Move {
+    enum class Kind : std::uint8_t {
+      begin,
+      time,
+      time_and_promises,
+      read,
+      read_and_repeat,
+      ask,
+      ask_old,
+      lead,
+      crash,
+      die,
+      start,
+      link,
+      end,
+      want_shorter,
+      get_shorter,
+      hand_over,
+      prove_death
+    };
+    Kind kind = Kind::begin;
+    std::uint8_t place = 0;
+    std::uint8_t detail = 0;
+  };
+
+  /// The promise of the configuration, which an operator may make shorter.
+  enum class Promise : std::uint8_t { is_short, gets_shorter, is_long };
+
+  struct State {
+    std::array<Index, machines_max> machines{};
+    std::array<Index, mail_max> mail{none, none, none, none};  ///< Ascending.
+    Index allocator = none;                                    ///< None: there is no goose.
+    Index old_ledger = none;  ///< Of a goose that does not know yet that its lease is over.
+    std::array<std::uint32_t, holder_names_max> tokens{};  ///< The highest that have started.
+    HolderTally left{};
+    std::uint8_t step = 0;
+    std::uint8_t term = 0;
+    std::uint8_t goose = 0;      ///< The present one, or else the last one.
+    std::uint8_t old_goose = 0;  ///< The one with `old_ledger` ...
+    std::uint8_t old_term = 0;   ///< ... and its term.
+    std::uint8_t renewed = 0;    ///< The step in which the voters have promised last.
+    bool are_free = true;        ///< The voters are bound no more.
+    bool can_prove = false;      ///< The process of the last goose is dead.
+    Promise promise = Promise::is_short;
+    Move move{};
+    Index parent = 0;
+  };
+
+  struct LedgerStep {
+    Index next = none;
+    std::array<Index, machines_max> answers{none, none, none};
+  };
+
+  void go_on_from(Index index);
+  void try_move(Index index, Move::Kind kind, std::size_t place = 0, std::size_t detail = 0);
+  void make(State& state, Move move);
+  void move_machine(State& state, std::size_t place, HolderMachines::Event event);
+  void pass(State& state, bool renews);
+  void read(State& state, Index mail);
+  void step_ledger(State& state, Index question, bool is_old);
+  [[nodiscard]] LedgerStep computed(const State& state, Index question, bool is_old);
+  void lead(State& state, std::size_t place);
+  void end_tenure(State& state);
+  void crash(State& state, std::size_t place, bool whole_machine);
+  static void post(State& state, Index mail);
+  void tidy(State& state) const;
+
+  [[nodiscard]] Instant now_at(const State& state, std::size_t place) const;
+  [[nodiscard]] names::GrantAuthority authority(const State& state, bool is_old) const;
+  [[nodiscard]] bool may_get_shorter(const State& state) const;
+  [[nodiscard]] bool are_all_held(const State& state) const;
+  void check(const State& state);
+  void check_that_names_get_holders(State state);
+  void violate(std::string invariant, std::string what, const State& state);
+  void add(const State& state);
+  [[nodiscard]] static std::uint64_t print_of_state(const State& state);
+  [[nodiscard]] std::vector<Index> path_to_last() const;
+  [[nodiscard]] std::string text_of(const State& state) const;
+
+  const HolderWorld& world_;
+  Kept<HolderMail> mails_;
+  HolderMachines machines_;
+  Kept<names::NameAllocator> ledgers_;
+  std::deque<LedgerStep> ledger_steps_;
+  Table step_of_ledger_;
+  std::deque<State> states_;
+  Table seen_;
+  Table hopeful_;   ///< States from which all names get holders.
+  Index next_ = 0;  ///< The first state whose moves were not tried.
+  std::optional<Violation> violation_;
+};
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "raft/lease.hpp"
+
+namespace duckduckgoose::sim {
+
+/// How often each thing may still happen in a world of holders.
+struct HolderTally {
+  std::uint8_t time = 0;       ///< Steps of half a promise.
+  std::uint8_t questions = 0;  ///< A node asks the goose.
+  std::uint8_t repeats = 0;    ///< A message arrives, and comes again later.
+  std::uint8_t elections = 0;
+  std::uint8_t crashes = 0;   ///< Of a node: its commands go on.
+  std::uint8_t machines = 0;  ///< A machine dies, with its commands.
+  std::uint8_t ends = 0;      ///< A command ends by itself.
+  std::uint8_t handovers = 0;
+  bool operator==(const HolderTally&) const = default;
+};
+
+/// A few machines that want the same names, and the limits of a search through all that can happen
+/// to them. Their clocks are as wrong as the rules allow, in each combination. The election itself
+/// is given: there is one goose in a term, and the next one comes when the voters are free.
+struct HolderWorld {
+  std::string_view name{};
+  std::size_t machines = 2;
+  std::size_t names = 1;
+  HolderTally limits{};
+  bool was_longer = false;     ///< The promise gets shorter by half.
+  bool hears_the_old = false;  ///< A goose whose lease is over may still read questions.
+};
+[[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
+
+/// Time passes in steps of half a promise, by the fastest clock. After four of them a grant is over
+/// by the fastest clock, and by the slowest one a grant is over that was counted as N2 demands.
+inline constexpr Duration holder_promise = std::chrono::milliseconds{1010};
+inline constexpr Duration fast_step = holder_promise / 2;
+inline constexpr Duration slow_step = fast_step * 99 / 101;
+static_assert(4 * slow_step >= minus_clock_drift(2 * holder_promise));
+static_assert(4 * slow_step < 2 * holder_promise, "who ignores the drift is found out");
+
+}  // namespace duckduckgoose::sim

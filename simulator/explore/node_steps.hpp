@@ -1,0 +1,102 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/violation.hpp"
+#include "explore/fingerprint.hpp"
+#include "explore/inboxes.hpp"
+#include "explore/small_world.hpp"
+#include "explore/table.hpp"
+#include "raft/raft.hpp"
+
+namespace duckduckgoose::sim {
+
+/// An event in the life of one node.
+struct Move {
+  enum class Kind : std::uint8_t { deliver, tick, time, restart, hand_over, hold, edit };
+  Kind kind = Kind::time;
+  /// deliver: the message; hand_over: the place of the successor; edit: which one of the world.
+  std::uint32_t detail = 0;
+};
+
+/// All states of single nodes that a search has reached, and the result of each move in each of
+/// them. The world has thousands of times more states than the nodes, because they are combined in
+/// so many ways. So the core has to compute each step only once.
+class NodeSteps {
+ public:
+  using NodeIndex = std::uint32_t;
+
+  /// The part of a node's state that the invariants are about.
+  struct View {
+    std::uint8_t leads_in = 0;  ///< The term in which it leads with a valid lease; 0: it does not.
+    bool holds = false;         ///< A hold that it gave is not over.
+    bool held_before_restart = false;  ///< ... and its present process did not give it.
+  };
+  struct Sent {
+    std::uint8_t to = 0;
+    Inboxes::MessageIndex message = 0;
+  };
+  struct Step {
+    NodeIndex next = 0;
+    std::vector<Sent> sent{};
+    bool campaigns = false;  ///< The node asks for pre-votes, or leads alone.
+    std::optional<Violation> violation{};
+  };
+
+  /// Both must live on.
+  NodeSteps(const SmallWorld& world, Inboxes& inboxes, std::vector<Renaming> renamings);
+
+  /// A process that has just got the first configuration, and is linked to all others.
+  NodeIndex start(std::size_t place);
+
+  /// Null if the move changes nothing and sends nothing.
+  [[nodiscard]] const Step* step(NodeIndex node, Move move);
+
+  [[nodiscard]] const Raft& core(NodeIndex node) const { return nodes_[node].core; }
+  [[nodiscard]] View view(NodeIndex node) const { return views_[node]; }
+  /// Under the nth renaming.
+  [[nodiscard]] std::uint64_t fingerprint_of(NodeIndex node, std::size_t renaming) const {
+    return prints_[node * renamings_.size() + renaming];
+  }
+
+  /// Describes a move to people.
+  [[nodiscard]] std::string text_of(Move move) const;
+
+  static constexpr std::size_t terms_max = 8;
+
+ private:
+  struct Node {
+    Raft core;
+    Instant now;
+    Instant held_until{};
+    std::uint64_t held_in_start = 0;  ///< The number of the start in which that hold was given.
+    /// The node that got its vote in each term, as its messages say: the place plus 1, or 0.
+    std::array<std::uint8_t, terms_max> votes{};
+  };
+
+  [[nodiscard]] Step computed(NodeIndex index, Move move);
+  void restart(Node& node, Step& step);
+  void give(Node& node, const Event& event, Step& step);
+  void send(Node& node, Message message, std::size_t to, Step& step);
+  static void check_vote(Node& node, const Message& message, Step& step);
+  NodeIndex keep(Node node);
+  [[nodiscard]] static std::uint64_t print_of(const Node& node, const Renaming& names);
+
+  const SmallWorld& world_;
+  Inboxes& inboxes_;
+  std::vector<Renaming> renamings_;
+  std::deque<Node> nodes_;
+  std::vector<View> views_;
+  std::vector<std::uint64_t> prints_;  ///< One for each renaming of each node.
+  Table node_of_;
+  std::deque<Step> steps_;
+  Table step_of_;
+};
+
+}  // namespace duckduckgoose::sim

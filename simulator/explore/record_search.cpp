@@ -1,0 +1,360 @@
+#include "explore/record_search.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/names.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+/// After the faults have stopped, a command runs after so many steps of half a promise, for each
+/// promise in the longest wait.
+constexpr int steps_to_command = 3;
+/// A machine reads and writes so often in one step.
+constexpr int rounds = 4;
+
+std::string name_of_runner(std::size_t place, std::size_t start) {
+  return name_of(id_of(place, 0)) + "." + std::to_string(start);
+}
+
+void replace(RecordState& state, elector::ReadResult read_result) {
+  state.before = std::exchange(state.store, std::move(read_result));
+}
+
+void replace(RecordState& state, const elector::LeaseRecord& record) {
+  replace(state, {.version = std::to_string(record.nonce), .record = record});
+}
+
+/// Somebody changes one word of the record.
+bool edit(RecordState& state, std::string elector::LeaseRecord::* word, std::string value) {
+  if (!state.store.record || state.store.record->holder.empty()) return false;
+  elector::LeaseRecord record = *state.store.record;
+  record.*word = std::move(value);
+  record.nonce = ++state.nonce;
+  replace(state, record);
+  return true;
+}
+
+/// Meanwhile the store was off. Each machine without a turn has read the present record before:
+/// otherwise it cannot know that the backup is older, and two commands may run.
+bool restore(RecordState& state) {
+  bool all_know = true;
+  for (std::size_t place = 0; place < state.machines.size(); ++place) {
+    const RecordMachine& it = state.machines[place];
+    all_know = all_know && (state.runs(place) || (it.claim && it.claim->seen() == state.store));
+  }
+  if (!all_know || state.store.version == state.backup->version) return false;
+  state.writes.clear();
+  replace(state, *std::exchange(state.backup, std::nullopt));
+  return true;
+}
+
+}  // namespace
+
+/// One first state for each combination of clocks.
+RecordSearch::RecordSearch(const RecordWorld& world) : world_(world) {
+  for (std::size_t clocks = 0; clocks < std::size_t{1} << world.waits.size(); ++clocks) {
+    RecordState first{.left = world.limits, .nonce = 1, .token = Token{1}};
+    replace(first, elector::LeaseRecord{.token = first.token, .nonce = first.nonce});
+    for (std::size_t place = 0; place < world.waits.size(); ++place) {
+      first.machines.push_back({.is_fast = (clocks >> place & 1U) != 0});
+      static_cast<void>(make(first, Move::Kind::start, place));
+    }
+    moves_.push_back({.place = static_cast<std::uint8_t>(clocks)});
+    next_.push_back({static_cast<Index>(clocks), std::move(first)});
+  }
+}
+
+void RecordSearch::run(std::size_t states_max) {
+  while (!next_.empty() && moves_.size() < states_max && !violation_) {
+    const Next from = std::move(next_.front());
+    next_.pop_front();
+    go_on_from(from);
+  }
+}
+
+void RecordSearch::go_on_from(const Next& from) {
+  using Kind = Move::Kind;
+  const RecordState& state = from.state;
+  const RecordTally& left = state.left;
+  const bool is_there = !state.store.version.empty();
+  try_move(from, Kind::time);
+  if (left.requests > 0 && is_there) try_move(from, Kind::ask);
+  if (left.edits > 0 && is_there) try_move(from, Kind::clear);
+  if (left.deletions > 0 && is_there) try_move(from, Kind::drop);
+  if (left.backups > 0 && is_there) try_move(from, Kind::back_up);
+  if (state.backup) try_move(from, Kind::restore);
+  for (std::size_t i = 0; i < state.writes.size(); ++i) {
+    try_move(from, Kind::lose, i);
+    if (state.writes[i].swap.version != state.store.version) continue;
+    try_move(from, Kind::arrive, i);
+    if (world_.repeats) try_move(from, Kind::arrive_and_repeat, i);
+  }
+  for (std::size_t place = 0; place < state.machines.size(); ++place) {
+    const RecordMachine& machine = state.machines[place];
+    const bool has_room = state.writes.size() < world_.writes_max;
+    if (has_room) try_move(from, Kind::free_for_dead, place);
+    if (!machine.claim) {
+      try_move(from, Kind::start, place);
+      continue;
+    }
+    const std::optional<elector::ReadResult>& seen = machine.claim->seen();
+    if (!seen || seen->version != state.store.version) try_move(from, Kind::read, place);
+    if (world_.shows_old && seen != state.before) try_move(from, Kind::read_old, place);
+    if (seen && has_room) try_move(from, Kind::write, place);
+    if (machine.claim->until()) try_move(from, Kind::end, place);
+    if (machine.claim->until() && left.handovers > 0) try_move(from, Kind::look, place);
+    if (left.stops > 0) try_move(from, Kind::stop, place);
+    if (left.crashes > 0) try_move(from, Kind::crash, place);
+  }
+}
+
+void RecordSearch::try_move(const Next& from, Move::Kind kind, std::size_t place) {
+  if (violation_) return;
+  RecordState state = from.state;
+  if (!make(state, kind, place)) return;
+  std::erase_if(state.writes,
+                [&state](const RecordWrite& it) { return !state.may_have(it.swap.version); });
+  check(state);
+  const std::uint64_t print = print_of(state);
+  if (!seen_.add(print, 0) && !violation_) return;
+  const bool is_at_store = kind == Move::Kind::arrive || kind == Move::Kind::arrive_and_repeat ||
+                           kind == Move::Kind::lose;
+  const std::size_t who = is_at_store ? from.state.writes[place].from : place;
+  moves_.push_back({kind, static_cast<std::uint8_t>(who), from.index});
+  // If no command ever runs again after one state, it is so after all that follow.
+  constexpr std::uint64_t one_in = 8;
+  for (std::size_t off = 0; off <= state.machines.size() && print % one_in == 0; ++off) {
+    check_that_a_command_runs(state, off);
+  }
+  next_.push_back({static_cast<Index>(moves_.size() - 1), std::move(state)});
+}
+
+/// False: nothing follows from this.
+bool RecordSearch::make(RecordState& state, Move::Kind kind, std::size_t place) {
+  RecordTally& left = state.left;
+  switch (kind) {
+    case Move::Kind::begin:
+      return false;
+    case Move::Kind::time:
+      ++state.step;
+      return true;
+    case Move::Kind::arrive_and_repeat:
+      replace(state, state.writes[place].swap.record);
+      return true;
+    case Move::Kind::arrive:
+      replace(state, state.writes[place].swap.record);
+      [[fallthrough]];
+    case Move::Kind::lose:
+      state.writes.erase(state.writes.begin() + static_cast<std::ptrdiff_t>(place));
+      return true;
+    case Move::Kind::ask:
+      --left.requests;
+      return edit(state, &elector::LeaseRecord::asks, std::string{elector::anybody});
+    case Move::Kind::clear:
+      --left.edits;
+      return edit(state, &elector::LeaseRecord::holder, "");
+    case Move::Kind::drop:
+      --left.deletions;
+      replace(state, elector::ReadResult{});
+      return true;
+    case Move::Kind::back_up:
+      --left.backups;
+      state.backup = state.store;
+      return true;
+    case Move::Kind::restore:
+      return restore(state);
+    default:
+      return make_at(state, kind, place);
+  }
+}
+
+bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t place) {
+  RecordTally& left = state.left;
+  RecordMachine& machine = state.machines[place];
+  const Instant now = state.now(place);
+  switch (kind) {
+    case Move::Kind::read:
+      read(state, place, state.store);
+      return true;
+    case Move::Kind::read_old:
+      read(state, place, state.before);
+      return true;
+    case Move::Kind::write:
+      return write(state, place, *machine.claim);
+    case Move::Kind::end:
+      machine.claim->turn_is_over("ended");
+      return true;
+    case Move::Kind::look:
+      --left.handovers;
+      machine.claim->seeks_heir(machine.claim->sought_heir().empty() ? elector::anybody : "");
+      return true;
+    case Move::Kind::stop:
+      --left.stops;
+      machine.claim->wants(!machine.claim->wants());
+      return true;
+    case Move::Kind::crash:
+      --left.crashes;
+      machine.orphan_until =
+          std::max(machine.orphan_until, machine.claim->until().value_or(Instant{}));
+      machine.claim.reset();
+      return true;
+    case Move::Kind::start: {
+      // While a command of the last start lives, the next start does not know about it.
+      const bool is_clean = machine.starts > 0 && now >= machine.orphan_until;
+      const std::string former = is_clean ? name_of_runner(place, machine.starts) : "";
+      machine.claim.emplace(elector::LeaseElector::Settings{
+          .me = name_of_runner(place, ++machine.starts), .former = former, .wait = wait_of(place)});
+      return true;
+    }
+    case Move::Kind::free_for_dead: {
+      if (!state.store.record || now < machine.orphan_until) return false;
+      const std::string& holder = state.store.record->holder;
+      const bool is_living = machine.claim && holder == name_of_runner(place, machine.starts);
+      if (is_living || elector::machine_of(holder) != name_of(id_of(place, 0))) return false;
+      elector::LeaseElector claim{{.me = holder, .wait = wait_of(place)}};
+      claim.wants(false);
+      claim.turn_is_over("died");
+      claim.read(now, state.store);
+      return write(state, place, claim);
+    }
+    default:
+      return false;
+  }
+}
+
+void RecordSearch::read(RecordState& state, std::size_t place,
+                        const elector::ReadResult& read_result) {
+  elector::LeaseElector& claim = *state.machines[place].claim;
+  const bool had_turn = claim.until().has_value();
+  claim.read(state.now(place), read_result);
+  if (had_turn || !claim.until()) return;
+  if (claim.token() <= state.token) {
+    violate("token",
+            "the token of n" + std::to_string(place + 1) + " is " +
+                std::to_string(claim.token().value) + " after " + std::to_string(state.token.value),
+            state);
+  }
+  state.token = std::max(state.token, claim.token());
+}
+
+/// False: nothing is to be written, or it could replace nothing.
+bool RecordSearch::write(RecordState& state, std::size_t place, elector::LeaseElector& claim) {
+  const std::uint64_t nonce = state.nonce + 1;
+  auto swap = claim.write(state.now(place), Token{nonce}, nonce);
+  if (!swap || !state.may_have(swap->version)) return false;
+  state.nonce = nonce;
+  state.writes.push_back({*std::move(swap), static_cast<std::uint8_t>(place)});
+  return true;
+}
+
+void RecordSearch::check(const RecordState& state) {
+  std::string who;
+  int count = 0;
+  for (std::size_t place = 0; place < state.machines.size(); ++place) {
+    if (!state.runs(place)) continue;
+    who += (count++ == 0 ? "n" : " and n") + std::to_string(place + 1);
+  }
+  if (count > 1) violate("one holder", "the command runs on " + who, state);
+}
+
+/// From now on all works, but the machine `off` is dead. All that dead runners had started is dead.
+void RecordSearch::check_that_a_command_runs(RecordState state, std::size_t off) {
+  const auto arrive = [&state] {
+    replace(state, state.writes.back().swap.record);
+    state.writes.clear();
+  };
+  state.writes.clear();
+  for (RecordMachine& it : state.machines) it.orphan_until = Instant{};
+  for (int step = 0; !violation_; ++step, ++state.step) {
+    for (std::size_t place = 0; place < state.machines.size(); ++place) {
+      if (place == off) continue;
+      if (make_at(state, Move::Kind::free_for_dead, place)) arrive();
+      if (!state.machines[place].claim) static_cast<void>(make_at(state, Move::Kind::start, place));
+      elector::LeaseElector& claim = *state.machines[place].claim;
+      if (claim.until() && state.now(place) >= claim.until()) claim.turn_is_over("late");
+      claim.wants(true);
+      for (int round = 0; round < rounds; ++round) {
+        read(state, place, state.store);
+        if (!write(state, place, claim)) break;
+        arrive();
+      }
+      if (claim.until()) return;
+    }
+    if (step > steps_to_command * std::ranges::max(world_.waits)) {
+      return violate("vacant", "no command runs any more", state);
+    }
+  }
+}
+
+void RecordSearch::violate(std::string invariant, std::string what, const RecordState& state) {
+  if (violation_) return;
+  violation_ = Violation{std::move(invariant), std::move(what), TrueTime{state.step * fast_step}};
+}
+
+std::vector<RecordSearch::Index> RecordSearch::path_to_last() const {
+  std::vector<Index> path{static_cast<Index>(moves_.size() - 1)};
+  while (moves_[path.back()].kind != Move::Kind::begin) path.push_back(moves_[path.back()].parent);
+  std::ranges::reverse(path);
+  return path;
+}
+
+std::string RecordSearch::story() const {
+  std::string text;
+  for (const Index index : path_to_last()) text += "  " + text_of(moves_[index]) + "\n";
+  return text;
+}
+
+std::string RecordSearch::text_of(const Move& move) const {
+  const std::string who = name_of(id_of(move.place, 0));
+  switch (move.kind) {
+    case Move::Kind::begin: {
+      std::string text = "the record is free. Clocks:";
+      for (std::size_t place = 0; place < world_.waits.size(); ++place) {
+        text += (move.place >> place & 1U) != 0 ? " fast" : " slow";
+      }
+      return text;
+    }
+    case Move::Kind::time:
+      return "half a promise passes";
+    case Move::Kind::read:
+      return who + " reads the record";
+    case Move::Kind::read_old:
+      return who + " reads the record before the present one";
+    case Move::Kind::write:
+      return who + " writes";
+    case Move::Kind::arrive:
+      return "the write of " + who + " arrives";
+    case Move::Kind::arrive_and_repeat:
+      return "the write of " + who + " arrives, and comes again later";
+    case Move::Kind::lose:
+      return "the write of " + who + " is lost";
+    case Move::Kind::end:
+      return "the command of " + who + " is dead";
+    case Move::Kind::look:
+      return who + " looks for an heir, or looks no more";
+    case Move::Kind::ask:
+      return "an operator asks for an heir";
+    case Move::Kind::stop:
+      return who + " does not want the record any more, or wants it again";
+    case Move::Kind::crash:
+      return "the runner of " + who + " dies";
+    case Move::Kind::start:
+      return "the runner of " + who + " starts again";
+    case Move::Kind::free_for_dead:
+      return "the keeper of " + who + " frees the record of a dead runner";
+    case Move::Kind::drop:
+      return "somebody deletes the record";
+    case Move::Kind::back_up:
+      return "somebody makes a backup";
+    case Move::Kind::restore:
+      return "the backup comes back";
+    case Move::Kind::clear:
+      return "somebody clears the holder";
+  }
+  std::unreachable();
+}
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/violation.hpp"
+#include "explore/holder_world.hpp"
+#include "explore/record_world.hpp"
+#include "explore/table.hpp"
+
+namespace duckduckgoose::sim {
+
+/// Goes through all that can happen between machines that share a record (elector::LeaseElector),
+/// and a store that loses writes, does them late and shows old records. In each state at most one
+/// command lives, and the tokens of commands grow. And if the faults stopped there, a command would
+/// soon run, also if one machine never came back.
+class RecordSearch {
+ public:
+  explicit RecordSearch(const RecordWorld& world);
+
+  /// Until it has seen all states, or some `states_max` of them, or one that breaks an invariant.
+  void run(std::size_t states_max);
+
+  [[nodiscard]] bool has_seen_all() const { return next_.empty(); }
+  [[nodiscard]] std::size_t states() const { return moves_.size(); }
+  /// The number of events that led to the last state.
+  [[nodiscard]] std::size_t depth() const { return path_to_last().size() - 1; }
+  [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
+  /// The events that lead to the last state, a line each.
+  [[nodiscard]] std::string story() const;
+
+ private:
+  using Index = std::uint32_t;
+
+  /// An event. `place` is a machine, or that of a write.
+  struct Move {
+    enum class Kind : std::uint8_t {
+      begin,
+      time,
+      read,
+      read_old,
+      write,
+      arrive,
+      arrive_and_repeat,
+      lose,
+      end,
+      look,
+      ask,
+      stop,
+      crash,
+      start,
+      free_for_dead,
+      drop,
+      back_up,
+      restore,
+      clear
+    };
+    Kind kind = Kind::begin;
+    std::uint8_t place = 0;
+    Index parent = 0;
+  };
+  struct Next {
+    Index index = 0;
+    RecordState state{};
+  };
+
+  void go_on_from(const Next& from);
+  void try_move(const Next& from, Move::Kind kind, std::size_t place = 0);
+  [[nodiscard]] bool make(RecordState& state, Move::Kind kind, std::size_t place);
+  [[nodiscard]] bool make_at(RecordState& state, Move::Kind kind, std::size_t place);
+  void read(RecordState& state, std::size_t place, const elector::ReadResult& read_result);
+  [[nodiscard]] static bool write(RecordState& state, std::size_t place,
+                                  elector::LeaseElector& claim);
+  [[nodiscard]] Duration wait_of(std::size_t place) const {
+    return world_.waits[place] * holder_promise;
+  }
+
+  void check(const RecordState& state);
+  void check_that_a_command_runs(RecordState state, std::size_t off);
+  void violate(std::string invariant, std::string what, const RecordState& state);
+  [[nodiscard]] std::vector<Index> path_to_last() const;
+  [[nodiscard]] std::string text_of(const Move& move) const;
+
+  const RecordWorld& world_;
+  std::vector<Move> moves_;  ///< By which each state was reached first.
+  std::deque<Next> next_;    ///< The states from which no move was tried.
+  Table seen_;
+  std::optional<Violation> violation_;
+};
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,149 @@
+#include "explore/record_world.hpp"
+
+#include <algorithm>
+
+#include "explore/holder_machine.hpp"
+#include "explore/holder_prints.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+/// A read may show a token that is lower than an earlier one. Otherwise no rule needs to know the
+/// highest one.
+bool may_go_back(const RecordState& state) {
+  return state.backup || state.left.backups + state.left.deletions > 0 || !state.store.record;
+}
+
+/// Numbers the tokens and nonces of a state anew, so that states which differ only in these are
+/// alike.
+class Numbers {
+ public:
+  explicit Numbers(const RecordState& state) {
+    tokens_.push_back(state.token);
+    for (const elector::ReadResult* it :
+         {&state.store, &state.before, state.backup ? &*state.backup : nullptr}) {
+      if (it == nullptr) continue;
+      if (it->record) tokens_.push_back(it->record->token);
+      nonces_.push_back(it->record ? it->record->nonce : 0);
+    }
+    for (const RecordWrite& it : state.writes) tokens_.push_back(it.swap.record.token);
+    for (const RecordMachine& it : state.machines) {
+      if (it.claim && it.claim->until()) tokens_.push_back(it.claim->token());
+      if (it.claim && may_go_back(state)) tokens_.push_back(std::get<top>(it.claim->state()));
+    }
+    std::ranges::sort(tokens_);
+    tokens_.erase(std::ranges::unique(tokens_).begin(), tokens_.end());
+    // Writes have no order. So they are sorted by what they say.
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> writes;
+    for (const RecordWrite& it : state.writes) {
+      const std::uint64_t replaces = it.swap.version.empty() ? 0 : std::stoull(it.swap.version);
+      writes.emplace_back(print(it.swap.record) ^ of(replaces), it.swap.record.nonce);
+    }
+    std::ranges::sort(writes);
+    for (const auto& [print, nonce] : writes) {
+      writes_.push_back(print);
+      nonces_.push_back(nonce);
+    }
+  }
+
+  [[nodiscard]] std::size_t of(Token token) const {
+    return static_cast<std::size_t>(std::ranges::lower_bound(tokens_, token) - tokens_.begin());
+  }
+  [[nodiscard]] std::size_t of(std::uint64_t nonce) const {
+    return static_cast<std::size_t>(std::ranges::find(nonces_, nonce) - nonces_.begin());
+  }
+  /// No read can show this nonce any more.
+  [[nodiscard]] bool is_gone(std::uint64_t nonce) const { return of(nonce) == nonces_.size(); }
+  [[nodiscard]] std::uint64_t print(const elector::LeaseRecord& it) const {
+    return print_of(it.holder, of(it.token), it.wait, it.asks, it.heir);
+  }
+  [[nodiscard]] const std::vector<std::uint64_t>& writes() const { return writes_; }
+
+ private:
+  static constexpr std::size_t top =
+      9;  ///< Where elector::LeaseElector::state() has the highest token.
+  std::vector<Token> tokens_;
+  std::vector<std::uint64_t> nonces_;
+  std::vector<std::uint64_t> writes_;
+};
+
+void add_claim(Hasher& print, const elector::LeaseElector& claim, const RecordState& state,
+               Instant now, const Numbers& number) {
+  const auto& [me, former, wants, sought_heir, asked, must_free, why, seen, since, top, write,
+               until, turn, is_late] = claim.state();
+  const auto left = [now](Instant at) { return std::max(at - now, Duration{0}); };
+  print.add(former, wants, sought_heir, number.of(asked), must_free, until.has_value());
+  if (until) print.add(left(*until), number.of(turn.token));
+  if (may_go_back(state)) print.add(number.of(top));
+  // What a machine has seen counts only as long as it can replace it.
+  const bool may_write = seen && state.may_have(seen->version);
+  print.add(may_write);
+  if (may_write) {
+    const Duration wait = seen->record ? seen->record->wait : Duration{0};
+    print.add(number.of(seen->record ? seen->record->nonce : 0), left(since + wait));
+  }
+  const bool gives = write && write->gives != elector::LeaseElector::Write::Gives::nothing;
+  const bool may_give = gives && !number.is_gone(write->record.nonce);
+  print.add(may_give ? left(write->sent + minus_clock_drift(write->record.wait)) : Duration{0});
+  print.add(may_write && write &&
+            write->sent == now);  // it does not write again before time passes
+}
+
+}  // namespace
+
+const std::vector<RecordWorld>& record_worlds() {
+  static const std::vector<RecordWorld> worlds{
+      {.name = "record", .limits = {.crashes = 1, .handovers = 1}},
+      {.name = "record_late", .writes_max = 3, .limits = {.stops = 1}, .shows_old = true},
+      {.name = "record_unlike", .waits = {1, 2}, .limits = {.handovers = 1}},
+      {.name = "record_requests", .limits = {.handovers = 1, .requests = 2}},
+      {.name = "record_crashes", .limits = {.crashes = 3}},
+      {.name = "record_deleted", .limits = {.crashes = 1, .deletions = 2}},
+      {.name = "record_restored", .limits = {.backups = 1}, .repeats = true},
+      {.name = "record_edited", .waits = {1, 2}, .limits = {.edits = 2}},
+      {.name = "record_three", .waits = {1, 1, 1}, .limits = {.crashes = 1, .handovers = 1}},
+      {.name = "record_three_deleted", .waits = {1, 1, 1}, .limits = {.deletions = 1}},
+  };
+  return worlds;
+}
+
+Instant RecordState::now(std::size_t place) const {
+  return clock_at(machines[place].is_fast, step);
+}
+
+bool RecordState::runs(std::size_t place) const {
+  const RecordMachine& it = machines[place];
+  const Instant until = it.claim ? it.claim->until().value_or(Instant{}) : Instant{};
+  return now(place) < std::max(until, it.orphan_until);
+}
+
+bool RecordState::may_have(const std::string& version) const {
+  const bool comes_again = std::ranges::any_of(writes, [&version](const RecordWrite& it) {
+    return version == std::to_string(it.swap.record.nonce);
+  });
+  return version == store.version || comes_again || (backup && version == backup->version) ||
+         (version.empty() && left.deletions > 0);
+}
+
+std::uint64_t print_of(const RecordState& state) {
+  const Numbers number{state};
+  const RecordTally& left = state.left;
+  Hasher print;
+  print.add(left.crashes, left.handovers, left.requests, left.stops, left.deletions, left.backups,
+            left.edits, number.of(state.token), number.writes(), state.backup.has_value());
+  for (const elector::ReadResult* it :
+       {&state.store, &state.before, state.backup ? &*state.backup : nullptr}) {
+    print.add(it != nullptr && it->record ? number.print(*it->record) : 0);
+  }
+  for (std::size_t place = 0; place < state.machines.size(); ++place) {
+    const RecordMachine& it = state.machines[place];
+    const Instant now = state.now(place);
+    print.add(it.is_fast, it.starts, std::max(it.orphan_until - now, Duration{0}),
+              it.claim.has_value());
+    if (it.claim) add_claim(print, *it.claim, state, now, number);
+  }
+  return print.value();
+}
+
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,166 @@
+#include "fake/addresses.hpp"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "fake/world.hpp"
+#include "os/vip/address_guard.hpp"
+#include "os/vip/arp_ndp_probe.hpp"
+#include "os/vip/connection_reset.hpp"
+#include "os/vip/virtual_address.hpp"
+
+namespace duckduckgoose::fake {
+
+namespace {
+
+/// A real kernel counts in whole seconds, and has mostly removed addresses so late.
+constexpr Duration late_max = std::chrono::milliseconds{1240};
+/// It was that late when no core woke up. Only a guard helps then.
+constexpr Duration late_max_if_guarded = std::chrono::seconds{4};
+
+}  // namespace
+
+void Addresses::tell(const Place& place) {
+  Address& it = all_[place];
+  const bool is_here = it.is_set && !it.is_closed && (it.is_open || !it.is_guarded);
+  const bool has_changed = std::exchange(it.is_here, is_here) != is_here;
+  if (has_changed && on_change) on_change(place.first, is_here);
+}
+
+void Addresses::keep(std::size_t machine, const std::string& address, Duration lifetime) {
+  const Place place{machine, address};
+  Address& it = all_[place];
+  world_.cancel(0, it.end);
+  const Duration late = world_.prng.up_to(it.is_guarded ? late_max_if_guarded : late_max);
+  it.end = world_.call_at(world_.now() + lifetime + late, 0,
+                          [this, machine, address] { remove(machine, address); });
+  it.is_set = true;
+  tell(place);
+}
+
+void Addresses::close(std::size_t machine, const std::string& address) {
+  all_[{machine, address}].is_closed = true;
+  tell({machine, address});
+}
+
+void Addresses::remove(std::size_t machine, const std::string& address) {
+  Address& it = all_[{machine, address}];
+  world_.cancel(0, it.end);
+  it.is_set = false;
+  it.is_closed = false;
+  tell({machine, address});
+}
+
+void Addresses::remove_all(std::size_t machine) {
+  for (const Place& it : all_ | std::views::keys) {
+    if (it.first != machine) continue;
+    remove(machine, it.second);
+    remove_guard(machine, it.second);
+  }
+}
+
+void Addresses::guard(std::size_t machine, const std::string& address) {
+  all_[{machine, address}].is_guarded = true;
+  open(machine, address, Duration{0});
+}
+
+void Addresses::open(std::size_t machine, const std::string& address, Duration time) {
+  Address& it = all_[{machine, address}];
+  world_.cancel(0, it.closes);
+  it.is_open = time > Duration{0};
+  if (it.is_open) {
+    it.closes = world_.call_at(world_.now() + time, 0,
+                               [this, machine, address] { open(machine, address, Duration{0}); });
+  }
+  tell({machine, address});
+}
+
+void Addresses::remove_guard(std::size_t machine, const std::string& address) {
+  all_[{machine, address}].is_guarded = false;
+  tell({machine, address});
+}
+
+bool Addresses::is_set(std::size_t machine, const std::string& address) const {
+  const auto its = all_.find({machine, address});
+  return its != all_.end() && its->second.is_set;
+}
+
+bool Addresses::is_guarded(std::size_t machine, const std::string& address) const {
+  const auto its = all_.find({machine, address});
+  return its != all_.end() && its->second.is_guarded;
+}
+
+bool Addresses::is_elsewhere(std::size_t machine, const std::string& address) const {
+  return std::ranges::any_of(all_, [&](const auto& it) {
+    return it.second.is_here && it.first.first != machine && it.first.second == address;
+  });
+}
+
+}  // namespace duckduckgoose::fake
+
+namespace duckduckgoose::os {
+
+using fake::World;
+
+namespace {
+
+fake::MachineIndex this_machine() { return World::the().machine_of(World::the().running()); }
+
+}  // namespace
+
+std::expected<void, std::string> keep_address(const VirtualAddress& address,
+                                              std::chrono::seconds lifetime) {
+  World::the().addresses.keep(this_machine(), address.text, lifetime);
+  return {};
+}
+
+std::expected<void, std::string> check_that_none_else_has_set(const VirtualAddress& /*address*/) {
+  return {};
+}
+
+bool is_set(const VirtualAddress& address) {
+  return World::the().addresses.is_set(this_machine(), address.text);
+}
+
+bool close_address(const VirtualAddress& address) {
+  World::the().addresses.close(this_machine(), address.text);
+  return true;
+}
+
+bool remove_address(const VirtualAddress& address) {
+  World::the().addresses.remove(this_machine(), address.text);
+  return true;
+}
+
+AddressGuard::AddressGuard(VirtualAddress address, Duration opens_for)
+    : address_{std::move(address)}, opens_for_{opens_for} {}
+bool AddressGuard::works_for(const VirtualAddress& /*address*/) { return true; }
+bool AddressGuard::set() const {
+  World::the().addresses.guard(this_machine(), address_.text);
+  return true;
+}
+bool AddressGuard::is_set() const {
+  return World::the().addresses.is_guarded(this_machine(), address_.text);
+}
+void AddressGuard::remove() const {
+  World::the().addresses.remove_guard(this_machine(), address_.text);
+}
+void AddressGuard::open() const {
+  World::the().addresses.open(this_machine(), address_.text, opens_for_);
+}
+
+void announce_address(const VirtualAddress& /*address*/) {}
+
+Reach reach_of(const VirtualAddress& /*address*/) { return Reach::network; }
+
+ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {}
+void ArpNdpProbe::ask() const {}
+std::optional<HardwareAddress> ArpNdpProbe::next() const {
+  const bool is_elsewhere = World::the().addresses.is_elsewhere(this_machine(), address_.text);
+  return is_elsewhere ? std::optional{HardwareAddress{}} : std::nullopt;
+}
+
+bool ConnectionReset::resume(Duration /*time*/) { return true; }
+
+}  // namespace duckduckgoose::os

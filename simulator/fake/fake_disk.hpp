@@ -1,0 +1,145 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/prng.hpp"
+#include "store/files.hpp"
+
+namespace duckduckgoose::store {
+
+/// A simulated disk that keeps only what a disk must keep. After a power cut, data that were not
+/// synced may be there, or missing, or there in part. A failed sync loses what it should have
+/// saved, and the next one reports success, as on Linux. The disk is a value, so copies are
+/// independent.
+class FakeDisk : public Files {
+ public:
+  /// The fault at one call, counted from 1.
+  struct Fault {
+    enum class How {
+      power_off,     ///< This call and all later ones do nothing.
+      error,         ///< The call reports an error, and has done nothing.
+      error_behind,  ///< The call reports an error, but has done its work.
+      short_write,   ///< A write writes half, which is no error. Other calls are as usual.
+      no_write,      ///< A write writes nothing, and returns 0. Other calls are as usual.
+    };
+    int call = 0;
+    How how = How::error;
+    std::errc error = std::errc::io_error;
+  };
+
+  FakeDisk();
+
+  void plan(Fault fault) { fault_ = fault; }
+  /// From now on only blocks that files give up are free.
+  void fill() { free_blocks_ = 0; }
+  [[nodiscard]] const std::vector<std::string>& calls() const { return calls_; }
+  [[nodiscard]] bool was_hit() const;  ///< The call that the fault is for was made.
+
+  /// The same disk for the next process, without a restart of the machine: handles, locks and the
+  /// fault are gone, and what was not synced is still unsynced.
+  [[nodiscard]] FakeDisk after_kill() const;
+
+  /// Every disk that a power cut at this point may leave.
+  [[nodiscard]] std::vector<FakeDisk> after_power_cut() const;
+
+  /// One of them.
+  [[nodiscard]] FakeDisk after_a_power_cut(Prng& prng) const;
+
+  /// Every disk that a power cut may leave if the disk does not write sectors as a whole: the
+  /// sector is a mixture of the old one and the new one. Empty if no sector was being written.
+  [[nodiscard]] std::vector<FakeDisk> after_torn_sector() const;
+
+  /// Each file and directory is as on the other disk, also what is not synced yet.
+  [[nodiscard]] bool has_same_files(const FakeDisk& other) const { return nodes_ == other.nodes_; }
+
+  /// The text of a file, for tests that damage it. The file must exist.
+  std::string& text_at(const std::string& path);
+  void remove_at(const std::string& path);
+  /// Copies a directory that has only files. The copy is on the disk at once.
+  void copy_directory(const std::string& from, const std::string& to);
+  [[nodiscard]] bool has(const std::string& path) const;
+
+  [[nodiscard]] Result<Handle> open_directory(const std::string& path) override;
+  [[nodiscard]] Result<void> make_directory(const std::string& path) override;
+  [[nodiscard]] Result<void> remove_directory(const std::string& path) override;
+  [[nodiscard]] Result<Handle> open(Handle directory, const std::string& name, Mode mode) override;
+  [[nodiscard]] Result<bool> lock(Handle handle) override;
+  [[nodiscard]] Result<std::size_t> read(Handle file, std::span<char> into) override;
+  [[nodiscard]] Result<std::size_t> write(Handle file, std::string_view text) override;
+  [[nodiscard]] Result<std::size_t> write_at(Handle file, std::size_t offset,
+                                             std::string_view text) override;
+  [[nodiscard]] Result<void> truncate(Handle file, std::size_t bytes) override;
+  [[nodiscard]] Result<void> sync(Handle handle) override;
+  [[nodiscard]] Result<void> sync_data(Handle file) override;
+  [[nodiscard]] Result<Status> status(Handle file) override;
+  [[nodiscard]] Result<Status> status(Handle directory, const std::string& name) override;
+  [[nodiscard]] Result<void> close(Handle handle) override;
+  [[nodiscard]] Result<void> rename(Handle directory, const std::string& from,
+                                    const std::string& to) override;
+  [[nodiscard]] Result<void> remove(Handle directory, const std::string& name) override;
+
+ private:
+  using Names = std::map<std::string, std::size_t>;
+
+  /// One change of a directory: a name that disappears, a name that appears, or both.
+  struct Change {
+    std::optional<std::string> gone{};
+    std::optional<std::pair<std::string, std::size_t>> come{};
+    bool lost = false;  ///< A sync has failed since then, and no later one saves this.
+
+    void apply(Names& names) const;
+    [[nodiscard]] bool touches(const Change& other) const;
+    bool operator==(const Change&) const = default;
+  };
+
+  struct Node {
+    bool directory = false;
+    std::string text{};     ///< What processes see.
+    std::string durable{};  ///< What is on the disk.
+    bool dirty = false;
+    bool rewritten = false;  ///< It was only changed by one write over a sector.
+    bool lost = false;
+    Names names{};
+    Names durable_names{};
+    std::vector<Change> pending{};
+    bool operator==(const Node&) const = default;
+  };
+
+  struct Open {
+    std::size_t node = 0;
+    std::size_t offset = 0;
+    bool locked = false;
+  };
+
+  template <class Action>
+  auto call(const std::string& name, Action action) -> decltype(action());
+
+  [[nodiscard]] bool is_faulty_now() const;  ///< This is the call that the fault is for.
+  Result<void> synced(const std::string& name, Handle handle);
+  [[nodiscard]] Status status_of(std::size_t node) const;
+  [[nodiscard]] std::string_view written_part(std::string_view text) const;
+  [[nodiscard]] bool make_room(const Node& file, std::size_t bytes);
+  void free_if_unused(std::size_t node);
+  [[nodiscard]] std::optional<std::size_t> find(const std::string& path) const;
+  [[nodiscard]] Handle opened(std::size_t node);
+  void change(std::size_t directory, Change change);
+  void fail_sync(std::size_t node);
+  void finish_sync(std::size_t node);
+  [[nodiscard]] bool is_named(std::size_t node) const;
+  [[nodiscard]] std::vector<Node> outcomes(const Node& node) const;
+  [[nodiscard]] static std::set<std::string> torn(const Node& node);
+
+  std::vector<Node> nodes_;
+  std::map<int, Open> open_;
+  int last_handle_ = 0;
+  std::optional<Fault> fault_;
+  bool off_ = false;
+  std::optional<std::size_t> free_blocks_;  ///< None: more than anybody needs.
+  std::vector<std::string> calls_;
+};
+
+}  // namespace duckduckgoose::store

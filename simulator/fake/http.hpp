@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "fake/world.hpp"
+#include "net/http.hpp"
+
+namespace duckduckgoose::fake {
+
+/// One HTTP request of a program that is no node.
+struct Question {
+  MachineIndex from = 0;
+  MachineIndex to = 0;
+  std::uint16_t port = 0;
+  net::Method method = net::Method::get;
+  std::string target = "/status";
+  std::string body{};
+};
+
+/// `done` is called once, by the world. None: refused, cut off, or no answer within `limit`.
+void ask(const Question& question, Duration limit,
+         std::function<void(std::optional<net::Response>)> done);
+
+}  // namespace duckduckgoose::fake

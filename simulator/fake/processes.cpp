@@ -1,0 +1,160 @@
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "fake/world.hpp"
+#include "os/process/change_hook.hpp"
+#include "os/process/containment.hpp"
+#include "os/process/inspector.hpp"
+#include "os/process/orphan_reaper.hpp"
+#include "os/process/watchdog_thread.hpp"
+
+/// The classes of os/ that start, watch and kill processes, for pretended machines. Their process
+/// ids are those of the World.
+namespace duckduckgoose::os {
+
+using fake::World;
+
+namespace {
+
+pid_t own_id() { return static_cast<pid_t>(World::the().running()); }
+
+/// The pause between two looks at processes that were killed.
+constexpr Duration poll_again_after = std::chrono::milliseconds{1};
+
+}  // namespace
+
+Containment::Containment(Level level, std::string run_id)
+    : level_{level}, run_id_{std::move(run_id)}, chooser_{own_id()} {}
+
+std::expected<Containment, std::string> Containment::choose(std::optional<Level> wanted,
+                                                            std::string run_id) {
+  Containment chosen{wanted.value_or(Level::sweep), std::move(run_id)};
+  chosen.shared_ = std::make_shared<Shared>();
+  return chosen;
+}
+
+pid_t Containment::living_chooser() const {
+  const auto chooser = static_cast<fake::ProcessId>(chooser_);
+  return World::the().lives(chooser) ? chooser_ : 0;
+}
+
+std::expected<pid_t, std::string> Containment::start(const Program& program) const {
+  return World::the().programs.start(program, run_id_, forbids(own_id()));
+}
+
+void Containment::signal(pid_t program, int number) {
+  World::the().programs.signal(program, number);
+}
+bool Containment::has_group(pid_t program) { return World::the().programs.is_of_others(program); }
+bool Containment::has_others(const std::vector<pid_t>& /*known*/) const { return false; }
+bool Containment::left_others(pid_t /*program*/) const { return false; }
+std::optional<int> Containment::reap(pid_t program) { return World::the().programs.reap(program); }
+
+void Containment::forbid(pid_t starter) const { shared_->forbidden = starter; }
+void Containment::permit_all() const { shared_->forbidden = 0; }
+bool Containment::forbids(pid_t starter) const { return shared_->forbidden == starter; }
+
+bool Containment::kill(pid_t /*starter*/, pid_t /*except*/) const {
+  return World::the().programs.kill_all(run_id_);
+}
+
+/// The caller waits until all are dead.
+bool Containment::kill_all(pid_t /*starter*/, pid_t /*except*/, Duration /*limit*/) const {
+  while (const auto* const child = World::the().programs.ended_child(World::the().running())) {
+    static_cast<void>(reap(child->id));
+  }
+  if (World::the().programs.kill_all(run_id_)) World::the().spend(poll_again_after);
+  return true;
+}
+
+bool Containment::kill_all_as_child(Duration /*limit*/) const {
+  if (const pid_t chooser = living_chooser(); chooser != 0) forbid(chooser);
+  return !World::the().programs.kill_all(run_id_);
+}
+
+void Containment::end() const {}
+
+namespace {
+
+/// The state of a WatchdogThread. It does not lie in the WatchdogThread, because a timer may
+/// outlive that.
+fake::Programs::WatchdogThread& state_of(const Containment& containment) {
+  return World::the().programs.backstops[containment.run_id()];
+}
+
+void kill_at(Instant at, const Containment& containment) {
+  fake::Programs::WatchdogThread& state = state_of(containment);
+  state.timer = World::the().call_beside(at, state.process, [containment] {
+    const bool are_dead = containment.kill_all_as_child({});
+    if (!are_dead) kill_at(World::the().now() + poll_again_after, containment);
+  });
+}
+
+}  // namespace
+
+/// This WatchdogThread need not watch the keeper, because the programs of a keeper die with it.
+WatchdogThread::WatchdogThread(const Containment& containment) : containment_{containment} {
+  state_of(containment) = {.process = World::the().running()};
+}
+
+WatchdogThread::~WatchdogThread() { disarm(); }
+
+void WatchdogThread::arm(Instant last) {
+  if (has_killed()) return;
+  disarm();
+  const Instant at = World::the().here().time_of(last);
+  state_of(containment_).kills_at = at;
+  kill_at(at, containment_);
+}
+
+bool WatchdogThread::kill() {
+  state_of(containment_).kills_at = World::the().now();
+  return containment_.kill_all_as_child({});
+}
+
+/// The thread of the WatchdogThread also works while the node waits for its disk. So when the node
+/// has done that, a timer may have ended, although the World comes to it only later.
+void WatchdogThread::disarm() {
+  fake::Programs::WatchdogThread& state = state_of(containment_);
+  if (state.timer.at > World::the().now()) World::the().cancel(state.process, state.timer);
+  state.kills_at.reset();
+}
+
+bool WatchdogThread::has_killed() const {
+  const auto kills_at = state_of(containment_).kills_at;
+  return kills_at && *kills_at <= World::the().now();
+}
+
+/// `process` decides nothing: the ProcessInspector of a node always looks at its keeper, and that
+/// of a keeper at its node.
+ProcessInspector::ProcessInspector(pid_t process) : process_{process} {}
+
+std::optional<ProcessSample> ProcessInspector::sample() { return World::the().sight_of_partner(); }
+
+std::string ProcessInspector::tell() const { return "nobody knows why"; }
+
+// An earlier run leaves nothing behind, because all programs die with the process that has started
+// them.
+RunMarker marker_of_this_run(const Containment& containment) {
+  return {.run_id = containment.run_id(), .world = {}, .node = {}, .keeper = {}, .cgroup = {}};
+}
+std::string to_text(const RunMarker& note) { return "run_id " + note.run_id + "\n"; }
+std::optional<RunMarker> marker_of_earlier_run(std::string_view /*text*/) { return std::nullopt; }
+
+std::string last_run_in(std::string_view text) {
+  constexpr std::string_view key = "run_id ";
+  return std::string{text.starts_with(key) ? text.substr(key.size(), text.find('\n') - key.size())
+                                           : ""};
+}
+
+struct OrphanReaper::Progress {};  ///< Never needed.
+OrphanReaper::OrphanReaper(const RunMarker& /*note*/) {}
+std::vector<std::string> OrphanReaper::found() const { return {}; }
+std::optional<std::vector<std::string>> OrphanReaper::killed() const {
+  return std::vector<std::string>{};
+}
+
+bool tell_change(int /*line*/, const std::vector<std::string>& /*environment*/) { return true; }
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "fake/connection.hpp"
+#include "fake/loop_impl.hpp"
+#include "net/server.hpp"
+#include "net/sink.hpp"
+
+namespace duckduckgoose::net {
+
+/// A port of a pretended machine.
+struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
+  Impl(Loop& on, ServerOptions with) : loop{on}, options{std::move(with)} {}
+
+  /// A client has connected. The kernel accepts the connection even if the process is frozen.
+  void accept(const std::shared_ptr<fake::Connection>& connection);
+  void upgrade(const std::shared_ptr<fake::Connection>& connection);
+  void close();
+  void look_whether_done();
+
+  /// True if callers on that machine reach this port: it may listen on loopback only.
+  [[nodiscard]] bool is_reached_from(fake::MachineIndex machine) const;
+
+  Loop& loop;
+  ServerOptions options;
+  fake::ProcessId process = loop.impl().process;  ///< May be dead while this still lives.
+  fake::MachineIndex machine = fake::World::the().machine_of(process);
+  Handler handler;
+  std::function<void(Link)> on_link;
+  RefuseLink refuse_link;
+  std::vector<std::string> first;  ///< The argument of set_first(), which has no other effect.
+  Answers answers;
+  std::vector<std::weak_ptr<Responder::Sink>> busy;  ///< Requests that are being answered.
+  std::function<void()> on_stopped;
+  TimerId shutdown_timer;
+};
+
+}  // namespace duckduckgoose::net

@@ -1,0 +1,1 @@
+add_library(ddg_base STATIC ensure.cpp)

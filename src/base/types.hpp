@@ -1,0 +1,74 @@
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <compare>
+#include <cstdint>
+#include <ratio>
+
+/// Types that all folders share. Numbers with different meanings have different types.
+namespace duckduckgoose {
+
+/// A number that the compiler does not let us mix up with a number of another meaning. Counters
+/// (terms, rounds, tokens, tickets) stay below 2^53, because JSON readers of some languages know no
+/// larger integers. Ids are 64 random bits.
+template <class Tag>
+struct Strong {
+  std::uint64_t value = 0;
+  auto operator<=>(const Strong&) const = default;
+};
+
+using Term = Strong<struct TermTag>;  ///< 0 before the first election; only grows (thesis 3.3).
+using NodeId =
+    Strong<struct NodeIdTag>;  ///< Random, made once, kept with the data; never an address.
+using ClusterId = Strong<struct ClusterIdTag>;  ///< 0: no cluster yet.
+using Round = Strong<struct RoundTag>;  ///< One broadcast of a leader or candidate; never reused.
+using Token = Strong<struct TokenTag>;  ///< token_base + term: grows with each tenure (fencing).
+/// Names a question to the core. The answer has the same one.
+using Ticket = Strong<struct TicketTag>;
+
+/// The core's clock. It has no now(), because time is an input of Raft::step(). The program uses
+/// os::now().
+struct CoreClock {
+  using rep = std::int64_t;
+  using period = std::micro;
+  using duration = std::chrono::duration<rep, period>;
+  using time_point = std::chrono::time_point<CoreClock>;
+  static constexpr bool is_steady = true;
+};
+using Duration = CoreClock::duration;
+using Instant = CoreClock::time_point;
+
+/// 32 random bytes that a node draws at its start, and tells only its keeper. All others know their
+/// hash. So the keeper can prove by them that the node is dead, and nobody else can.
+using DeathProof = std::array<std::uint8_t, 32>;
+/// The first 16 bytes of the SHA-256 of the DeathProof.
+using Nonce = std::array<std::uint8_t, 16>;
+
+/// One start of one node. It is drawn anew at every start, so two processes never have the same
+/// one.
+struct Incarnation {
+  NodeId id;
+  std::uint64_t starts = 0;  ///< Raised and saved at each process start.
+  Nonce nonce{};             ///< Differs between two processes on copies of one data directory.
+  auto operator<=>(const Incarnation&) const = default;
+};
+
+/// Names one configuration. Of two, the one with the higher term is newer; in the same term the one
+/// with the higher version (logless reconfiguration, OPODIS 2021).
+struct ConfigVersion {
+  Term term;
+  std::uint64_t version = 0;
+  auto operator<=>(const ConfigVersion&) const = default;
+};
+
+/// A message whose term is further ahead than this is refused. Otherwise a single bad message could
+/// raise the term to its highest value, and there could be no election any more.
+inline constexpr std::uint64_t term_jump_max = std::uint64_t{1} << 32U;
+
+/// The shortest and the longest promise that a configuration may have.
+inline constexpr Duration promise_min = std::chrono::milliseconds{50};
+inline constexpr Duration promise_max = std::chrono::seconds{60};
+inline constexpr Duration promise_default = std::chrono::seconds{1};
+
+}  // namespace duckduckgoose

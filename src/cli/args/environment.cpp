@@ -1,0 +1,89 @@
+#include "cli/args/environment.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "cli/args/closest.hpp"
+#include "cli/args/option.hpp"
+#include "wire/error.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr std::string_view prefix = "DUCK_";
+
+/// Variables that a node sets for its commands. If such a command starts another node, that node
+/// inherits them.
+constexpr std::array<std::string_view, 8> from_ourselves{"DUCK_TOKEN",   "DUCK_TERM",  "DUCK_ID",
+                                                         "DUCK_CLUSTER", "DUCK_CAUSE", "DUCK_GOOSE",
+                                                         "DUCK_RUN_ID",  "DUCK_NAME"};
+
+bool is_known(std::string_view name) {
+  return std::ranges::find(all_options(), name, &OptionSpec::variable) != all_options().end() ||
+         std::ranges::find(from_ourselves, name) != from_ourselves.end() ||
+         name.starts_with("DUCK_SERVICE_") || name.starts_with("DUCK_PORT_");
+}
+
+}  // namespace
+
+Environment::Environment(Variables variables) : variables_{std::move(variables)} {
+  const auto port = variables_.find("DUCK_PORT");
+  if (port != variables_.end() && port->second.starts_with("tcp://")) {
+    warnings_.push_back("DUCK_PORT is " + wire::quoted(port->second) +
+                        ", which Kubernetes sets for a Service named duck: ignored; to choose the "
+                        "port, use --port or give the Service another name");
+    variables_.erase(port);
+  }
+}
+
+Environment Environment::of_process() {
+  Variables variables;
+  for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
+    const std::string_view text{*entry};
+    const auto mark = text.find('=');
+    if (mark == std::string_view::npos) continue;
+    variables.emplace(text.substr(0, mark), text.substr(mark + 1));
+  }
+  return Environment{std::move(variables)};
+}
+
+std::optional<std::string> Environment::find(std::string_view name) const {
+  const auto found = variables_.find(name);
+  if (found == variables_.end() || found->second.empty()) return std::nullopt;
+  return found->second;
+}
+
+Environment Environment::changed(const std::vector<std::string_view>& without,
+                                 const Variables& more) const {
+  Environment other = *this;
+  for (const std::string_view name : without) other.variables_.erase(std::string{name});
+  for (const auto& [name, value] : more) other.variables_[name] = value;
+  return other;
+}
+
+std::string Environment::UnknownVariable::warning() const {
+  return name + " is no setting of this version: ignored" +
+         (meant.empty() ? "" : "; did you mean " + std::string{meant} + "?");
+}
+
+std::vector<Environment::UnknownVariable> Environment::unknown() const {
+  std::vector<std::string_view> known;
+  for (const OptionSpec& option : all_options()) {
+    if (!option.variable.empty()) known.push_back(option.variable);
+  }
+  std::vector<UnknownVariable> unknown;
+  for (const auto& [name, value] : variables_) {
+    const std::string typed = wire::to_upper(wire::normalize(name));
+    if (!typed.starts_with(prefix) || value.empty() || is_known(name)) continue;
+    const std::string_view meant = closest(typed, known);
+    if (meant.empty() && !name.starts_with(prefix)) continue;  // duck_count of another program
+    unknown.push_back({name, meant});
+  }
+  return unknown;
+}
+
+}  // namespace duckduckgoose::cli

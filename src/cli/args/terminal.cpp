@@ -1,0 +1,191 @@
+#include "cli/args/terminal.hpp"
+
+#include <fcntl.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <utility>
+
+#include "os/descriptor.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// In the order of Style.
+constexpr std::array<std::string_view, 7> colours{"",         "\x1b[1m",  "\x1b[2m", "\x1b[1;32m",
+                                                  "\x1b[33m", "\x1b[31m", "\x1b[7m"};
+
+/// The number of bytes of the colour with which the text begins. 0: it begins with none.
+std::size_t colour_bytes(std::string_view text) {
+  constexpr std::string_view begin = "\x1b[";
+  if (!text.starts_with(begin)) return 0;
+  const std::size_t end = text.find_first_not_of("0123456789;", begin.size());
+  return end != std::string_view::npos && text[end] == 'm' ? end + 1 : 0;
+}
+
+/// The number of bytes of the control character with which the text begins. 0: it begins with none.
+std::size_t control_bytes(std::string_view text) {
+  const auto c = static_cast<unsigned char>(text.front());
+  if (c < 0x20 || c == 0x7f) return 1;
+  // Those of the second kind (C1) are C2 and then 80 to 9F in UTF-8.
+  const bool is_second_kind =
+      c == 0xc2 && text.size() > 1 && (static_cast<unsigned char>(text[1]) & 0xe0U) == 0x80;
+  return is_second_kind ? 2 : 0;
+}
+
+/// Keeps none of the control characters, or only line ends and colours.
+std::string harmless(std::string_view text, bool keeps_looks) {
+  std::string kept;
+  while (!text.empty()) {
+    const std::size_t colour = keeps_looks ? colour_bytes(text) : 0;
+    const bool is_kept_line_end = keeps_looks && text.front() == '\n';
+    const std::size_t control = colour > 0 || is_kept_line_end ? 0 : control_bytes(text);
+    const std::size_t taken = std::max({colour, control, std::size_t{1}});
+    kept += control > 0 ? "?" : text.substr(0, taken);
+    text.remove_prefix(taken);
+  }
+  return kept;
+}
+
+/// One byte of each character of UTF-8 is not like this.
+bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80; }
+
+}  // namespace
+
+Colorizer Colorizer::for_output(int file_descriptor, const Environment& environment) {
+  return Colorizer{is_terminal(file_descriptor) && !environment.find("NO_COLOR") &&
+                   environment.find("TERM") != "dumb"};
+}
+
+std::string Colorizer::operator()(Style look, std::string_view text) const {
+  std::string words = harmless(text, false);
+  if (!in_colour_ || look == Style::plain) return words;
+  return std::string{colours.at(std::to_underlying(look))} + words + "\x1b[0m";
+}
+
+bool is_terminal(int file_descriptor) { return isatty(file_descriptor) == 1; }
+
+bool has_terminal() {
+  return Descriptor{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)}.is_open();
+}
+
+std::size_t columns_of(int file_descriptor) {
+  constexpr std::size_t usual = 80;
+  constexpr std::size_t least = 40;
+  winsize window{};
+  if (ioctl(file_descriptor, TIOCGWINSZ, &window) != 0 || window.ws_col == 0) return usual;
+  return std::max<std::size_t>(window.ws_col, least);
+}
+
+std::size_t width_of(std::string_view text) {
+  std::size_t width = 0;
+  while (!text.empty()) {
+    const std::size_t colour = colour_bytes(text);
+    if (colour == 0 && !is_continuation(text.front())) ++width;
+    text.remove_prefix(std::max(colour, std::size_t{1}));
+  }
+  return width;
+}
+
+std::vector<std::string> folded(std::string_view line, std::size_t columns, std::size_t indent) {
+  std::vector<std::string> parts;
+  std::string rest{line};
+  while (width_of(rest) > columns) {
+    const std::size_t begin = rest.find_first_not_of(' ');
+    std::size_t cut = std::string::npos;
+    for (std::size_t at = rest.find(' ', begin); at != std::string::npos;
+         at = rest.find(' ', at + 1)) {
+      const bool fits = width_of(std::string_view{rest}.substr(0, at)) <= columns;
+      if (fits || cut == std::string::npos) cut = at;
+      if (!fits) break;
+    }
+    const std::size_t next = rest.find_first_not_of(' ', cut);
+    if (cut == std::string::npos || next == std::string::npos) break;
+    parts.push_back(rest.substr(0, rest.find_last_not_of(' ', cut) + 1));
+    rest = std::string(indent, ' ') + rest.substr(next);
+  }
+  parts.push_back(std::move(rest));
+  return parts;
+}
+
+Table::Table(const std::vector<std::string>& titles) {
+  Row row;
+  row.reserve(titles.size());
+  for (const std::string& it : titles) row.push_back({.text = it, .look = Style::dim});
+  if (!row.empty()) add(std::move(row));
+}
+
+std::vector<std::string> Table::lines(const Colorizer& paint, std::size_t columns) const {
+  constexpr std::size_t gap = 2;
+  constexpr std::size_t last_column_min = 30;  // a narrower one would be hard to read
+  constexpr std::size_t indent = 4;
+  std::vector<std::size_t> widths;
+  for (const Row& row : rows_) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (std::size_t i = 0; i + 1 < row.size(); ++i) {
+      widths[i] = std::max(widths[i], width_of(row[i].text));
+    }
+  }
+  std::vector<std::string> lines;
+  for (const Row& row : rows_) {
+    std::string line;
+    for (std::size_t i = 0; i + 1 < row.size(); ++i) {
+      line += paint(row[i].look, row[i].text);
+      line.append(widths[i] - width_of(row[i].text) + gap, ' ');
+    }
+    const std::size_t begin = width_of(line);
+    const std::string last = row.empty() ? "" : paint(row.back().look, row.back().text);
+    const bool is_beside =
+        width_of(last) <= columns - std::min(begin, columns) || begin + last_column_min <= columns;
+    if (!is_beside) {
+      lines.push_back(line.substr(0, line.find_last_not_of(' ') + 1));
+      line = std::string(indent, ' ');
+    }
+    std::ranges::move(folded(line + last, columns, is_beside ? begin : indent),
+                      std::back_inserter(lines));
+  }
+  return lines;
+}
+
+std::string shell_word(std::string_view text) {
+  constexpr std::string_view harmless_signs = "%+,-./:=@_";
+  const bool is_harmless = std::ranges::all_of(text, [=](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           harmless_signs.contains(c);
+  });
+  if (is_harmless && !text.empty()) return std::string{text};
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string_view{"'\\''"} : std::string_view{&c, 1};
+  return word + "'";
+}
+
+void print_line(std::string_view line) {
+  const std::string text = harmless(line, true);
+  std::fwrite(text.data(), 1, text.size(), stdout);
+  std::fputc('\n', stdout);
+  std::fflush(stdout);
+}
+
+void print_lines(const std::vector<std::string>& lines) {
+  const std::size_t columns = is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
+  for (const std::string& line : lines) {
+    for (const std::string& part : folded(line, columns, 4)) print_line(part);
+  }
+}
+
+void print_body(std::string_view body) {
+  while (body.ends_with('\n')) body.remove_suffix(1);
+  print_line(body);
+}
+
+void print_error(std::string_view message) {
+  std::string line{"duckduckgoose: "};
+  line += harmless(message, true);
+  line += '\n';
+  std::fwrite(line.data(), 1, line.size(), stderr);
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,365 @@
+#include "cli/client/client.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include "cli/args/terminal.hpp"
+#include "cli/client/names.hpp"
+#include "cli/client/status_text.hpp"
+#include "cli/config/secret_file.hpp"
+#include "net/address.hpp"
+#include "trust/tls.hpp"
+#include "wire/address.hpp"
+#include "wire/duration.hpp"
+#include "wire/error.hpp"
+#include "wire/ids.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// The most pages of /members that a command reads. A node has some thousand links at most.
+constexpr int pages_max = 100;
+
+/// For a question to the node of this machine, which may hang.
+constexpr Duration own_question_max = std::chrono::seconds{1};
+/// For all lookups of names together. A dead name server must not hold the user up for long.
+constexpr Duration lookups_max = std::chrono::seconds{2};
+
+using Kind = net::DialError::Kind;
+
+int exit_code_for(Kind kind) {
+  switch (kind) {
+    case Kind::bad_address:
+      return exit_code::usage;
+    case Kind::refused:
+    case Kind::not_resolved:
+    case Kind::name_unanswered:
+    case Kind::unreachable:
+    case Kind::no_answer:
+      return exit_code::nobody;
+    case Kind::timeout:
+    case Kind::cut_off:
+      return exit_code::try_again;
+    case Kind::not_a_peer:
+      return exit_code::protocol;
+  }
+  std::unreachable();
+}
+
+int exit_code_for_status(unsigned status) {
+  constexpr unsigned server_errors = 500;
+  switch (status) {
+    case 400:
+      return exit_code::usage;
+    case 401:
+    case 403:
+      return exit_code::unauthorised;
+    case 404:
+      return exit_code::no;
+    case 408:
+    case 409:
+      return exit_code::try_again;
+    case 421:
+      return exit_code::configuration;
+    default:
+      return status >= server_errors ? exit_code::try_again : exit_code::protocol;
+  }
+}
+
+std::string names_of(const std::vector<wire::MemberStatus>& members) {
+  std::vector<std::string> names;
+  names.reserve(members.size());
+  for (const wire::MemberStatus& it : members) {
+    names.push_back(fmt::format("{} ({})", it.address, wire::short_text(it.id)));
+  }
+  return few_of(names, 8);
+}
+
+/// The members whose addresses `word` leads to on this machine. The cluster may list a host by its
+/// number although people call it by its name, or the other way round.
+std::vector<NodeId> nodes_at(const std::string& word,
+                             const std::vector<wire::MemberStatus>& members) {
+  const auto whole = wire::parse_address(word);
+  const auto place = whole ? whole : wire::parse_address(word + ":1");
+  if (!place) return {};
+  const auto end = std::chrono::steady_clock::now() + lookups_max;
+  std::map<std::string, std::vector<std::string>> known;
+  const auto numbers_of = [&](const std::string& host) -> const std::vector<std::string>& {
+    const auto [it, is_new] = known.try_emplace(host);
+    const auto left = end - std::chrono::steady_clock::now();
+    if (is_new && left > Duration{0}) {
+      it->second = net::numbers_of(host, std::chrono::duration_cast<Duration>(left));
+    }
+    return it->second;
+  };
+  const std::vector<std::string>& meant = numbers_of(place->host);
+  if (meant.empty()) return {};
+  const auto members_with = [&](const auto& is_meant) {
+    std::vector<NodeId> found;
+    for (const wire::MemberStatus& it : members) {
+      const auto at = wire::parse_address(it.address);
+      if (!at || (whole && whole->port != at->port)) continue;
+      if (std::ranges::any_of(numbers_of(at->host), is_meant)) found.push_back(it.id);
+    }
+    return found;
+  };
+  auto found = members_with(
+      [&](const std::string& number) { return std::ranges::find(meant, number) != meant.end(); });
+  // On Debian the name of the machine itself leads to 127.0.1.1, where no other machine finds it.
+  if (!found.empty() || !std::ranges::any_of(meant, net::is_loopback)) return found;
+  return members_with([](const std::string& number) { return !net::is_elsewhere(number); });
+}
+
+/// The address of the node that the user calls `name`, without a port.
+Expected<std::string> address_called(const Values& values, const std::string& name) {
+  const auto port = values.port();
+  if (!port) return std::unexpected(port.error());
+  const std::uint16_t usual = *port == 0 ? wire::port_default : *port;
+  std::string address_there = name + ":" + std::to_string(usual);
+  const auto own = asked_at(values, "localhost:" + std::to_string(usual), own_question_max);
+  const auto known = own ? ask_members(values, *own) : std::unexpected(own.error());
+  if (known) {
+    const auto meant = node_meant(name, known->members, known->lack);
+    if (!meant && meant.error().exit_code == exit_code::usage) {
+      return std::unexpected(meant.error());
+    }
+    if (!meant) {
+      const auto service = no_node_but_name(*own, name, meant.error());
+      // Another name that leads somewhere may be the host of another cluster.
+      const bool is_host = !net::numbers_of(name, lookups_max).empty();
+      const auto there = asked_at(values, address_there, own_question_max);
+      if (!is_host || (service && !(there && ask_status(*there)))) {
+        return std::unexpected(service.value_or(meant.error()));
+      }
+    }
+    const auto it = meant ? std::ranges::find(known->members, *meant, &wire::MemberStatus::id)
+                          : known->members.end();
+    if (it != known->members.end()) return it->address;
+  }
+  // `wait 10s`
+  if (!known && wire::parse_duration(name) && net::numbers_of(name, lookups_max).empty()) {
+    return std::unexpected(known.error());
+  }
+  // The number of a port is no host, although it can be read as an IPv4 address.
+  if (wire::parse_port(name)) return "localhost:" + name;
+  return address_there;
+}
+
+}  // namespace
+
+std::string in_brackets(const std::string& host) {
+  const std::string with_them = "[" + host + "]";
+  return wire::parse_address(with_them + ":1") ? with_them : host;
+}
+
+Expected<TargetNode> asked_at(const Values& values, std::string address, Duration timeout) {
+  const auto is_lab = values.is_on(Opt::insecure);
+  if (!is_lab) return std::unexpected(is_lab.error());
+  TargetNode asked{.address = std::move(address), .timeout = timeout};
+  if (*is_lab || is_on_this_machine(asked)) return asked;
+  return inside_tls(values, std::move(asked));
+}
+
+Expected<TargetNode> node_asked(const Values& values, Duration timeout_default,
+                                const std::string& typed) {
+  const std::string word = wire::normalize(typed);
+  if (!word.empty() && values.has_flag(Opt::node)) {
+    return refuse(exit_code::usage, "NODE and --node name the same thing; give one of them");
+  }
+  const auto timeout = values.duration(Opt::timeout);
+  if (!timeout) return std::unexpected(timeout.error());
+  auto named = word.empty() ? values.find(Opt::node) : SettingValue{word, "NODE"};
+  if (named) named->text = in_brackets(named->text);
+  const bool is_name =
+      named && !wire::parse_address(named->text) && wire::parse_address(named->text + ":1");
+  auto address = is_name ? address_called(values, named->text) : values.node_to_ask();
+  if (!is_name && !word.empty()) {
+    const auto read = wire::parse_address(word);
+    if (!read) return std::unexpected(bad_value(*named, read.error().reason));
+    address = wire::to_text(*read);
+  }
+  if (!address && wire::parse_duration(word)) {
+    return refuse(exit_code::usage, wire::quoted(word) +
+                                        " stands where a NODE may stand: a time needs its option, "
+                                        "such as --timeout or --since");
+  }
+  if (!address) return std::unexpected(address.error());
+  return asked_at(values, *std::move(address), timeout->value_or(timeout_default));
+}
+
+Expected<TargetNode> inside_tls(const Values& values, TargetNode asked) {
+  if (asked.credentials) return asked;
+  const auto file = find_secret_file(values, false);
+  const bool may_be_closed = file && file->source == "default";  // nobody has named it
+  if (!file || (may_be_closed && access(file->text.c_str(), R_OK) != 0)) return asked;
+  const auto read = trust::read_secret_file(file->text);
+  if (!read) return refuse(exit_code::configuration, read.error());
+  asked.credentials = trust::Credentials::of_operator(read->secrets);
+  return asked;
+}
+
+Expected<TargetNode> as_operator(const Values& values, TargetNode asked) {
+  if (asked.credentials) return asked;
+  const auto known = ask_status(asked);
+  if (!known) return std::unexpected(known.error());
+  if (!known->status.secure.value_or(false)) return asked;
+  return inside_tls(values, std::move(asked));
+}
+
+bool is_on_this_machine(const TargetNode& asked) {
+  const auto address = wire::parse_address(asked.address);
+  return address && net::is_loopback(address->host);
+}
+
+std::string only_for(const TargetNode& asked, std::string target) {
+  if (!asked.credentials || is_on_this_machine(asked)) return target;
+  return target + (target.contains('?') ? "&node=" : "?node=") + asked.address;
+}
+
+Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view method,
+                                  std::string_view target, std::string_view body) {
+  auto answer = net::exchange({.address = asked.address,
+                               .method = method,
+                               .target = target,
+                               .body = body,
+                               .credentials = asked.credentials ? &*asked.credentials : nullptr},
+                              asked.timeout);
+  if (answer) return *std::move(answer);
+  std::string message = answer.error().text();
+  message += trust::advice_about_secret(message);
+  const Kind kind = answer.error().kind;
+  if (kind == Kind::not_resolved || kind == Kind::name_unanswered) {
+    message += "; check the name, or give the IP address of that host";
+  } else if (exit_code_for(kind) == exit_code::nobody) {
+    message += "; start the node there, or ask another one with --node";
+  }
+  if (kind == Kind::not_a_peer && asked.credentials) {
+    message +=
+        "; asked with the secret of this machine, or of --secret-file. --insecure asks without "
+        "TLS, which is for closed labs";
+  }
+  return std::unexpected(CliError{.exit_code = exit_code_for(kind),
+                                  .message = std::move(message),
+                                  .no_answer = answer.error().text()});
+}
+
+CliError not_understood(const TargetNode& asked, std::string_view why) {
+  return {.exit_code = exit_code::protocol,
+          .message =
+              asked.address + " does not answer like a node of this version: " + std::string{why}};
+}
+
+CliError refusal_in(const TargetNode& asked, const net::ClientResponse& answer) {
+  const auto problem = wire::parse_problem(answer.body);
+  if (!problem) {
+    return not_understood(
+        asked, "it answered " + std::to_string(answer.status) + " without a readable reason");
+  }
+  // All paths that a command asks for exist in this release.
+  if (problem->type == "not_found") {
+    return {.exit_code = exit_code::protocol,
+            .message = asked.address +
+                       " runs an older release that does not know this request: ask another node"};
+  }
+  // Asking again would give the same answer, so the exit code says "no" and not "try again".
+  const bool is_final = problem->type == "last_leader" || problem->type == "no_successor" ||
+                        problem->type == "other_cluster" || problem->type == "witness";
+  const int exit_code = is_final ? exit_code::no : exit_code_for_status(answer.status);
+  return {.exit_code = exit_code, .message = Colorizer{false}(Style::plain, problem->detail)};
+}
+
+Expected<StatusAnswer> ask_status(const TargetNode& asked, const std::string& name) {
+  auto told = ask_for(asked, wire::target_of(name, "/status"),
+                      [&](std::string_view body) { return wire::parse_status_of(name, body); });
+  if (!told && !name.empty() && told.error().exit_code == exit_code::no) {
+    return std::unexpected(with_other_spelling(asked, name, told.error()));
+  }
+  if (!told) return std::unexpected(told.error());
+  return StatusAnswer{std::move(told->first), std::move(told->second)};
+}
+
+Expected<GooseAnswer> ask_goose(const Values& values, const TargetNode& asked,
+                                wire::NameStatus own) {
+  const auto goose = own.goose;
+  if (own.mode == wire::Mode::goose || !goose || !goose->address) return GooseAnswer{asked, own};
+  auto there = asked_at(values, *goose->address, std::min(asked.timeout, goose_question_max));
+  if (!there) return std::unexpected(there.error());
+  auto told = ask_status(*there);
+  const bool is_goose = told && told->status.id == goose->id;
+  if (!is_goose) return GooseAnswer{asked, std::move(own)};
+  return GooseAnswer{*std::move(there), std::move(told->status)};
+}
+
+namespace {
+
+Expected<MembersAnswer> ask_all_pages(const TargetNode& asked) {
+  MembersAnswer all;
+  std::string target = "/members";
+  NodeId last{};
+  for (int page_number = 0; page_number < pages_max; ++page_number) {
+    auto told = ask_for(asked, target, wire::parse_members);
+    if (!told) return std::unexpected(told.error());
+    auto& [body, page] = *told;
+    all.bodies.push_back(std::move(body));
+    std::ranges::move(page.members, std::back_inserter(all.members));
+    if (!page.next) return all;
+    if (*page.next <= std::exchange(last, *page.next)) break;
+    target = "/members?after=" + wire::to_text(*page.next);
+  }
+  return std::unexpected(not_understood(asked, "its list of members does not end"));
+}
+
+}  // namespace
+
+Expected<MembersAnswer> ask_members(const Values& values, const TargetNode& asked) {
+  auto all = ask_all_pages(asked);
+  if (!all) return all;
+  auto own = ask_status(asked);
+  if (!own) return std::unexpected(own.error());
+  all->asked = own->status.id;
+  if (own->status.role != wire::ShownRole::observer) return all;
+  const std::string name = own->status.address;
+  const auto goose = ask_goose(values, asked, std::move(own->status));
+  if (goose && goose->status.mode == wire::Mode::goose) {
+    auto known_to_goose = ask_all_pages(goose->asked);
+    if (known_to_goose) {
+      known_to_goose->asked = all->asked;
+      return known_to_goose;
+    }
+  }
+  all->lack = "other nodes without a vote may be missing: " + name +
+              " knows only the voters, and the goose cannot be asked from here";
+  return all;
+}
+
+Expected<NodeId> node_meant(const std::string& word, const std::vector<wire::MemberStatus>& members,
+                            const std::string& lack) {
+  if (const auto id = wire::parse_node_id(word)) return *id;
+  std::vector<wire::NodeName> names;
+  names.reserve(members.size());
+  for (const wire::MemberStatus& it : members) names.push_back({it.id, it.address});
+  std::vector<NodeId> meant = wire::nodes_meant(word, names);
+  if (meant.empty()) meant = nodes_at(word, members);
+  if (meant.size() == 1) return meant.front();
+  if (meant.empty() && !lack.empty()) {
+    return refuse(exit_code::try_again, "no node " + wire::quoted(word) + " is known; " + lack);
+  }
+  if (meant.empty()) {
+    return refuse(exit_code::no, "the cluster has no node " + wire::quoted(word) +
+                                     "; its nodes are " + names_of(members));
+  }
+  std::vector<wire::MemberStatus> several;
+  std::ranges::copy_if(members, std::back_inserter(several), [&](const wire::MemberStatus& it) {
+    return std::ranges::find(meant, it.id) != meant.end();
+  });
+  return refuse(exit_code::usage, wire::quoted(word) + " means several nodes: " +
+                                      names_of(several) + "; give the address or the id of one");
+}
+
+}  // namespace duckduckgoose::cli

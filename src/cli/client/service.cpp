@@ -1,0 +1,155 @@
+#include "cli/client/service.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <set>
+#include <sstream>
+#include <system_error>
+#include <vector>
+
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/config/lost_settings.hpp"
+#include "net/address.hpp"
+#include "os/text_file.hpp"
+#include "wire/address.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr Duration search_for_node_max = std::chrono::seconds{1};
+
+/// The value that a service gets for the variable from a file of `VARIABLE=value` lines.
+std::optional<std::string> setting_in(const std::filesystem::path& path,
+                                      std::string_view variable) {
+  std::istringstream file{os::text_of_file(path, os::settings_bytes_max)};
+  std::optional<std::string> value;
+  for (std::string line; std::getline(file, line);) {
+    const auto mark = line.find('=');
+    const bool is_it =
+        mark != std::string::npos && wire::normalize(line.substr(0, mark)) == variable;
+    if (is_it) value = wire::normalize(line.substr(mark + 1));
+  }
+  return value;
+}
+
+std::optional<std::uint16_t> port_in(const std::filesystem::path& path) {
+  const auto port = wire::parse_port(setting_in(path, "DUCK_PORT").value_or(""));
+  return port ? std::optional{*port} : std::nullopt;
+}
+
+std::vector<std::filesystem::path> files_in(const char* folder) {
+  std::vector<std::filesystem::path> files;
+  std::error_code error;
+  const std::filesystem::directory_iterator end;
+  for (std::filesystem::directory_iterator it{folder, error}; !error && it != end;
+       it.increment(error)) {
+    files.push_back(it->path());
+  }
+  return files;
+}
+
+/// The command asks the node of this machine, and its user has not said where that listens.
+bool needs_port(const ParsedCommand& call) {
+  const bool asks = call.command.takes(Opt::node) ||
+                    (call.command.takes_program && call.values.has_flag(Opt::name));
+  return asks && !call.values.find(Opt::node) && !call.values.find(Opt::port);
+}
+
+bool only_looks(const Command& command) {
+  constexpr std::array<std::string_view, 4> looking{"status", "wait", "members", "history"};
+  return command.takes_program || std::ranges::find(looking, command.name) != looking.end();
+}
+
+std::string local(std::uint16_t port) { return "localhost:" + std::to_string(port); }
+
+/// Gives the command the port of the service, if that is not the usual one.
+void find_port(ParsedCommand& call) {
+  if (!needs_port(call)) return;
+  const std::uint16_t port = port_of_service();
+  if (port == wire::port_default) return;
+  // If the node of the service is down, a job must not run because that of another cluster answers.
+  const bool is_job = call.command.takes_program;
+  const TargetNode usual{.address = local(wire::port_default), .timeout = search_for_node_max};
+  if (!is_job && ask_status(usual)) return;
+  Environment::Variables settings{{"DUCK_PORT", std::to_string(port)}};
+  if (!is_job) {
+    // `status --all` and `history` look there for the other nodes if this one does not answer.
+    settings.emplace("STATE_DIRECTORY", "/var/lib/duckduckgoose");
+    settings.emplace("DUCK_JOIN", setting_of_service("DUCK_JOIN").value_or(""));
+  }
+  call.values = call.values.in(call.values.environment().changed({}, settings));
+  if (only_looks(call.command) || call.values.has_flag(Opt::quiet)) return;
+  print_error("asks " + local(port) + ", as " + std::string{settings_file} +
+              " has DUCK_PORT=" + std::to_string(port));
+}
+
+/// A node with DUCK_LISTEN=10.0.0.1 does not answer at localhost. A node that does answer there is
+/// preferred, because it may be that of another cluster.
+void find_host(ParsedCommand& call) {
+  const auto port = call.values.port();
+  if (!call.command.takes(Opt::node) || call.values.find(Opt::node) || !port) return;
+  auto host = call.values.environment().find("DUCK_LISTEN");
+  if (!host && *port == port_of_service()) host = setting_of_service("DUCK_LISTEN");
+  const std::string address =
+      in_brackets(wire::normalize(host.value_or(""))) + ":" + std::to_string(*port);
+  const auto place = wire::parse_address(address);
+  if (!place || place->host == "localhost" || net::is_everywhere(place->host)) return;
+  if (ask_status({.address = local(*port), .timeout = search_for_node_max})) return;
+  // If the node is down, `status --all` and `history` look for the others, unless one is named.
+  const auto there = asked_at(call.values, address, search_for_node_max);
+  const bool may_search = call.command.name == "status" || call.command.name == "history";
+  if (may_search && !(there && ask_status(*there))) return;
+  call.values = call.values.in(call.values.environment().changed({}, {{"DUCK_NODE", address}}));
+}
+
+}  // namespace
+
+std::optional<std::string> setting_of_service(std::string_view variable) {
+  return setting_in(settings_file, variable);
+}
+
+std::uint16_t port_of_service() { return port_in(settings_file).value_or(wire::port_default); }
+
+void find_service(ParsedCommand& call) {
+  find_port(call);
+  find_host(call);
+}
+
+std::string other_ports(const ParsedCommand& call) {
+  if (!needs_port(call) || (!call.arguments.empty() && !call.arguments.front().empty())) return {};
+  std::set<std::uint16_t> ports;
+  // A second service has a file of its own there (docs/services.md).
+  for (const auto& it : files_in("/etc/default")) {
+    if (const auto port = port_in(it)) ports.insert(*port);
+  }
+  ports.erase(wire::port_default);
+  std::error_code error;
+  const bool is_closed = std::filesystem::exists(settings_file, error) &&
+                         !std::ifstream{std::string{settings_file}}.is_open();
+  if (ports.empty() && is_closed) {
+    return "; " + std::string{settings_file} +
+           " may have another DUCK_PORT, but this user cannot read it";
+  }
+  // Also a node whose port stands in its unit or in its command line has a socket there. That of a
+  // killed node stays, so there may be many.
+  constexpr std::size_t shown_max = 3;
+  for (const auto& it : files_in("/run/duckduckgoose")) {
+    const auto port = wire::parse_port(it.stem().string());
+    if (port && *port != wire::port_default && ports.size() < shown_max) ports.insert(*port);
+  }
+  std::string text;
+  for (const std::uint16_t it : ports) {
+    text +=
+        (text.empty() ? "; another node of this machine may answer with --node " : " or --node ") +
+        local(it);
+  }
+  return text;
+}
+
+}  // namespace duckduckgoose::cli

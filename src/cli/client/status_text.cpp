@@ -1,0 +1,221 @@
+#include "cli/client/status_text.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <ctime>
+#include <span>
+#include <utility>
+
+#include "wire/duration.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+std::string time_text(std::uint64_t ms) { return wire::format_duration(span_of(ms)); }
+
+/// The part of the heading after the mode and the address of the node that answered.
+std::string about_the_goose(const wire::Status& status) {
+  std::string text;
+  if (status.term) text += "  term " + std::to_string(status.term->value);
+  if (status.mode == wire::Mode::goose) {
+    if (status.token) text += "  token " + std::to_string(status.token->value);
+    if (status.since_ms) text += "  for " + time_text(*status.since_ms);
+    if (status.lease_ms) text += "  lease " + time_text(*status.lease_ms);
+    if (status.lease_slack_ms) text += " (" + time_text(*status.lease_slack_ms) + " at worst)";
+    return text;
+  }
+  text += status.goose ? "  goose " + place_of(*status.goose) : "  no goose";
+  if (status.since_ms) text += "  for " + time_text(*status.since_ms);
+  if (status.goose && status.goose->heard_ms) {
+    text += "  heard " + time_text(*status.goose->heard_ms) + " ago";
+  }
+  return text;
+}
+
+/// The role for people, if it is special, and everything that is wrong with the node.
+std::string conditions(const wire::Status& status) {
+  std::string text;
+  if (const auto role = special_role(status); !role.empty()) text.append("  ").append(role);
+  if (status.draining) text += "  draining";
+  if (!status.healthy) text += "  unhealthy";
+  if (status.insecure) text += "  insecure";
+  return text;
+}
+
+/// Why there is this goose. If the sentence ends with the name of the goose, that part is cut off,
+/// because the heading has it already.
+std::string because(const wire::Status& status) {
+  std::string cause = status.cause;
+  if (status.goose && status.goose->address) {
+    const std::string end = " to " + *status.goose->address;
+    if (cause.ends_with(end)) cause.resize(cause.size() - end.size());
+  }
+  return cause;
+}
+
+/// What an operator should change, although there is a goose now.
+std::vector<std::string> warnings(const wire::Status& status) {
+  std::vector<std::string> lines;
+  if (status.vip_trouble) lines.push_back(*status.vip_trouble);
+  if (!status.frees_vip.value_or(true)) {
+    lines.push_back("if " + status.address +
+                    " falls silent, its address moves up to 1.5 s later than the goose: the kernel "
+                    "there does not guard it");
+  }
+  if (status.undone && status.goose) {
+    lines.push_back("nobody does the work: " + place_of(*status.goose) + " runs without " +
+                    wire::options_text(*status.undone));
+  }
+  if (status.fatal_host && status.goose) {
+    lines.push_back(status.fatal_host->host + " has " + std::to_string(status.fatal_host->votes) +
+                    " of " + std::to_string(status.voters.value_or(0)) +
+                    " votes: if it fails, there is no goose");
+    if (const auto& better = status.fatal_host->better_voters) {
+      lines.back() +=
+          ". After `duckduckgoose set voters " + std::to_string(*better) + "` any host may fail";
+    }
+  }
+  return lines;
+}
+
+bool lacks_current_key(const wire::MemberStatus& member) {
+  return member.key && member.key != wire::KeyStanding::current;
+}
+
+Table::Row row_of(const wire::MemberStatus& member, NodeId self) {
+  const bool is_self = member.id == self;
+  const bool is_goose = member.mode == wire::Mode::goose;
+  const bool is_away = !is_self && !member.connected;
+  const Style look = is_away ? Style::red : is_goose ? Style::green : Style::plain;
+  const std::string mode = member.mode ? std::string{wire::word_of(*member.mode)} : "-";
+  const std::string heard = is_self || !member.heard_ms ? "-" : time_text(*member.heard_ms);
+  return {{.text = (is_self ? "* " : "  ") + member.address, .look = look},
+          {.text = wire::short_text(member.id), .look = Style::dim},
+          {.text = mode, .look = look},
+          {.text = member.voter ? "yes" : "no"},
+          {.text = is_away ? (heard == "-" ? "never" : heard + " ago") : heard,
+           .look = is_away ? Style::red : Style::plain},
+          {.text = member.version.value_or("-")}};
+}
+
+}  // namespace
+
+std::string_view special_role(const wire::Status& status) {
+  using enum wire::ShownRole;
+  constexpr std::array special{observer, witness, waiting, joining, restarting, removed};
+  const bool is_special = std::ranges::find(special, status.role) != special.end();
+  return is_special ? wire::word_of(*status.role) : "";
+}
+
+std::string few_of(const std::vector<std::string>& names, std::size_t shown_max) {
+  const std::span shown{names.begin(), std::min(names.size(), shown_max)};
+  std::string text = fmt::format("{}", fmt::join(shown, ", "));
+  if (shown.size() == names.size()) return text;
+  return fmt::format("{} and {} more", text, names.size() - shown.size());
+}
+
+std::chrono::milliseconds span_of(std::uint64_t ms) {
+  constexpr std::uint64_t shown_max = 1000ULL * 3600 * 24 * 36500;
+  return std::chrono::milliseconds{static_cast<std::int64_t>(std::min(ms, shown_max))};
+}
+
+std::string failures_text(std::uint64_t number) {
+  if (number == 0) return "no failure";
+  return std::to_string(number) + (number == 1 ? " failure" : " failures");
+}
+
+std::string voters_text(const wire::Status& status) {
+  if (!status.voters) return {};
+  std::string text = std::to_string(*status.voters) + (*status.voters == 1 ? " voter" : " voters");
+  if (status.voters_connected) text = std::to_string(*status.voters_connected) + " of " + text;
+  const auto connected = status.voters_connected.value_or(*status.voters);
+  if (2 * connected <= *status.voters) return text + ", no majority";
+  if (status.tolerates) text += ", survives " + failures_text(*status.tolerates);
+  return text;
+}
+
+std::vector<std::string> member_lines(const std::vector<wire::MemberStatus>& members, NodeId self,
+                                      const Colorizer& paint) {
+  std::vector<std::string> titles{"  NODE", "ID", "ROLE", "VOTER", "HEARD", "VERSION"};
+  // The column is only useful while a secret is being replaced.
+  const bool shows_keys = std::ranges::any_of(members, lacks_current_key);
+  if (shows_keys) titles.emplace_back("KEY");
+  const bool shows_lacks = std::ranges::any_of(
+      members, [](const wire::MemberStatus& it) { return it.lacks.has_value(); });
+  if (shows_lacks) titles.emplace_back("LACKS");
+  Table table{titles};
+  for (const wire::MemberStatus& member : members) {
+    Table::Row row = row_of(member, self);
+    if (shows_keys) {
+      row.push_back({.text = member.key ? std::string{wire::word_of(*member.key)} : "-",
+                     .look = lacks_current_key(member) ? Style::red : Style::plain});
+    }
+    if (shows_lacks)
+      row.push_back({.text = member.lacks ? wire::options_text(*member.lacks) : "-"});
+    table.add(std::move(row));
+  }
+  std::vector<std::string> lines = table.lines(paint);
+  for (const wire::MemberStatus& member : members) {
+    if (member.trouble) {
+      lines.push_back(
+          paint(Style::plain, "  no link to " + member.address + ": " + *member.trouble));
+    }
+    if (member.cordoned.value_or(false)) {
+      lines.push_back(paint(Style::plain, "  " + member.address +
+                                              " is cordoned, so it is not the goose before " +
+                                              "`duckduckgoose uncordon " + member.address + "`"));
+    }
+  }
+  return lines;
+}
+
+std::vector<std::string> status_lines(const wire::Status& status, const Colorizer& paint) {
+  const bool is_goose = status.mode == wire::Mode::goose;
+  const Style look = is_goose ? Style::green : status.goose ? Style::yellow : Style::red;
+  std::string heading = paint(look, is_goose ? "GOOSE" : "DUCK ");
+  heading += "  " + paint(Style::bold, status.address);
+  heading += paint(Style::plain,
+                   about_the_goose(status) + conditions(status) + "   cluster " + status.cluster);
+  if (const std::string voters = voters_text(status); !voters.empty()) heading += "  " + voters;
+  // An observer has links only to the voters, so it cannot count the other observers.
+  const bool knows_all = status.role != wire::ShownRole::observer;
+  if (knows_all && status.observers.value_or(0) > 0) {
+    heading += "  " + std::to_string(*status.observers) +
+               (*status.observers == 1 ? " observer" : " observers");
+  }
+  std::vector<std::string> lines{std::move(heading)};
+  if (!status.cause.empty()) lines.push_back(paint(Style::plain, "because " + because(status)));
+  for (const std::string& it : warnings(status)) lines.push_back(paint(Style::red, it));
+  if (!status.members.empty()) {
+    for (std::string& line : member_lines(status.members, status.id, paint)) {
+      lines.push_back(std::move(line));
+    }
+  }
+  if (!knows_all) {
+    lines.emplace_back(
+        "  and perhaps other nodes that do not vote: `duckduckgoose members` lists all");
+  }
+  const auto observers_shown = static_cast<std::uint64_t>(
+      std::ranges::count(status.members, false, &wire::MemberStatus::voter));
+  if (const std::uint64_t all = status.observers.value_or(0); all > observers_shown) {
+    lines.push_back("  and " + std::to_string(all - observers_shown) +
+                    " more observers: `duckduckgoose members` lists all");
+  }
+  return lines;
+}
+
+std::string local_text(wire::WallTime time) {
+  const std::time_t seconds =
+      std::chrono::floor<std::chrono::seconds>(time).time_since_epoch() / std::chrono::seconds{1};
+  std::tm parts{};
+  localtime_r(&seconds, &parts);
+  std::array<char, 32> text{};
+  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S", &parts)};
+}
+
+}  // namespace duckduckgoose::cli

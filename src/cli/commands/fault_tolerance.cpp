@@ -1,0 +1,53 @@
+#include "cli/commands/fault_tolerance.hpp"
+
+#include <algorithm>
+
+#include "cli/client/status_text.hpp"
+
+namespace duckduckgoose::cli {
+
+FaultTolerance survival_without(const wire::Status& status, NodeId gone) {
+  const std::uint64_t before = status.tolerates.value_or(0);
+  const wire::MemberStatus* const member = status.find(gone);
+  std::uint64_t voters = status.voters.value_or(0);
+  if (member == nullptr || !member->voter || voters == 0) return {before, before};
+  std::uint64_t connected = status.voters_connected.value_or(0) - (member->connected ? 1 : 0);
+  --voters;
+  const bool is_even = voters % 2 == 0;
+  if (is_even && status.observers.value_or(0) > 0) {
+    ++voters;
+    ++connected;
+  } else if (is_even && voters > 0) {
+    --voters;  // the goose drops a silent voter first, if there is one
+    connected = std::min(connected, voters);
+  }
+  const std::uint64_t majority = majority_of(voters);
+  return {before, connected > majority ? connected - majority : 0};
+}
+
+bool is_risky(const wire::Status& status, NodeId gone) {
+  const wire::MemberStatus* const member = status.find(gone);
+  const bool is_last = status.voters.value_or(0) == 1 && status.observers.value_or(0) == 0;
+  const bool is_voter = member != nullptr && member->voter;
+  return is_voter && !is_last && survival_without(status, gone).after == 0;
+}
+
+std::string warning_of(const wire::Status& status, NodeId gone) {
+  const wire::MemberStatus* const member = status.find(gone);
+  const std::string name = member == nullptr ? "this node" : member->address;
+  const std::uint64_t before = survival_without(status, gone).before;
+  const std::string without =
+      before == 0 ? " survives no failure, with or without " + name
+                  : " survives " + failures_text(before) + " now, and without " + name + " none";
+  return "Cluster " + status.cluster + without +
+         ": the next host that is lost may take the cluster with it.";
+}
+
+std::string to_text(const FaultTolerance& survival) {
+  const auto [before, after] = survival;
+  if (before == after) return "The cluster survives " + failures_text(after) + ", as before.";
+  return "The cluster survived " + failures_text(before) + " before, and survives " +
+         (after == 0 ? "none" : std::to_string(after)) + " now.";
+}
+
+}  // namespace duckduckgoose::cli

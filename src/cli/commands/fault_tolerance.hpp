@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "wire/status.hpp"
+
+namespace duckduckgoose::cli {
+
+/// How many nodes can fail before the cluster has no majority, before and after a node is removed.
+struct FaultTolerance {
+  std::uint64_t before = 0;
+  std::uint64_t after = 0;
+  bool operator==(const FaultTolerance&) const = default;
+};
+
+/// The effect of removing `gone`. `status` must be from the goose, because only the goose knows all
+/// observers. This follows the rules by which the goose chooses the voters (docs/membership.md):
+/// their number is odd, and an observer takes the place of a removed voter.
+[[nodiscard]] FaultTolerance survival_without(const wire::Status& status, NodeId gone);
+
+/// True if no voter may fail any more after the removal. False for the last node, because the goose
+/// refuses to remove it anyway.
+[[nodiscard]] bool is_risky(const wire::Status& status, NodeId gone);
+
+/// One sentence for the user who asks for such a removal.
+[[nodiscard]] std::string warning_of(const wire::Status& status, NodeId gone);
+
+/// "The cluster survived 2 failures before, and survives 1 now."
+[[nodiscard]] std::string to_text(const FaultTolerance& survival);
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,197 @@
+#include "cli/config/job.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "cli/args/terminal.hpp"
+#include "cli/config/unit.hpp"
+#include "os/vip/address_guard.hpp"
+#include "store/fresh.hpp"
+#include "wire/address.hpp"
+#include "wire/error.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+std::string text_of(const Values& values, Opt opt) {
+  const auto given = values.find(opt);
+  return given ? given->text : std::string{};
+}
+
+supervise::OnExit on_exit_of(std::string_view word) {
+  if (word == "handover") return supervise::OnExit::handover;
+  return word == "stop" ? supervise::OnExit::stop : supervise::OnExit::restart;
+}
+
+/// A limit, because each node tells the others all of its addresses.
+constexpr std::size_t addresses_max = 16;
+
+/// Refuses --join with the virtual address: it leads to the present goose, and not always to the
+/// same node.
+Expected<void> check_join(const Values& values, const os::VirtualAddress& address) {
+  const auto join = values.find(Opt::join);
+  const auto nodes = join ? wire::parse_addresses(join->text) : std::vector<wire::Address>{};
+  if (!nodes || std::ranges::find(*nodes, address.text, &wire::Address::host) == nodes->end()) {
+    return {};
+  }
+  return std::unexpected(bad_value(
+      *join, address.text + " is an address of --vip, which leads to another node after each "
+                            "change of the goose: name the addresses that the nodes keep"));
+}
+
+Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values) {
+  const auto words = values.list(Opt::vip);
+  if (!words) return std::unexpected(words.error());
+  if (words->size() > addresses_max) {
+    return std::unexpected(bad_value(
+        *values.find(Opt::vip),
+        std::to_string(words->size()) + " addresses are more than " +
+            std::to_string(addresses_max) +
+            ": give the others to a second service, or route their network to one of these"));
+  }
+  std::vector<os::VirtualAddress> addresses;
+  for (const std::string& word : *words) {
+    const SettingValue given = *values.find(Opt::vip);
+    auto address = os::parse_virtual_address(word);
+    if (!address) {
+      return std::unexpected(bad_value(given, wire::quoted(word) + " " + address.error()));
+    }
+    if (const auto can = check_join(values, *address); !can) return std::unexpected(can.error());
+    const auto refuse_address = [&](int code, const std::string& why) {
+      return std::unexpected(CliError{code, given.source + " " + word + ": " + why, given.source});
+    };
+    if (const auto can = os::check_virtual_address(*address); !can) {
+      return refuse_address(exit_code::configuration, can.error());
+    }
+    // While the machine boots, the interface may still be missing. With this exit code the service
+    // manager tries again.
+    if (!os::has_interface(*address)) {
+      return refuse_address(exit_code::try_again,
+                            "this machine has no interface " + address->interface);
+    }
+    address->is_guarded = os::AddressGuard::works_for(*address);
+    addresses.push_back(*std::move(address));
+  }
+  return addresses;
+}
+
+void signal_only_first_process(supervise::JobSettings& settings) {
+  settings.job.kill_mode = os::KillMode::mixed;
+  if (!os::stays_in_shell(settings.job.command)) return;
+  settings.warnings.emplace_back(
+      "with DUCK_KILL_MODE=mixed only the shell of the command gets SIGTERM, and then its programs "
+      "are killed: write `exec` before the last program, as in CMD=cd /srv && exec celery worker");
+}
+
+/// Sets up a standby, or says why this command cannot be one.
+Expected<void> make_warm(supervise::JobSettings& settings, const Values& values) {
+  os::Job& job = settings.job;
+  const auto refused = [](const std::string& why) {
+    return refuse(exit_code::usage, "--warm " + why);
+  };
+  if (!settings.has_command()) return refused("needs a command, which runs all the time");
+  if (!values.find(Opt::name) && !values.find(Opt::elector)) {
+    return refused("needs --name, because the command has to survive a restart of its node");
+  }
+  if (job.on_goose.empty() != job.on_duck.empty()) {
+    return refused("needs --on-goose and --on-duck, or none of them if CMD uses the library");
+  }
+  if (settings.once || settings.on_exit != supervise::OnExit::restart) {
+    return refused("starts the command again after each end: leave --once and --on-exit out");
+  }
+  if (job.containment.level() == os::Level::pidns) {
+    return refused("does not go with --contain pidns, where no hook reaches the command");
+  }
+  if (job.on_goose.empty()) {  // the command uses the library
+    const std::string turn = "exec " + shell_word(program_of_units()) + " turn \"$DUCK_LINE\" ";
+    job.on_goose = turn + "\"begin $DUCK_TOKEN\"";
+    job.on_duck = turn + "end";
+  }
+  job.warm = settings.stop_timeout;
+  return {};
+}
+
+}  // namespace
+
+Expected<void> check_program(const std::string& word) {
+  auto can = os::check_program(word);
+  if (can) return {};
+  return std::unexpected(CliError{can.error().exit_code, std::move(can.error().message)});
+}
+
+Expected<os::Containment> containment_in(const Values& values) {
+  const auto word = values.word(Opt::contain);
+  if (!word) return std::unexpected(word.error());
+  const auto wanted = *word ? os::parse_level(**word) : std::nullopt;
+  const auto run_id = store::random_bits();
+  if (!run_id) return refuse(exit_code::disk, run_id.error().message);
+  auto containment = os::Containment::choose(wanted, wire::hex_text(*run_id));
+  if (containment) return *std::move(containment);
+  if (!wanted) return refuse(exit_code::configuration, std::move(containment.error()));
+  return refuse(exit_code::configuration, "--contain " + **word +
+                                              " does not work here: " + containment.error() +
+                                              "; choose another, or leave --contain out");
+}
+
+CliError needs_keeper() {
+  return {
+      .exit_code = exit_code::usage,
+      .message =
+          "--no-keeper does not go with --vip, a command, a hook or a health command, because only "
+          "the keeper can end them in time"};
+}
+
+bool wants_job(const ParsedCommand& call) {
+  const auto is_given = [&call](Opt opt) { return !text_of(call.values, opt).empty(); };
+  return !call.program.empty() || is_given(Opt::vip) || is_given(Opt::on_goose) ||
+         is_given(Opt::on_duck) || is_given(Opt::health);
+}
+
+Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call) {
+  const Values& values = call.values;
+  std::optional<std::string> on_exit, contain, kill_mode;
+  std::optional<Duration> grace, stop_timeout, start_timeout, health_timeout;
+  bool once = false;
+  bool is_warm = false;
+  for (const auto& done :
+       {put(values.word(Opt::on_exit), on_exit), put(values.is_on(Opt::once), once),
+        put(values.is_on(Opt::warm), is_warm), put(values.duration(Opt::grace), grace),
+        put(values.duration(Opt::stop_timeout), stop_timeout),
+        put(values.duration(Opt::start_timeout), start_timeout),
+        put(values.duration(Opt::health_timeout), health_timeout),
+        put(values.word(Opt::kill_mode), kill_mode), put(values.word(Opt::contain), contain)}) {
+    if (!done) return std::unexpected(done.error());
+  }
+  if (health_timeout == Duration{0}) {
+    return refuse_value(*values.find(Opt::health_timeout), "is no time in which a check can end");
+  }
+  if (!wants_job(call)) return std::nullopt;
+  if (!call.program.empty()) {
+    if (auto can = check_program(call.program.front()); !can) return std::unexpected(can.error());
+  }
+  const auto addresses = virtual_addresses(values);
+  if (!addresses) return std::unexpected(addresses.error());
+  const auto containment = containment_in(values);
+  if (!containment) return std::unexpected(containment.error());
+  supervise::JobSettings settings{.job = {.command = call.program,
+                                          .on_goose = text_of(values, Opt::on_goose),
+                                          .on_duck = text_of(values, Opt::on_duck),
+                                          .health = text_of(values, Opt::health),
+                                          .addresses = *addresses,
+                                          .containment = *containment},
+                                  .on_exit = on_exit_of(on_exit.value_or("")),
+                                  .once = once && !call.program.empty(),
+                                  .grace = grace};
+  if (stop_timeout) settings.stop_timeout = *stop_timeout;
+  if (start_timeout) settings.start_timeout = *start_timeout;
+  if (health_timeout) settings.health_timeout = *health_timeout;
+  if (kill_mode == "mixed") signal_only_first_process(settings);
+  if (const auto can = is_warm ? make_warm(settings, values) : Expected<void>{}; !can) {
+    return std::unexpected(can.error());
+  }
+  return settings;
+}
+
+}  // namespace duckduckgoose::cli

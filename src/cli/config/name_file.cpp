@@ -1,0 +1,331 @@
+#include "cli/config/name_file.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "cli/args/closest.hpp"
+#include "cli/args/option.hpp"
+#include "cli/args/values.hpp"
+#include "os/text_file.hpp"
+#include "wire/error.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr std::string_view blanks = " \t\r";
+
+std::string_view trimmed(std::string_view text) {
+  const auto first = text.find_first_not_of(blanks);
+  if (first == std::string_view::npos) return {};
+  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
+}
+
+/// The value without a pair of quotes around it. If the same quotes stand inside as well, they are
+/// those of several words, and belong to the command.
+std::string unquoted(std::string_view value) {
+  const char quote = value.empty() ? ' ' : value.front();
+  const bool is_quoted =
+      value.size() > 1 && (quote == '"' || quote == '\'') && value.back() == quote;
+  if (!is_quoted) return std::string{value};
+  std::string text;
+  const std::string_view inside = value.substr(1, value.size() - 2);
+  for (std::size_t i = 0; i < inside.size(); ++i) {
+    if (inside[i] == quote) return std::string{value};
+    const bool is_escaped = quote == '"' && inside[i] == '\\' && i + 1 < inside.size() &&
+                            std::string_view{"\"\\$`"}.contains(inside[i + 1]);
+    text += inside[is_escaped ? ++i : i];
+  }
+  return text;
+}
+
+/// The value without a comment behind it. Within quotes a '#' is text. A shell knows comments, so a
+/// command without quotes around it is left as it is.
+std::string_view without_comment(std::string_view value, bool is_command) {
+  const bool is_quoted = value.starts_with('"') || value.starts_with('\'');
+  if (is_quoted) {
+    const auto end = value.find(value.front(), 1);
+    const bool is_followed = end != std::string_view::npos && value.size() > end + 1 &&
+                             blanks.contains(value[end + 1]) &&
+                             trimmed(value.substr(end + 1)).starts_with('#');
+    return is_followed ? value.substr(0, end + 1) : value;
+  }
+  return is_command ? value : trimmed(value.substr(0, value.find(" #")));
+}
+
+/// The lines of a text with their numbers. A backslash at the end joins a line to the next one.
+std::vector<std::pair<int, std::string>> lines_of(std::string_view text) {
+  std::vector<std::pair<int, std::string>> lines;
+  bool goes_on = false;
+  for (int number = 1; !text.empty(); ++number) {
+    const auto end = std::min(text.find('\n'), text.size());
+    std::string line{trimmed(text.substr(0, end))};
+    text.remove_prefix(std::min(end + 1, text.size()));
+    // Also between joined lines, where somebody has taken out one of several options. A shell may
+    // have a line there that begins with ';'.
+    const bool is_comment = line.starts_with('#') || (!goes_on && line.starts_with(';'));
+    if (is_comment && goes_on) goes_on = line.ends_with('\\');
+    if (is_comment || (line.empty() && !goes_on)) continue;
+    const bool joins = line.ends_with('\\');
+    if (joins) line.back() = ' ';
+    if (goes_on) {
+      lines.back().second += line;
+    } else {
+      lines.emplace_back(number, std::move(line));
+    }
+    goes_on = joins;
+  }
+  return lines;
+}
+
+/// Which settings say what a name runs here, and how.
+bool is_for_names(std::string_view variable) {
+  const auto has = [variable](std::span<const Opt> options) {
+    return std::ranges::any_of(options,
+                               [variable](Opt it) { return spec_of(it).variable == variable; });
+  };
+  constexpr std::array others{Opt::port, Opt::priority, Opt::log_level, Opt::log_format};
+  return variable != spec_of(Opt::on_change).variable &&
+         (has(others) || has(work_options()) || has(run_options()));
+}
+
+constexpr std::string_view duck_prefix = "DUCK_";
+
+/// One of them says what kind of thing the name is.
+constexpr std::array<std::string_view, 3> words{"CMD", "UNIT", "HOLD"};
+
+/// The setting that somebody means by `typed`: DUCK_VIP for VIP, VPI or DUCKVIP, and CMD for
+/// DUCK_CMD. Empty: nobody knows.
+std::string setting_meant_by(std::string_view typed) {
+  std::vector<std::string_view> known{words.begin(), words.end()};
+  known.insert(known.end(), {"DUCK_CMD", "DUCK_UNIT", "DUCK_HOLD"});
+  for (const OptionSpec& it : all_options()) {
+    if (it.variable.empty() || !is_for_names(it.variable)) continue;
+    known.push_back(it.variable);
+    known.push_back(it.variable.substr(duck_prefix.size()));
+  }
+  std::string meant{closest(typed, known)};
+  if (meant.starts_with(duck_prefix)) meant.erase(0, duck_prefix.size());
+  const bool is_whole = meant.empty() || std::ranges::find(words, meant) != words.end();
+  return is_whole ? meant : std::string{duck_prefix} + meant;
+}
+
+/// Why a setting has no effect in such a file, and what to write. It gets no effect by itself: the
+/// service has perhaps run without it for long, and a wrong address or check would stop it.
+std::string why_ignored_here(const std::string& key, std::string_view value) {
+  const auto options = all_options();
+  if (std::ranges::find(options, key, &OptionSpec::variable) != options.end()) {
+    return key + " is a setting of the node, and has no effect on a name: ignored";
+  }
+  if (key == "USER" || key == "GROUP") {
+    return key + " has no effect here: the command runs as the user of its unit";
+  }
+  // Somebody may have copied a line of a unit: Environment=DUCK_VIP=10.0.0.7@eth0
+  const std::string inner = wire::to_upper(value.substr(0, value.find('=')));
+  const std::string meant = setting_meant_by(key == "ENVIRONMENT" ? inner : key);
+  if (!key.starts_with(duck_prefix)) {
+    return key + " is no setting: " + (meant.empty() ? "ignored" : "write " + meant) +
+           ". A variable of the command belongs into its unit";
+  }
+  return key + " is no setting of this version: ignored" +
+         (meant.empty() ? "" : "; did you mean " + meant + "?");
+}
+
+bool is_key(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](char c) {
+    return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
+  });
+}
+
+/// A shell runs the value of this setting.
+bool is_command(std::string_view key) {
+  return key == "CMD" ||
+         std::ranges::any_of(hook_options(), [key](Opt it) { return spec_of(it).variable == key; });
+}
+
+constexpr std::string_view example = "CMD=/usr/local/bin/worker";
+
+struct Setting {
+  std::string key;  ///< In capital letters, with '_'.
+  std::string value;
+  std::string variable;  ///< The key in the letters that were typed, as curl needs https_proxy.
+};
+
+/// None: the line is no setting.
+std::optional<Setting> setting_in(std::string_view line) {
+  if (line.starts_with("export ") || line.starts_with("export\t")) line = trimmed(line.substr(7));
+  const auto mark = line.find('=');
+  std::string variable{trimmed(line.substr(0, mark))};
+  std::ranges::replace(variable, '-', '_');
+  std::string key = wire::to_upper(variable);
+  if (mark == std::string_view::npos || !is_key(key)) return std::nullopt;
+  std::string value = unquoted(without_comment(trimmed(line.substr(mark + 1)), is_command(key)));
+  return Setting{std::move(key), std::move(value), std::move(variable)};
+}
+
+bool is_foreign_variable(std::string_view key) {
+  return !key.starts_with(duck_prefix) && std::ranges::find(words, key) == words.end();
+}
+
+/// A store hardly needs a variable of this name, so its writer has probably meant something else.
+bool looks_like_setting(const std::string& key) {
+  return key == "USER" || key == "GROUP" || key == "ENVIRONMENT" || key == "KILLMODE" ||
+         is_for_names(std::string{duck_prefix} + key);
+}
+
+NamedStore store_in_name_file(std::string_view text) {
+  NamedStore store;
+  for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
+    const auto setting = setting_in(line);
+    if (!setting) continue;
+    if (setting->key == spec_of(Opt::elector).variable) store.place = setting->value;
+    if (setting->key == spec_of(Opt::lease).variable) store.lease = setting->value;
+    if (is_foreign_variable(setting->key)) store.variables[setting->variable] = setting->value;
+  }
+  return store.place.empty() ? NamedStore{} : store;
+}
+
+std::string cannot_be_read(const std::string& path, int error) {
+  const std::string why = error == 0        ? "it is no file"
+                          : error == EACCES ? "no permission"
+                                            : std::generic_category().message(error);
+  return path + " cannot be read (" + why + ")";
+}
+
+/// As systemctl(1) takes it: "nginx" is nginx.service. Empty: no unit can have this name.
+std::string unit_of(const std::string& value) {
+  const bool is_unit = !value.empty() && std::ranges::all_of(value, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           std::string_view{":-_.\\@"}.contains(c);
+  });
+  if (!is_unit || value.front() == '-') return {};
+  return value.ends_with(".service") ? value : value + ".service";
+}
+
+}  // namespace
+
+std::string unit_in_name_file(std::string_view text) {
+  std::string unit;
+  for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
+    const auto setting = setting_in(line);
+    if (setting && setting->key == "UNIT") unit = unit_of(setting->value);
+  }
+  return unit;
+}
+
+std::string unit_in_name_file_at(const std::string& path) {
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
+  return file ? unit_in_name_file(file->text) : "";
+}
+
+Expected<NameFile> parse_name_file(std::string_view text, const std::string& path) {
+  constexpr std::size_t warnings_max = 100;
+  NameFile file;
+  file.store = store_in_name_file(text);
+  std::optional<std::string> command;
+  bool only_holds = false;
+  std::set<std::string> known;
+  for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
+    const std::string place = "line " + std::to_string(number) + " of " + path;
+    const auto setting = setting_in(line);
+    if (!setting) {
+      return refuse(exit_code::configuration, place + " is no setting: it begins with " +
+                                                  wire::quoted(line.substr(0, line.find(' '))) +
+                                                  ", and not like " + std::string{example});
+    }
+    const auto& [key, value, variable] = *setting;
+    const bool is_for_script = file.store.variables.contains(variable);
+    const bool may_warn = file.warnings.size() < warnings_max;
+    if (!known.insert(is_for_script ? variable : key).second && may_warn) {
+      file.warnings.push_back(
+          fmt::format("{}: {} stands in an earlier line too, which is ignored", place, key));
+    }
+    if (key == "CMD") {
+      command = value;
+    } else if (key == "UNIT") {
+      file.unit = unit_of(value);
+      if (file.unit.empty() && !value.empty()) {
+        return refuse(exit_code::configuration,
+                      place + ": UNIT is " + wire::quoted(value) +
+                          "; it must be one service of systemd, such as nginx.service");
+      }
+    } else if (key == "HOLD") {
+      const auto holds = value.empty() ? false : yes_or_no(value);
+      if (!holds) {
+        return refuse(exit_code::configuration,
+                      place + ": HOLD is " + wire::quoted(value) + "; it must be yes or no");
+      }
+      only_holds = *holds;
+    } else if (is_for_names(key)) {
+      file.settings[key] = value;
+    } else if (may_warn && (!is_for_script || looks_like_setting(key))) {
+      file.warnings.push_back(place + ": " + why_ignored_here(key, value));
+    }
+  }
+  const bool has_command = command && !trimmed(*command).empty();
+  const int kinds = int{has_command} + int{!file.unit.empty()} + int{only_holds};
+  if (kinds > 1) {
+    return refuse(exit_code::configuration,
+                  path +
+                      " has two of CMD, UNIT and HOLD=yes: a name runs a command or a service of "
+                      "systemd, or the machine only has the name. So leave one of them out");
+  }
+  if (kinds == 0) {
+    // It may be a misspelt CMD, or the ExecStart= of a unit.
+    const std::string ignored = file.warnings.empty() ? "" : "; " + file.warnings.front();
+    return refuse(exit_code::configuration, path + " names no command: write " +
+                                                std::string{example} +
+                                                ", UNIT=nginx.service for a service of systemd, or "
+                                                "HOLD=yes if the machine is only to have the "
+                                                "name" +
+                                                ignored);
+  }
+  file.command = command.value_or("");
+  return file;
+}
+
+Expected<NameFile> read_name_file(const std::string& name, const std::string& folder) {
+  const std::string path = folder + "/" + name;
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
+  if (!file) {
+    return refuse(exit_code::configuration,
+                  "there is no command for " + name + ": " + cannot_be_read(path, file.error()) +
+                      "; write " + std::string{example} + " into it, or type a command after --");
+  }
+  if (file->is_cut) {
+    return refuse(exit_code::configuration,
+                  path + " is longer than 1 MiB: it should have a few lines, such as " +
+                      std::string{example});
+  }
+  return parse_name_file(file->text, path);
+}
+
+std::expected<NamedStore, std::string> read_trusted_store(const std::string& name,
+                                                          const std::string& folder) {
+  const std::string path = folder + "/" + name;
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
+  if (!file && file.error() == EACCES) {
+    return std::unexpected(cannot_be_read(path, EACCES) + ": if it names a store, ask with sudo");
+  }
+  if (!file || file->is_cut) return NamedStore{};
+  NamedStore store = store_in_name_file(file->text);
+  if (!store.place.empty() && !file->is_trusted) {
+    return std::unexpected(path +
+                           " names a store, but another user can change that file, so its script "
+                           "is not run: ask as that user, or add --elector");
+  }
+  // The caller may stand in a folder to which everybody can write.
+  if (store.place.starts_with("script:") && !store.place.starts_with("script:/")) {
+    return std::unexpected(path + " has a relative path in DUCK_ELECTOR: write the whole one");
+  }
+  return store;
+}
+
+}  // namespace duckduckgoose::cli

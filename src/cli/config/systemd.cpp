@@ -1,0 +1,87 @@
+#include "cli/config/systemd.hpp"
+
+#include <sys/wait.h>
+
+#include <array>
+#include <cstddef>
+#include <cstdio>
+#include <sstream>
+#include <utility>
+
+#include "cli/args/terminal.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr std::size_t reply_bytes_max = std::size_t{16} << 20U;
+
+/// systemd writes a name with a backslash as a shell would: "srv-my\\x2ddisk.mount".
+std::string without_quotes(const std::string& word) {
+  if (word.size() < 2 || !word.starts_with('"') || !word.ends_with('"')) return word;
+  std::string text;
+  for (std::size_t i = 1; i + 1 < word.size(); ++i) text += word[word[i] == '\\' ? ++i : i];
+  return text;
+}
+
+}  // namespace
+
+Reply systemctl(const std::string& words, int seconds) {
+  const std::string command =
+      "exec timeout --signal=KILL " + std::to_string(seconds) + " systemctl " + words;
+  FILE* const pipe = popen(command.c_str(), "re");
+  if (pipe == nullptr) return {};
+  Reply reply;
+  std::array<char, 4096> part{};
+  while (reply.output.size() <= reply_bytes_max) {
+    const std::size_t bytes = std::fread(part.data(), 1, part.size(), pipe);
+    if (bytes == 0) break;
+    reply.output.append(part.data(), bytes);
+  }
+  const bool is_whole = std::feof(pipe) != 0;
+  const int status = pclose(pipe);
+  reply.is_ok = is_whole && status == 0;
+  reply.is_late = WIFSIGNALED(status);  // timeout(1) kills its whole process group
+  return reply;
+}
+
+std::string value_of(const UnitProperties& unit, std::string_view key) {
+  const auto found = unit.find(key);
+  return found == unit.end() ? std::string{} : found->second;
+}
+
+std::vector<std::string> words_of(const UnitProperties& unit,
+                                  std::initializer_list<std::string_view> keys) {
+  std::vector<std::string> all;
+  for (const std::string_view key : keys) {
+    std::istringstream list{value_of(unit, key)};
+    for (std::string word; list >> word;) all.push_back(without_quotes(word));
+  }
+  return all;
+}
+
+std::optional<UnitProperties> ask_systemd(const std::string& unit) {
+  auto all = ask_systemd_for_all({unit});
+  return all ? std::optional{std::move(all->front())} : std::nullopt;
+}
+
+/// An empty line stands between two units.
+std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
+    const std::vector<std::string>& units) {
+  // systemctl takes "-.mount" for an option, unless "--" stands before it.
+  std::string words = units.size() == 1 && !units.front().starts_with('-') ? "show" : "show --";
+  for (const std::string& unit : units) words += " " + shell_word(unit);
+  const Reply reply = systemctl(words);
+  if (!reply.is_ok) return std::nullopt;
+  std::vector<UnitProperties> all(1);
+  std::istringstream lines{reply.output};
+  for (std::string line; std::getline(lines, line);) {
+    if (line.empty()) all.emplace_back();
+    const std::size_t mark = line.find('=');
+    if (mark == std::string::npos) continue;
+    std::string& value = all.back()[line.substr(0, mark)];
+    value += (value.empty() ? "" : "\n") + line.substr(mark + 1);
+  }
+  return all;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,218 @@
+#include "cli/config/unit_notes.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <set>
+#include <sstream>
+#include <system_error>
+#include <tuple>
+#include <utility>
+
+#include "cli/args/terminal.hpp"
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using UnitsById = std::map<std::string, UnitProperties>;
+
+constexpr std::size_t walked_units_max = 2000;
+constexpr std::size_t units_of_one_call = 40;  ///< A slow machine tells so many within the limit.
+constexpr std::size_t named_units_max = 6;
+constexpr int seconds_between_looks_max = 60;
+
+/// The units that systemd starts together with this one. See systemd.unit(5).
+std::vector<std::string> pulled_in_by(const UnitProperties& unit) {
+  return words_of(unit, {"Requires", "Wants", "BindsTo", "Upholds"});
+}
+
+/// The units `next`, and all that they pull in. The walk does not go through those in `seen`.
+std::optional<UnitsById> walk_from(std::vector<std::string> next, std::set<std::string> seen,
+                                   const AskForUnits& ask) {
+  UnitsById found;
+  while (found.size() < walked_units_max) {
+    std::vector<std::string> asked;
+    for (; !next.empty() && asked.size() < units_of_one_call; next.pop_back()) {
+      if (seen.insert(next.back()).second) asked.push_back(next.back());
+    }
+    if (asked.empty()) break;
+    const auto units = ask(asked);
+    if (!units) return std::nullopt;
+    for (const UnitProperties& unit : *units) {
+      for (std::string& it : pulled_in_by(unit)) next.push_back(std::move(it));
+      found.emplace(value_of(unit, "Id"), unit);
+    }
+  }
+  return found;
+}
+
+/// The unit has work of its own, and no name ends that work.
+bool stays_behind(const UnitProperties& unit) {
+  const std::string id = value_of(unit, "Id");
+  const bool is_passive =
+      id.ends_with(".target") || id.ends_with(".slice") || id.ends_with(".device");
+  return !is_passive && value_of(unit, "LoadState") == "loaded" &&
+         value_of(unit, "Perpetual") != "yes" && !belongs_to_name(unit);
+}
+
+std::string list_of_units(const std::vector<std::string>& units) {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(units.size(), named_units_max); ++i) {
+    text += (i == 0 ? "" : ", ") + units[i];
+  }
+  if (units.size() <= named_units_max) return text;
+  return fmt::format("{} and {} more", text, units.size() - named_units_max);
+}
+
+/// The advice that keeps the boot from starting the unit. `starters`: the units of the boot that
+/// pull it in. Empty: the boot does not start it.
+std::string how_to_disable(const UnitProperties& unit, const std::vector<std::string>& starters) {
+  const std::string id = value_of(unit, "Id");
+  const std::string state = value_of(unit, "UnitFileState");
+  if (state == "enabled" || (state == "generated" && !starters.empty())) {
+    return "is enabled: type `systemctl disable --now " + shell_word(id) + "`";
+  }
+  constexpr std::string_view postgresql = "postgresql@";
+  if (state == "enabled-runtime" && id.starts_with(postgresql)) {
+    std::string cluster = id.substr(postgresql.size(), id.rfind('.') - postgresql.size());
+    if (const auto dash = cluster.find('-'); dash != std::string::npos) cluster[dash] = '/';
+    return "is enabled by /etc/postgresql/" + cluster +
+           "/start.conf: write manual there, and type `systemctl daemon-reload`";
+  }
+  if (state == "enabled-runtime") {
+    return fmt::format(
+        "is enabled for {} by a link below /run/systemd: type `systemctl disable --runtime --now "
+        "{}`, or switch off the generator that makes the link",
+        list_of_units(words_of(unit, {"WantedBy", "RequiredBy"})), shell_word(id));
+  }
+  if (starters.empty()) return {};
+  return "is started at boot by " + list_of_units(starters) + ": take it out of their dependencies";
+}
+
+/// Differs when the file or the folder has been made anew.
+auto identity_of(const std::string& path) {
+  struct stat file{};
+  stat(path.c_str(), &file);
+  return std::tuple{file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec};
+}
+
+}  // namespace
+
+std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperties& unit,
+                                                              const AskForUnits& ask) {
+  const std::string id = value_of(unit, "Id");
+  const auto aliases = words_of(unit, {"Id", "Names"});
+  const std::set<std::string> itself{aliases.begin(), aliases.end()};
+  // The unit of a runner pulls these in too, so they run on each machine that waits.
+  const std::vector<std::string> of_runner{"sysinit.target", "basic.target",
+                                           "network-online.target", "duckduckgoose.service"};
+  std::set<std::string> seen = itself;
+  seen.insert(of_runner.begin(), of_runner.end());
+  auto pulled = walk_from(pulled_in_by(unit), seen, ask);
+  if (!pulled) return std::nullopt;
+  std::erase_if(*pulled, [](const auto& it) { return !stays_behind(it.second); });
+
+  // The boot has hundreds of units, and most services need no look at them.
+  auto starters = words_of(unit, {"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"});
+  std::vector<std::string> roots;
+  if (!pulled->empty() || !starters.empty()) {
+    roots = of_runner;
+    roots.emplace_back("default.target");
+  }
+  const auto at_boot = walk_from(roots, itself, ask);
+  if (!at_boot) return std::nullopt;
+  std::erase_if(starters, [&](const auto& it) { return !at_boot->contains(it); });
+  std::vector<std::string> others;
+  for (const auto& [other, properties] : *pulled) {
+    if (!at_boot->contains(other)) others.push_back(other);
+  }
+
+  std::vector<std::string> notes;
+  if (const std::string how = how_to_disable(unit, starters); !how.empty()) {
+    notes.push_back(id + " " + how +
+                    ". Otherwise a boot starts it without its name, after a typo in names.d or "
+                    "without duckduckgoose");
+  }
+  if (!others.empty()) {
+    notes.push_back(id + " pulls in " + list_of_units(others) +
+                    ". They stay when the name moves, and may start on machines that only wait: "
+                    "make sure that they may run on all machines at once");
+  }
+  return notes;
+}
+
+std::string note_on_main_process(const UnitProperties& unit, const std::string& groups) {
+  const std::string id = value_of(unit, "Id");
+  std::istringstream lines{groups};
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("0::") || (line + "/").contains("/" + id + "/")) continue;
+    const bool has_session = unit.contains("PAMName");
+    return "the main process of " + id + " is in another control group (" +
+           line.substr(line.rfind('/') + 1) +
+           "), so it is not killed in time, and may run beside the next machine: " +
+           (has_session ? "take PAMName= out of the unit" : "let it stay in the group of its unit");
+  }
+  return {};
+}
+
+UnitWatcher::UnitWatcher(Unit unit) : unit_{std::move(unit)} {
+  try {
+    thread_ = std::jthread{[this](const std::stop_token& stop) { watch(stop); }};
+  } catch (const std::system_error& error) {
+    on_dependencies_.push_back(unit_.name + " cannot be checked: " + error.what());
+  }
+}
+
+std::vector<std::string> UnitWatcher::notes() const {
+  const std::scoped_lock lock{mutex_};
+  std::vector<std::string> all = on_dependencies_;
+  if (!on_main_process_.empty()) all.push_back(on_main_process_);
+  return all;
+}
+
+/// A machine may have hundreds of runners, so they ask systemd only when something may be new.
+/// `systemctl disable` reloads systemd, which then makes the folder of the generators anew. Each
+/// start makes the control group anew, and the main process may leave it some seconds later.
+void UnitWatcher::watch(const std::stop_token& stop) {
+  const std::string generated = "/run/systemd/generator";
+  auto loaded = identity_of(generated);
+  auto group = identity_of(unit_.group);
+  bool knows_dependencies = false;
+  int backoff = 1;
+  for (int left = 0; !stop.stop_requested(); --left) {
+    const auto loaded_before = std::exchange(loaded, identity_of(generated));
+    const auto group_before = std::exchange(group, identity_of(unit_.group));
+    const bool is_new = loaded != loaded_before || group != group_before;
+    if (loaded != loaded_before) knows_dependencies = false;
+    if (is_new) backoff = 1;
+    if (is_new || left <= 0) {
+      knows_dependencies = poll(!knows_dependencies, stop) || knows_dependencies;
+      left = backoff;
+      backoff = std::min(2 * backoff, seconds_between_looks_max);
+    }
+    std::unique_lock lock{mutex_};
+    delay_.wait_for(lock, stop, std::chrono::seconds{1}, [] { return false; });
+  }
+}
+
+/// True: it has learnt the dependencies. If systemd does not answer, the notes stay as they are.
+bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
+  const auto unit = ask_systemd(unit_.name);
+  if (!unit) return false;
+  const auto ask = [&stop](const std::vector<std::string>& units) {
+    return stop.stop_requested() ? std::nullopt : ask_systemd_for_all(units);
+  };
+  const auto notes = at_dependencies ? notes_on_dependencies(*unit, ask) : std::nullopt;
+  const std::string groups = os::contents_of("/proc/" + value_of(*unit, "MainPID") + "/cgroup");
+  const std::scoped_lock lock{mutex_};
+  on_main_process_ = note_on_main_process(*unit, groups);
+  if (notes) on_dependencies_ = *notes;
+  return notes.has_value();
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "cli/config/systemd.hpp"
+#include "cli/config/unit.hpp"
+
+namespace duckduckgoose::cli {
+
+/// As ask_systemd_for_all().
+using AskForUnits =
+    std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)>;
+
+/// One sentence for each way in which this unit, or a part of its work, may run on a machine
+/// without its name: the boot starts it, or it pulls in other units. None: systemd does not answer.
+[[nodiscard]] std::optional<std::vector<std::string>> notes_on_dependencies(
+    const UnitProperties& unit, const AskForUnits& ask);
+
+/// A sentence if the main process of the unit is not in its control group. `groups` is the text of
+/// /proc/PID/cgroup for that process. Empty: it is there, or has ended.
+[[nodiscard]] std::string note_on_main_process(const UnitProperties& unit,
+                                               const std::string& groups);
+
+/// Keeps the notes about a unit up to date. A thread of its own asks systemd, because systemd may
+/// hang, and the runner must not.
+class UnitWatcher {
+ public:
+  explicit UnitWatcher(Unit unit);
+
+  /// Returns at once.
+  [[nodiscard]] std::vector<std::string> notes() const;
+
+ private:
+  void watch(const std::stop_token& stop);
+  [[nodiscard]] bool poll(bool at_dependencies, const std::stop_token& stop);
+
+  Unit unit_;
+  mutable std::mutex mutex_;  ///< For the next three.
+  std::condition_variable_any delay_;
+  std::vector<std::string> on_dependencies_;
+  std::string on_main_process_;
+  std::jthread thread_;
+};
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,316 @@
+#include "cli/dispatch/parse.hpp"
+
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "cli/args/closest.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/dispatch/table.hpp"
+#include "wire/address.hpp"
+#include "wire/error.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+std::string see_help(const Command& command) { return "; see `" + words_of(command) + " --help`"; }
+
+CliError usage(std::string message) {
+  return {.exit_code = exit_code::usage, .message = std::move(message)};
+}
+
+/// How many bytes of dashes `word` begins with, also of those that chats, wikis and word processors
+/// make of two hyphens.
+std::size_t dashes_of(std::string_view word) {
+  constexpr std::array<std::string_view, 8> long_dashes{"\u2014", "\u2015", "\u2043", "\u2500",
+                                                        "\u2e3a", "\u2e3b", "\ufe58", "\ufe63"};
+  std::size_t bytes = 0;
+  while (bytes < word.size()) {
+    const std::string_view next = word.substr(bytes, 3);
+    const bool is_long = std::ranges::find(long_dashes, next) != long_dashes.end() ||
+                         (next.size() == 3 && next.front() != '-' && wire::normalize(next) == "-");
+    if (!is_long && next.front() != '-') break;
+    bytes += is_long ? 3 : 1;
+  }
+  return bytes;
+}
+
+/// What to type in place of an option with other dashes. `typed` is what stands behind those.
+std::string flag_meant(const Command& command, std::string_view typed) {
+  const std::string name = wire::normalize(typed.substr(0, typed.find('=')));
+  std::vector<std::string_view> flags;
+  std::string typed_flag = "--" + name;
+  for (const Opt opt : options_of(command)) {
+    const OptionSpec& spec = spec_of(opt);
+    if (spec.flag.substr(2) == name) return std::string{spec.flag};
+    flags.push_back(spec.flag);
+    const bool is_short = !spec.short_flag.empty() && name.starts_with(spec.short_flag.substr(1));
+    if (is_short) typed_flag = spec.short_flag;
+  }
+  const std::string_view meant = closest("--" + name, flags);
+  return meant.empty() ? typed_flag : std::string{meant};
+}
+
+/// Chats, wikis and word processors change the dashes and quotes of a command that is copied there.
+/// The shell then gives an option as an argument, and a text as several words.
+std::optional<CliError> why_not_typed(const Command& command,
+                                      const std::vector<std::string>& words) {
+  bool is_text = false;  // Whether the word is the value of an option that takes any text.
+  for (const std::string& word : words) {
+    const std::size_t dashes = dashes_of(word);
+    if (!is_text && word.find_first_not_of('-') < dashes) {
+      return usage(wire::quoted(word) + " begins with the dash of a word processor; type " +
+                   flag_meant(command, std::string_view{word}.substr(dashes)));
+    }
+    const std::string_view value =
+        std::string_view{word}.substr(dashes > 0 ? word.find('=') + 1 : 0);  // npos + 1 is 0
+    const std::string text = wire::normalize(value);
+    const bool is_cut = !value.contains(' ') && (text.starts_with('"') || text.starts_with('\''));
+    if (is_cut && value.front() != text.front()) {
+      return usage(wire::quoted(word) +
+                   " begins with the quote of a word processor, which no shell knows; type " +
+                   text.front() + " in place of it");
+    }
+    const auto spec = std::ranges::find(all_options(), word, &OptionSpec::flag);
+    is_text = spec != all_options().end() && spec->has_value() && is_verbatim(spec->opt);
+  }
+  return std::nullopt;
+}
+
+/// Quotes join words for a shell, and so do the blanks of web pages, which look like others.
+CliError is_one_word(std::string_view word) {
+  return usage(wire::quoted(wire::normalize(word)) +
+               " is one word for the shell: type it without quotes, and its blanks anew");
+}
+
+CliError no_such_command(const std::vector<std::string>& words) {
+  const std::string& word = words.front();
+  if (word.starts_with("DUCK_") && word.contains('=')) {
+    const std::size_t value = word.find('=') + 1;
+    return usage("a variable stands before the program: " + word.substr(0, value) +
+                 shell_word(word.substr(value)) + " duckduckgoose");
+  }
+  if (wire::normalize(word).contains(' ')) return is_one_word(word);
+  const std::string advice = advice_for(words);
+  return usage("there is no command " + wire::quoted(word) + "; " +
+               (advice.empty() ? "see `duckduckgoose --help`" : advice));
+}
+
+/// Explains an option that the command does not have. `all` has all words behind the command.
+CliError unknown_option(const Command& command, const std::string& word,
+                        const std::vector<std::string>& all) {
+  const auto later = std::ranges::find_if(
+      all, [](const std::string& it) { return !it.empty() && find_command(it) != nullptr; });
+  if (command.name.empty() && later != all.end()) {
+    return usage(
+        fmt::format("the command comes first: duckduckgoose {} {} ...", *later, shell_word(word)));
+  }
+  const std::string flag = wire::normalize(word.substr(0, word.find('=')));
+  if (flag.contains(' ')) return is_one_word(word);
+  if (command.name == "run" && flag == spec_of(Opt::node).flag) {
+    return usage(
+        "`run --name` uses the node of this machine: --port says which one, not --node. With "
+        "--elector it needs no node");
+  }
+  std::vector<std::string_view> flags;
+  for (const Opt opt : options_of(command)) flags.push_back(spec_of(opt).flag);
+  // An option of another command is not misspelt: `leave --name b` does not mean --node.
+  const bool is_known =
+      std::ranges::find(all_options(), flag, &OptionSpec::flag) != all_options().end();
+  const std::string_view meant = is_known ? "" : closest(flag, flags);
+  return usage(
+      fmt::format("`{}` has no option {}{}", words_of(command), wire::quoted(flag),
+                  meant.empty() ? see_help(command) : fmt::format("; did you mean {}?", meant)));
+}
+
+/// Explains a word that CLI11 could not place: an unknown option, or one argument too many.
+CliError not_expected(const Command& command, const std::string& word,
+                      const std::vector<std::string>& all) {
+  if (word.starts_with('-') && word != "-") return unknown_option(command, word, all);
+  if (command.name.empty() && find_command(word) != nullptr) {
+    return usage("the command comes first: duckduckgoose " + word + " ...");
+  }
+  const auto here = std::ranges::find(all, word);
+  if (yes_or_no(word) && here != all.begin() && std::prev(here)->starts_with('-')) {
+    return usage("an option without a value is on if it stands there: leave out " +
+                 wire::quoted(word) + ", or the whole option" + see_help(command));
+  }
+  const bool joins = std::ranges::find(all, spec_of(Opt::join).flag) != all.end();
+  if (joins && wire::parse_address(word)) {
+    return usage("between the addresses of --join stand commas without blanks: --join a:4001," +
+                 word);
+  }
+  const std::string words = words_of(command);
+  const std::string surplus = fmt::format("`{}` does not take {}", words, wire::quoted(word));
+  if (command.takes_program) {
+    return usage(surplus +
+                 "; write -- before the command that is to be run, and --name before the name of a "
+                 "service");
+  }
+  if (!command.arguments.empty()) {
+    return usage(fmt::format(
+        "{} as well; type one command for each {}{}", surplus, command.arguments.back().name,
+        command.takes(Opt::name)
+            ? fmt::format(", and a name behind its option: `{} --name NAME NODE`", words)
+            : see_help(command)));
+  }
+  if (!command.takes(Opt::node)) return usage(surplus + see_help(command));
+  return usage(fmt::format(
+      "{}; --node {} would {}{}", surplus, shell_word(word),
+      command.name == "leave" ? "take that node out of the cluster for ever" : "ask that node",
+      see_help(command)));
+}
+
+/// CLI11 with the options of one command. It only collects the words. Values checks them, because
+/// it can name the source of a bad one.
+class Reader {
+ public:
+  explicit Reader(const Command& command) : command_{command} {
+    app_.set_help_flag();
+    for (const Opt opt : options_of(command)) {
+      const OptionSpec& spec = spec_of(opt);
+      std::string names{spec.flag};
+      if (!spec.short_flag.empty()) names += "," + std::string{spec.short_flag};
+      if (spec.has_value()) {
+        given_[opt] = app_.add_option(names, texts_[opt])->take_last();
+      } else {
+        given_[opt] = app_.add_flag(names);
+        given_[opt]->disable_flag_override();
+      }
+    }
+    for (const Argument& it : command.arguments) {
+      arguments_.push_back(app_.add_option(std::string{it.name}, argument_texts_.emplace_back()));
+    }
+  }
+
+  Expected<void> read(const std::vector<std::string>& words) {
+    try {
+      app_.parse(std::vector<std::string>{words.rbegin(), words.rend()});
+    } catch (const CLI::ExtrasError&) {
+      return std::unexpected(not_expected(command_, app_.remaining().front(), words));
+    } catch (const CLI::ParseError& error) {
+      return std::unexpected(refusal_for(error));
+    }
+    return {};
+  }
+
+  [[nodiscard]] Expected<Values::Flags> flags() const {
+    Values::Flags flags;
+    for (const auto& [opt, option] : given_) {
+      if (option->count() == 0) continue;
+      if (option->count() > 1) {
+        return std::unexpected(usage(std::string{spec_of(opt).flag} + " is given twice"));
+      }
+      const auto text = texts_.find(opt);
+      flags[opt] = text == texts_.end() ? "" : text->second;
+    }
+    return flags;
+  }
+
+  [[nodiscard]] std::vector<std::string> arguments() const {
+    const auto given = std::ranges::count_if(
+        arguments_, [](const CLI::Option* option) { return option->count() > 0; });
+    return {argument_texts_.begin(), argument_texts_.begin() + given};
+  }
+
+ private:
+  CliError refusal_for(const CLI::ParseError& error) const {
+    const std::string text = error.what();
+    for (const auto& [opt, option] : given_) {
+      const std::string flag{spec_of(opt).flag};
+      const bool names_it = text.starts_with(flag + ":") || text.starts_with(flag + " ") ||
+                            text.starts_with(flag.substr(2) + " ");
+      if (!names_it) continue;
+      const std::string_view value = spec_of(opt).value;
+      if (value.empty()) return usage(flag + " takes no value" + see_help(command_));
+      return usage(fmt::format("{0} needs a value: {0} {1}{2}", flag, value, see_help(command_)));
+    }
+    return usage("the command line cannot be understood: " + text + see_help(command_));
+  }
+
+  const Command& command_;
+  CLI::App app_;
+  std::map<Opt, std::string> texts_;
+  std::map<Opt, CLI::Option*> given_;
+  std::deque<std::string> argument_texts_;  ///< CLI11 keeps references to them.
+  std::vector<CLI::Option*> arguments_;
+};
+
+/// The words of `set` as "promise" and "2 s", also if they were "promise=2s", "promise = 2 s" or
+/// "promise: 2s". The options stand behind them.
+std::vector<std::string> with_one_value(std::vector<std::string> words) {
+  const auto options =
+      std::ranges::find_if(words, [](const std::string& it) { return dashes_of(it) > 0; });
+  std::string text;
+  for (auto it = words.begin(); it != options; ++it) text += (text.empty() ? "" : " ") + *it;
+  const std::size_t end = text.find_first_of(" =:");
+  if (end == std::string::npos) return words;
+  const std::size_t value = std::min(text.find_first_not_of(" =:", end), text.size());
+  std::vector<std::string> read{text.substr(0, end)};
+  if (value < text.size()) read.push_back(text.substr(value));
+  read.insert(read.end(), options, words.end());
+  return read;
+}
+
+}  // namespace
+
+Expected<ParsedCommand> parse(const std::vector<std::string>& words,
+                              const Environment& environment) {
+  // CLI11 would change words after `--` ("[a,b]", ""), so it does not get them.
+  const auto dashes = std::ranges::find(words, "--");
+  std::vector<std::string> mine{words.begin(), dashes};
+
+  const Command* command = find_command("");
+  if (!mine.empty() && mine.front() == "--version") mine.front() = "version";
+  if (!mine.empty() && dashes_of(mine.front()) == 0) {
+    command = find_command(wire::to_lower(wire::normalize(mine.front())));
+    if (command == nullptr || command->name.empty()) return std::unexpected(no_such_command(mine));
+    mine.erase(mine.begin());
+  }
+  if (command->name == "set") mine = with_one_value(std::move(mine));
+  if (auto why = why_not_typed(*command, mine)) return std::unexpected(*std::move(why));
+  Reader reader{*command};
+  if (auto read = reader.read(mine); !read) return std::unexpected(read.error());
+  auto flags = reader.flags();
+  if (!flags) return std::unexpected(flags.error());
+  ParsedCommand call{.command = *command,
+                     .values = Values{*std::move(flags), environment},
+                     .arguments = {},
+                     .program = {}};
+  if (call.values.has_flag(Opt::help)) return call;
+  if (command->takes_program) {
+    if (dashes != words.end()) call.program.assign(std::next(dashes), words.end());
+    const bool may_be_in_file = command->name == "run" &&
+                                (call.values.has_flag(Opt::name) || call.values.find(Opt::elector));
+    if (call.program.empty() && !may_be_in_file) {
+      return std::unexpected(usage("`" + words_of(*command) + "` needs a command after `--`: " +
+                                   words_of(*command) + " -- CMD" + see_help(*command)));
+    }
+  } else if (dashes != words.end()) {
+    return std::unexpected(
+        usage("`" + words_of(*command) + "` takes nothing after `--`" + see_help(*command)));
+  }
+  call.arguments = reader.arguments();
+  call.arguments.resize(command->arguments.size());
+  for (std::size_t place = 0; place < call.arguments.size(); ++place) {
+    const Argument& it = command->arguments[place];
+    // `history -5`, as in other programs. CLI11 takes it for a number, which may be an argument.
+    if (it.name == "NODE" && call.arguments[place].starts_with('-')) {
+      return std::unexpected(not_expected(*command, call.arguments[place], mine));
+    }
+    if (!call.arguments[place].empty() || it.is_optional) continue;
+    return std::unexpected(
+        usage("`" + words_of(*command) + "` needs a " + std::string{it.name} + see_help(*command)));
+  }
+  return call;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,61 @@
+#include "cli/doctor/answers.hpp"
+
+#include <algorithm>
+
+#include "wire/address.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::cli {
+
+std::string door_of(const NodeAnswer& node) { return node.door.empty() ? node.address : node.door; }
+
+std::vector<const NodeAnswer*> members_in(const Answers& answers) {
+  const auto asked = std::ranges::find_if(answers.nodes, [&](const NodeAnswer& it) {
+    return it.status && it.status->id == answers.asked;
+  });
+  std::vector<const NodeAnswer*> members;
+  if (asked == answers.nodes.end()) return members;
+  for (const NodeAnswer& it : answers.nodes) {
+    const bool is_member = it.status && it.status->cluster_id == asked->status->cluster_id &&
+                           it.status->role != wire::ShownRole::removed;
+    if (is_member) members.push_back(&it);
+  }
+  return members;
+}
+
+std::optional<KnownGoose> goose_in(const Answers& answers) {
+  const auto members = members_in(answers);
+  const wire::Status* latest = nullptr;
+  for (const NodeAnswer* const it : members) {
+    const wire::Status& status = *it->status;
+    if (status.goose && (latest == nullptr || status.token > latest->token)) latest = &status;
+  }
+  if (latest == nullptr) return std::nullopt;
+  // The name becomes part of commands that somebody types, so it must be an address.
+  const std::string address = latest->goose->address.value_or("");
+  KnownGoose goose{
+      .id = latest->goose->id,
+      .name = wire::parse_address(address) ? address : wire::short_text(latest->goose->id),
+      .witness = latest};
+  for (const NodeAnswer* const it : members) {
+    const wire::Status& status = *it->status;
+    if (!status.goose || status.goose->id != goose.id) continue;
+    ++goose.named_by;
+    if (status.id == goose.id && status.mode == wire::Mode::goose) {
+      goose.status = goose.witness = &status;
+    }
+  }
+  return goose;
+}
+
+bool is_settled(const Answers& answers) {
+  const auto goose = goose_in(answers);
+  if (!goose || goose->status == nullptr) return false;
+  return std::ranges::all_of(members_in(answers), [&](const NodeAnswer* it) {
+    const bool claims = it->status->mode == wire::Mode::goose;
+    return it->status->goose && it->status->goose->id == goose->id &&
+           claims == (it->status->id == goose->id);
+  });
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,411 @@
+#include "cli/doctor/findings.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/finding_rules.hpp"
+#include "net/address.hpp"
+#include "wire/address.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::cli {
+namespace rules {
+
+void Findings::add(std::string_view code, const std::string& node, const std::string& clause,
+                   const Remedy& remedy) {
+  const std::tuple key{std::string{code}, clause, remedy.command};
+  const auto [at, is_new] = places_.try_emplace(key, all_.size());
+  if (is_new) all_.push_back({.code = std::string{code}, .command = remedy.command});
+  wire::Finding& finding = all_[at->second];
+  finding.nodes.push_back(node);
+  const bool are_several = finding.nodes.size() > 1;
+  finding.what = (are_several ? "each of " : "") + few_of(finding.nodes) + " " + clause;
+  const auto place = wire::parse_address(node);
+  const bool is_here = !place || net::is_loopback(place->host);
+  const bool is_known = place && std::ranges::find(finding.on, place->host) != finding.on.end();
+  if (remedy.is_on_node && !is_here && !is_known) finding.on.push_back(place->host);
+}
+
+void Findings::blame(const NodeAnswer& node, std::string_view code, const std::string& clause,
+                     const Remedy& remedy) {
+  add(code, node.address, clause, remedy);
+  blamed_.insert(node.id);
+}
+
+std::optional<std::string> port_by_hand(const Evidence& it, const std::string& address) {
+  const auto place = wire::parse_address(address);
+  if (!place || !net::is_loopback(place->host)) return std::nullopt;
+  if (place->port == it.answers.service_port) return std::nullopt;
+  return std::to_string(place->port);
+}
+
+bool is_asked_here(const NodeAnswer& node) {
+  const auto place = wire::parse_address(door_of(node));
+  return place && net::is_loopback(place->host);
+}
+
+bool may_lead(const wire::Status& status) {
+  return status.role != wire::ShownRole::witness && status.role != wire::ShownRole::observer;
+}
+
+bool is_cordoned(const wire::Status& status) {
+  const wire::MemberStatus* const self = status.find(status.id);
+  return self != nullptr && self->cordoned.value_or(false);
+}
+
+namespace {
+
+/// The command to type on the machine of the node. `by_hand` is for a node that somebody has
+/// started there, with its port in place of {}, and `of_service` for the service of the package. A
+/// second cluster has a service of its own with another name and port, so nobody knows its name.
+Remedy on_its_machine(const Evidence& it, const std::string& address, std::string_view by_hand,
+                      std::string_view of_service) {
+  if (const auto port = port_by_hand(it, address)) {
+    return {fmt::format(fmt::runtime(by_hand), *port), true};
+  }
+  const auto place = wire::parse_address(address);
+  if (place && place->port != it.answers.service_port.value_or(wire::port_default)) return {};
+  return {std::string{of_service}, true};
+}
+
+constexpr std::string_view kill_by_hand =
+    "kill -9 $(cat ${{XDG_STATE_HOME:-~/.local/state}}/duckduckgoose/{}/lock)";
+
+/// The last lines of its log. A node that was started by hand has them in its terminal.
+Remedy log_of(const Evidence& it, const std::string& address) {
+  return on_its_machine(it, address, "duckduckgoose status " + address,
+                        "journalctl -u duckduckgoose -n 30");
+}
+
+/// Nodes that answer at an address of the cluster, but are not in it.
+Members strangers_in(const Evidence& it) {
+  Members strangers;
+  for (const NodeAnswer& node : it.answers.nodes) {
+    const bool is_member = std::ranges::find(it.members, &node) != it.members.end();
+    if (node.status && !is_member) strangers.push_back(&node);
+  }
+  return strangers;
+}
+
+/// Finds strangers that are in another cluster. If one of them is the goose there, it does the same
+/// work as the goose here.
+void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
+  for (const NodeAnswer* const node : strangers_in(it)) {
+    const wire::Status& status = *node->status;
+    const bool is_goose = it.goose && status.mode == wire::Mode::goose;
+    const bool is_removed = status.role == wire::ShownRole::removed;
+    if (!status.cluster_id || is_removed || is_goose != are_geese) continue;
+    const Remedy remedy = on_its_machine(
+        it, node->address, "duckduckgoose reset --port {}",
+        "systemctl stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
+    const std::string cluster = status.cluster + ", " + wire::to_text(*status.cluster_id);
+    const std::string what =
+        is_goose ? fmt::format(
+                       "is the goose of another cluster {}, beside {}, so each of them does the "
+                       "work: stop it, type `duckduckgoose reset` there, and start it again",
+                       cluster, it.goose->name)
+                 : "is in another cluster " + cluster;
+    found.blame(*node, "other_cluster", what, remedy);
+  }
+}
+
+/// Two nodes answer that they are the goose. After a copied machine that may be so.
+void find_two_geese(const Evidence& it, Findings& found) {
+  find_other_clusters(it, found, true);
+  for (const NodeAnswer* const member : it.members) {
+    const wire::Status& status = *member->status;
+    if (status.mode != wire::Mode::goose || !it.goose || &status == it.goose->status) continue;
+    found.blame(*member, "two_geese",
+                "also answers that it is the goose, beside " + it.goose->name +
+                    ", which has the higher token: was a machine copied?",
+                on_its_machine(it, member->address, kill_by_hand, "systemctl stop duckduckgoose"));
+  }
+}
+
+/// The reason why there is no goose comes from the node that knows most about it: one that itself
+/// stands in the way, before one that only waits.
+void find_no_goose(const Evidence& it, Findings& found) {
+  constexpr std::array<std::string_view, 10> codes{
+      "undying",     "disk_failed", "hook_failed", "cleaning_up", "standing_aside",
+      "no_majority", "promised",    "electing",    "removed",     "waiting_to_found"};
+  if (it.goose || it.members.empty()) return;
+  const auto rank = [&](const NodeAnswer* member) {
+    return std::ranges::find(codes, member->status->cause_code) - codes.begin();
+  };
+  const NodeAnswer* const witness = *std::ranges::min_element(it.members, {}, rank);
+  const std::string& code = witness->status->cause_code;
+  Remedy remedy = log_of(it, witness->address);
+  if (code == "promised" || code == "electing") remedy = {"duckduckgoose wait"};
+  // The nodes that are missing come next, each with its command.
+  if (code == "no_majority" || code == "waiting_to_found") remedy = {};
+  found.add("no_goose", witness->address,
+            "knows no goose: " + wire::cause_parts_of(*witness->status).summary, remedy);
+}
+
+/// How much of the work `undone` the node would do as the goose.
+std::size_t does(const wire::Status& status, const std::vector<std::string>& undone) {
+  const auto does_it = [&](const std::string& work) {
+    return status.job && std::ranges::any_of(*status.job, [&](const std::string& mark) {
+             return mark == work || mark.starts_with(work + "=");
+           });
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(undone, does_it));
+}
+
+void find_undone_work(const Evidence& it, Findings& found) {
+  if (!it.goose || !it.goose->witness->undone) return;
+  const std::vector<std::string>& undone = *it.goose->witness->undone;
+  const NodeAnswer* best = nullptr;
+  for (const NodeAnswer* const member : it.members) {
+    const std::size_t done = does(*member->status, undone);
+    if (done > (best == nullptr ? 0 : does(*best->status, undone))) best = member;
+  }
+  Remedy remedy = log_of(it, it.goose->name);
+  if (best != nullptr) {
+    const bool may_be_next = !is_cordoned(*best->status);
+    remedy = {(may_be_next ? "duckduckgoose handover " : "duckduckgoose uncordon ") +
+              best->address};
+  }
+  found.add("work_undone", it.goose->name,
+            "is the goose without " + wire::options_text(undone) + ", so nobody does that work",
+            remedy);
+}
+
+/// The sentence of the node says what to do.
+void find_address_trouble(const Evidence& it, Findings& found) {
+  for (const NodeAnswer* const member : it.members) {
+    if (const auto& trouble = member->status->vip_trouble) {
+      found.blame(*member, "vip_trouble", "says: " + *trouble, {});
+    }
+  }
+}
+
+void find_strangers(const Evidence& it, Findings& found) {
+  find_other_clusters(it, found, false);
+  for (const NodeAnswer* const node : strangers_in(it)) {
+    const wire::Status& status = *node->status;
+    const bool is_removed = status.role == wire::ShownRole::removed;
+    if (status.cluster_id && !is_removed) continue;
+    // An operator wanted it to leave. A reset would bring it back as a new node.
+    const bool must_stop = is_removed && !port_by_hand(it, node->address);
+    found.blame(*node, "not_a_member", "is in no cluster: " + status.cause,
+                must_stop ? on_its_machine(it, node->address, "", "systemctl stop duckduckgoose")
+                          : Remedy{});
+  }
+}
+
+/// `by` hears the other node now. A link to a machine that has just died still looks healthy. But
+/// the goose hears its voters ten times in a promise, and voters ask silent ones for signs of life.
+bool hears(const NodeAnswer* by, NodeId other) {
+  const wire::Status& status = *by->status;
+  const wire::MemberStatus* const it = status.find(other);
+  const wire::MemberStatus* const self = status.find(status.id);
+  const bool is_linked = it != nullptr && it->connected && status.goose;
+  if (!is_linked || self == nullptr) return false;
+  constexpr std::uint64_t late_ms = 500;
+  if (it->heard_ms) return *it->heard_ms < status.promise_ms.value_or(0) / 10 + late_ms;
+  return it->voter && self->voter;
+}
+
+bool hears_here(const Evidence& it, NodeId other) {
+  return std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+    return is_asked_here(*member) && member->id != other && hears(member, other);
+  });
+}
+
+/// No machine answers this one. So this one is probably cut off, and not all others.
+bool is_cut_off(const Evidence& all) {
+  std::size_t others = 0;
+  for (const NodeAnswer& it : all.answers.nodes) {
+    if (hears_here(all, it.id)) return false;
+    if (is_asked_here(it)) continue;
+    if (it.silence != NoAnswer::silent) return false;
+    ++others;
+  }
+  return others > 1;
+}
+
+struct Trouble {
+  std::string what;
+  Remedy remedy{};
+};
+
+/// The node runs, because that of this machine hears it. But new connections fail.
+Trouble on_the_way_in(const Evidence& it, const NodeAnswer& node, const wire::Address& place) {
+  if (node.silence == NoAnswer::stuck) {
+    return {node.error +
+                ", although the node here has a link to it: the network is slow, or loses "
+                "large packets",
+            {"ping -s 1400 " + place.host}};
+  }
+  const auto is_elsewhere = [](const NodeAnswer* member) { return !is_asked_here(*member); };
+  if (std::ranges::any_of(it.members, is_elsewhere)) {
+    return {fmt::format("lets nobody in at TCP port {}, although the node here has a link to it: "
+                        "look at its firewall, DUCK_LISTEN and DUCK_PORT",
+                        place.port),
+            {"nft list ruleset; ss -ltn", true}};
+  }
+  return {fmt::format("has a link to the node here, but takes no new connection at TCP port {}. No "
+                      "other machine does: look at the firewall here, and then at theirs",
+                      place.port),
+          {"nft list ruleset"}};
+}
+
+/// The node was silent for a promise, and so another one is the goose. A process that hangs ends no
+/// command.
+bool may_still_work(const Evidence& it, NodeId id) {
+  const auto& tenures = it.answers.tenures;
+  return it.goose && it.goose->witness->job && tenures.size() > 1 &&
+         tenures[0].cause_code == "promise_ran_out" && tenures[1].goose.id == id;
+}
+
+Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_alone) {
+  const auto place = wire::parse_address(node.address);
+  if (node.silence == NoAnswer::strange) return {node.error, log_of(it, node.address)};
+  if (place && hears_here(it, node.id)) return on_the_way_in(it, node, *place);
+  if (node.silence == NoAnswer::refused) {
+    return {node.error, on_its_machine(it, node.address, "DUCK_PORT={} duckduckgoose",
+                                       "systemctl start duckduckgoose")};
+  }
+  if (node.silence == NoAnswer::stuck) {
+    const bool works = may_still_work(it, node.id);
+    return {node.error + (works ? ". It was the goose, and its command may still run" : ""),
+            on_its_machine(it, node.address, kill_by_hand, "systemctl restart duckduckgoose")};
+  }
+  if (is_alone) {
+    return {"is out of reach. This machine reaches no other one, so look at its own network",
+            {"ip -br address; ip route"}};
+  }
+  const auto hears_it = [&](const NodeAnswer* member) { return hears(member, node.id); };
+  const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
+  return {
+      node.error + (is_heard ? "; other nodes reach it, this machine does not"
+                             : ": its machine or network is down, or its firewall lets nobody in"),
+      place ? Remedy{"ping " + place->host} : Remedy{}};
+}
+
+void find_silent(const Evidence& it, Findings& found) {
+  const bool is_alone = is_cut_off(it);
+  for (const NodeAnswer& node : it.answers.nodes) {
+    if (!node.silence || node.silence == NoAnswer::other_secret) continue;
+    const Trouble trouble = trouble_of_silent(it, node, is_alone);
+    found.blame(node, "unreachable", trouble.what, trouble.remedy);
+  }
+}
+
+/// A node names another goose than most, or none.
+void find_dissenters(const Evidence& it, Findings& found) {
+  if (!it.goose) return;
+  for (const NodeAnswer* const member : it.members) {
+    const auto& known = member->status->goose;
+    if ((known && known->id == it.goose->id) || found.blames(member->id)) continue;
+    const std::string clause = known ? "names another goose, " + place_of(*known)
+                                     : "knows no goose: " + member->status->cause;
+    const auto place = wire::parse_address(it.goose->name);
+    const bool is_elsewhere = place && !net::is_loopback(place->host);
+    found.blame(
+        *member, "disagrees", clause,
+        {is_elsewhere ? "ping " + place->host : "duckduckgoose status " + it.goose->name, true});
+  }
+}
+
+/// Two nodes answer, but have no link to each other. Names the node that lacks the most links.
+void find_cut_links(const Evidence& it, Findings& found) {
+  std::map<NodeId, std::map<NodeId, std::string>> cuts;
+  for (const NodeAnswer* const member : it.members) {
+    for (const wire::MemberStatus& other : member->status->members) {
+      const bool answers =
+          std::ranges::find(it.members, other.id, &NodeAnswer::id) != it.members.end();
+      if (other.connected || !answers || other.id == member->id) continue;
+      if (found.blames(member->id) || found.blames(other.id)) continue;
+      const std::string why = other.trouble.value_or("no answer");
+      cuts[member->id].try_emplace(other.id, why);
+      cuts[other.id].try_emplace(member->id, why);
+    }
+  }
+  const auto address_of = [&](NodeId id) {
+    return (*std::ranges::find(it.members, id, &NodeAnswer::id))->address;
+  };
+  while (!cuts.empty()) {
+    const auto worst =
+        std::ranges::max_element(cuts, {}, [](const auto& cut) { return cut.second.size(); });
+    if (worst->second.empty()) return;
+    const auto [node, others] = *worst;
+    std::vector<std::string> names;
+    for (const auto& [other, why] : others) {
+      names.push_back(address_of(other));
+      cuts[other].erase(node);
+    }
+    cuts.erase(node);
+    found.add("cut_off", address_of(node),
+              "has no link to " + few_of(names) + ": " + others.begin()->second,
+              {"duckduckgoose status " + names.front(), true});
+  }
+}
+
+void find_unhealthy(const Evidence& it, Findings& found) {
+  for (const NodeAnswer* const member : it.members) {
+    if (member->status->healthy || found.blames(member->id)) continue;
+    const std::string why = wire::cause_parts_of(*member->status).own;
+    found.blame(*member, "unhealthy", "cannot do its work" + (why.empty() ? "" : ": " + why),
+                log_of(it, member->address));
+  }
+}
+
+/// An operator has forgotten to end a cordon, so nobody can follow the goose.
+void find_no_successor(const Evidence& it, Findings& found) {
+  Members cordoned;
+  for (const NodeAnswer* const member : it.members) {
+    if (!may_lead(*member->status) || (it.goose && member->id == it.goose->id)) continue;
+    if (!is_cordoned(*member->status)) return;
+    cordoned.push_back(member);
+  }
+  for (const NodeAnswer* const member : cordoned) {
+    if (it.goose) {
+      found.add("no_successor", member->address,
+                "is cordoned, and no other node can follow the goose",
+                {"duckduckgoose uncordon " + member->address});
+    } else {
+      found.add("no_successor", member->address,
+                "is cordoned, and only a goose can end that: start the voters that are missing",
+                Remedy{});
+    }
+  }
+}
+
+}  // namespace
+}  // namespace rules
+
+std::vector<wire::Finding> findings_in(const Answers& answers) {
+  const rules::Evidence it{
+      .answers = answers, .members = members_in(answers), .goose = goose_in(answers)};
+  rules::Findings found;
+  // The order is that of the findings: first what stops the work of the cluster, then what a next
+  // failure would make worse, then what is only untidy.
+  for (const auto rule :
+       {rules::find_two_geese, rules::find_no_goose, rules::find_undone_work,
+        rules::find_lost_names, rules::find_address_trouble, rules::find_strangers,
+        rules::find_silent, rules::find_other_secrets, rules::find_dissenters,
+        rules::find_cut_links, rules::find_unhealthy, rules::find_ill_names,
+        rules::find_no_successor, rules::find_lonely_names, rules::find_reconciliation}) {
+    rule(it, found);
+  }
+  return std::move(found).all();
+}
+
+std::vector<wire::Finding> notes_in(const Answers& answers) {
+  rules::Findings found;
+  for (const NodeAnswer* const member : members_in(answers)) {
+    for (const wire::Note& it : member->figures.notes) {
+      found.add("settings", member->address,
+                "says" + (it.name ? " about " + *it.name : "") + ": " + it.what, {});
+    }
+  }
+  return std::move(found).all();
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,78 @@
+#include <algorithm>
+#include <cstddef>
+
+#include "cli/doctor/finding_rules.hpp"
+#include "trust/tls.hpp"
+#include "wire/address.hpp"
+
+/// The findings about nodes that have different secrets.
+namespace duckduckgoose::cli::rules {
+namespace {
+
+/// The secret of `seen` is not the present one of `by`.
+bool sees_other_secret(const wire::Status& by, NodeId seen) {
+  const wire::MemberStatus* const at = by.find(seen);
+  if (at == nullptr || by.id == seen) return false;
+  const bool is_refused = at->trouble && !trust::advice_about_secret(*at->trouble).empty();
+  return is_refused || (at->key && *at->key != wire::KeyStanding::current);
+}
+
+}  // namespace
+
+/// Each of two nodes with different secrets sees the other as the odd one. So a node has another
+/// secret if more than half of the others say so. If there are only two, that is both.
+void find_other_secrets(const Evidence& it, Findings& found) {
+  const auto has_secret = [](const NodeAnswer* member) {
+    return member->status->secure.value_or(false);
+  };
+  const auto secure = static_cast<std::size_t>(std::ranges::count_if(it.members, has_secret));
+  const auto copy_to = [&](const NodeAnswer& node) -> Remedy {
+    if (const auto port = port_by_hand(it, node.address)) {
+      return {"DUCK_SECRET_FILE=FILE DUCK_PORT=" + *port + " duckduckgoose", true};
+    }
+    const auto other = std::ranges::find_if_not(
+        it.members, [](const NodeAnswer* member) { return is_asked_here(*member); });
+    // scp would empty a file that it copies onto itself.
+    const bool comes_here = is_asked_here(node) && other != it.members.end();
+    const std::string& address = comes_here ? (*other)->address : node.address;
+    const auto place = wire::parse_address(address);
+    const std::string there = (place ? place->host : address) +
+                              (comes_here ? ":/etc/duckduckgoose/secret" : ":/etc/duckduckgoose/");
+    return {comes_here ? "scp -p " + there + " /etc/duckduckgoose/"
+                       : "scp -p /etc/duckduckgoose/secret " + there};
+  };
+  // Most machines are right. A node that is asked on this machine needs no secret to answer.
+  Members strangers;
+  std::ptrdiff_t friends = 0;
+  for (const NodeAnswer& node : it.answers.nodes) {
+    if (node.silence == NoAnswer::other_secret) strangers.push_back(&node);
+    if (node.status && !is_asked_here(node)) ++friends;
+  }
+  const bool is_mine_wrong = std::ssize(strangers) > std::max<std::ptrdiff_t>(friends, 1);
+  for (const NodeAnswer* const node : strangers) {
+    const auto place = wire::parse_address(strangers.front()->address);
+    if (is_mine_wrong && place) {
+      found.blame(*node, "other_secret",
+                  "has another secret than this machine. So copy theirs, and restart the node here",
+                  {"scp -p " + place->host + ":/etc/duckduckgoose/secret /etc/duckduckgoose/"});
+    } else {
+      found.blame(*node, "other_secret",
+                  "has another secret than this machine: copy this one, and restart the node there",
+                  copy_to(*node));
+    }
+  }
+  for (const NodeAnswer* const member : it.members) {
+    const auto critics =
+        static_cast<std::size_t>(std::ranges::count_if(it.members, [&](const NodeAnswer* other) {
+          return sees_other_secret(*other->status, member->id);
+        }));
+    if (2 * critics > it.members.size() - 1) {
+      found.blame(*member, "other_secret", "has another secret than the others", copy_to(*member));
+    } else if (!has_secret(member) && 2 * secure > it.members.size()) {
+      found.blame(*member, "other_secret", "has no secret, and the others have one",
+                  copy_to(*member));
+    }
+  }
+}
+
+}  // namespace duckduckgoose::cli::rules

@@ -1,0 +1,175 @@
+#include "cli/doctor/merged_history.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <tuple>
+#include <utility>
+
+namespace duckduckgoose::cli {
+namespace {
+
+using std::chrono::milliseconds;
+
+/// One tenure as one node saw it.
+struct View {
+  NodeId node;
+  wire::PastTenure tenure;
+  [[nodiscard]] bool is_of_goose() const { return tenure.goose.id == node; }
+};
+using Views = std::vector<View>;
+
+/// A value from one node. Where two nodes differ, the lower `doubt` counts.
+struct Value {
+  enum class Doubt { none, old_program, guess };
+  Doubt doubt = Doubt::none;
+  std::uint64_t ms = 0;
+};
+
+Value::Doubt doubt_in(const wire::PastTenure& tenure, std::string_view key) {
+  if (tenure.is_guess(key)) return Value::Doubt::guess;
+  // An earlier program did not mark its guesses.
+  return tenure.lasted_ms ? Value::Doubt::none : Value::Doubt::old_program;
+}
+
+/// How long the tenure lasted. Each node has seen only a part of it, so the longest time is the
+/// best. Both times of a difference must come from one clock.
+std::optional<Value> length_in(const Views& views) {
+  std::optional<Value> best;
+  for (const View& it : views) {
+    const wire::PastTenure& tenure = it.tenure;
+    if (!tenure.lasted_ms && !tenure.until) continue;
+    const auto by_wall_clock = tenure.until.value_or(tenure.from) - tenure.from;
+    const Value value{doubt_in(tenure, "lasted_ms"),
+                      tenure.lasted_ms.value_or(static_cast<std::uint64_t>(
+                          std::max(by_wall_clock, milliseconds{0}) / milliseconds{1}))};
+    if (it.is_of_goose() && value.doubt == Value::Doubt::none) return value;
+    const bool is_better =
+        !best || value.doubt < best->doubt || (value.doubt == best->doubt && value.ms > best->ms);
+    if (is_better) best = value;
+  }
+  return best;
+}
+
+/// How long there was no goose. A node hears of the last sign of the old goose and of the first one
+/// of the new goose, or misses them. So no gap was longer than the shortest that a node has seen.
+std::optional<Value> gap_in(const Views& views) {
+  std::optional<Value> best;
+  for (const View& it : views) {
+    if (!it.tenure.gap_ms) continue;
+    const Value value{doubt_in(it.tenure, "gap_ms"), *it.tenure.gap_ms};
+    const auto order = [](const Value& value) { return std::tie(value.doubt, value.ms); };
+    if (!best || order(value) < order(*best)) best = value;
+  }
+  return best;
+}
+
+/// The goose itself knows best when and why its tenure began, and then the nodes that were there.
+void sort_by_knowledge(Views& views) {
+  std::ranges::sort(views, {}, [](const View& it) {
+    return std::tuple{!it.is_of_goose(), it.tenure.is_guess("from"), it.tenure.from, it.node};
+  });
+}
+
+wire::PastTenure joined(Views views) {
+  sort_by_knowledge(views);
+  wire::PastTenure tenure = views.front().tenure;
+  const bool has_ended =
+      std::ranges::any_of(views, [](const View& it) { return it.tenure.until.has_value(); });
+  for (const View& it : views) {
+    if (!tenure.goose.address) tenure.goose.address = it.tenure.goose.address;
+    if (!tenure.because) tenure.because = it.tenure.because;
+  }
+  const bool is_late = tenure.is_guess("from");
+  tenure.about.reset();
+  tenure.mark_guess("from", is_late);
+  tenure.until.reset();
+  if (const auto length = length_in(views)) {
+    const bool is_guess = length->doubt == Value::Doubt::guess;
+    tenure.lasted_ms = length->ms;
+    tenure.mark_guess("lasted_ms", is_guess);
+    if (has_ended) {
+      tenure.until = tenure.from + milliseconds{length->ms};
+      tenure.mark_guess("until", is_guess);
+    }
+  }
+  if (const auto gap = gap_in(views)) {
+    tenure.gap_ms = gap->ms;
+    tenure.mark_guess("gap_ms", gap->doubt == Value::Doubt::guess);
+  }
+  return tenure;
+}
+
+/// All nodes were off between the two tenures, and run an earlier program.
+void fill_gap(const wire::PastTenure& tenure, wire::PastTenure& next) {
+  if (next.gap_ms || !tenure.until || *tenure.until > next.from) return;
+  next.gap_ms = static_cast<std::uint64_t>((next.from - *tenure.until) / milliseconds{1});
+  next.mark_guess("gap_ms");
+}
+
+/// No node has seen the end of this tenure: its goose was killed, and only that one has answered.
+void end_before(wire::PastTenure& tenure, const wire::PastTenure& next) {
+  const milliseconds gap{static_cast<std::int64_t>(next.gap_ms.value_or(0))};
+  tenure.until = std::max(tenure.from, next.from - gap);
+  tenure.lasted_ms = static_cast<std::uint64_t>((*tenure.until - tenure.from) / milliseconds{1});
+  tenure.mark_guess("until");
+  tenure.mark_guess("lasted_ms");
+}
+
+}  // namespace
+
+SeenBy whole_turns(const std::vector<SeenBy>& seen) {
+  std::map<Token, wire::PastTenure> turns;
+  for (const SeenBy& by : seen) {
+    for (const wire::PastTenure& it : by.history.tenures) {
+      const auto [at, is_new] = turns.try_emplace(it.token, it);
+      if (is_new) continue;
+      wire::PastTenure& turn = at->second;
+      const auto until = std::max(turn.until, it.until);  // none is less than any time
+      const bool knows_begin = turn.is_guess("from") && !it.is_guess("from");
+      if (knows_begin || (turn.is_guess("from") == it.is_guess("from") && it.from < turn.from)) {
+        turn = it;
+      }
+      turn.until = until;
+    }
+  }
+  SeenBy whole;
+  for (auto& [token, turn] : turns) {
+    turn.lasted_ms.reset();
+    if (turn.until) {
+      const auto length = std::max(*turn.until - turn.from, milliseconds{0});
+      turn.lasted_ms = static_cast<std::uint64_t>(length / milliseconds{1});
+    }
+    turn.mark_guess("lasted_ms", turn.until && turn.is_guess("from"));
+    whole.history.tenures.push_back(std::move(turn));
+  }
+  return whole;
+}
+
+std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
+                                     std::optional<Token> present) {
+  std::map<Token, Views, std::greater<>> all;
+  for (const SeenBy& it : seen) {
+    for (const wire::PastTenure& tenure : it.history.tenures) {
+      all[tenure.token].push_back({it.node, tenure});
+    }
+  }
+  std::vector<wire::PastTenure> tenures;
+  for (auto& [token, views] : all) {
+    wire::PastTenure tenure = joined(std::move(views));
+    if (tenures.empty()) {
+      const bool goes_on = present && token >= *present;
+      if (goes_on) tenure.until.reset();
+      if (goes_on) tenure.mark_guess("until", false);
+    } else if (!tenure.until) {
+      end_before(tenure, tenures.back());
+    } else {
+      fill_gap(tenure, tenures.back());
+    }
+    tenures.push_back(std::move(tenure));
+  }
+  return tenures;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,149 @@
+#include "cli/doctor/node_probe.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <expected>
+#include <utility>
+#include <vector>
+
+#include "cli/client/client.hpp"
+#include "cli/client/parallel.hpp"
+#include "net/exchange.hpp"
+#include "net/loop.hpp"
+#include "wire/address.hpp"
+#include "wire/error.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using std::chrono::milliseconds;
+using SteadyClock = std::chrono::steady_clock;
+
+using Kind = net::DialError::Kind;
+
+NoAnswer silence_of(const net::DialError& error) {
+  if (!trust::advice_about_secret(error.text()).empty()) return NoAnswer::other_secret;
+  switch (error.kind) {
+    case Kind::refused:
+      return NoAnswer::refused;
+    case Kind::not_resolved:
+    case Kind::name_unanswered:
+    case Kind::unreachable:
+    case Kind::no_answer:
+      return NoAnswer::silent;
+    case Kind::timeout:
+    case Kind::cut_off:
+      return NoAnswer::stuck;
+    case Kind::bad_address:
+    case Kind::not_a_peer:
+      return NoAnswer::strange;
+  }
+  std::unreachable();
+}
+
+struct Failure {
+  NoAnswer silence;
+  std::string why;
+};
+
+Failure failure_of(const net::DialError& error) {
+  // The limit is the same for all nodes, so its length says nothing about this one.
+  if (error.kind == Kind::timeout) {
+    return {NoAnswer::stuck, "takes connections, but does not answer"};
+  }
+  return {silence_of(error), error.kind == Kind::no_answer ? "does not answer" : error.clause};
+}
+
+/// Asks one node several questions, which have one limit together.
+class NodeProbe {
+ public:
+  explicit NodeProbe(TargetNode asked)
+      : asked_{std::move(asked)}, end_{SteadyClock::now() + asked_.timeout} {}
+
+  [[nodiscard]] std::expected<std::string, Failure> get(const std::string& target) const {
+    const auto left =
+        std::max(std::chrono::duration_cast<Duration>(end_ - SteadyClock::now()), Duration{2});
+    const std::string whole = only_for(asked_, target);
+    auto answer = net::exchange({.address = asked_.address,
+                                 .target = whole,
+                                 .credentials = asked_.credentials ? &*asked_.credentials : nullptr,
+                                 .connect_limit = left - left / 10},
+                                left);
+    if (!answer) return std::unexpected(failure_of(answer.error()));
+    if (answer->status == 200) return std::move(answer->body);
+    return std::unexpected(
+        Failure{NoAnswer::strange, "refused the question: " + refusal_in(asked_, *answer).message});
+  }
+
+ private:
+  TargetNode asked_;
+  SteadyClock::time_point end_;
+};
+
+void ask_for_status(const NodeProbe& questions, NodeAnswer& node) {
+  node.silence.reset();
+  node.status.reset();
+  const auto fail = [&node](Failure failure) {
+    node.silence = failure.silence;
+    node.error = std::move(failure.why);
+  };
+  auto body = questions.get("/status?figures");
+  if (!body) return fail(std::move(body.error()));
+  auto status = wire::parse_status(*body);
+  if (!status) {
+    return fail({NoAnswer::strange,
+                 "does not answer like a node of this version: " + status.error().reason});
+  }
+  // It becomes part of commands that somebody types.
+  if (!wire::parse_address(status->address)) {
+    return fail({NoAnswer::strange, "says that its address is " + wire::quoted(status->address)});
+  }
+  node.id = status->id;  // a host that has lost its data answers under a new id
+  node.figures = status->figures.value_or(wire::Figures{});
+  node.status = *std::move(status);
+  node.body = *std::move(body);
+}
+
+void ask_for_history(const NodeProbe& questions, NodeAnswer& node) {
+  const milliseconds before{net::Loop::unix_ms()};
+  const auto body = questions.get("/history");
+  const milliseconds after{net::Loop::unix_ms()};
+  if (!body) return;
+  auto history = wire::parse_history(*body);
+  if (!history) return;
+  // A node that answers late has read its clock at any moment in between.
+  constexpr milliseconds trip_max{1000};
+  if (history->now && after - before <= trip_max) {
+    node.clock_ahead = history->now->time_since_epoch() - (before + after) / 2;
+  }
+  node.history = by_clock_of_reader(*std::move(history), wire::WallTime{after});
+}
+
+/// A node that has told its status is there: it is no trouble if it does not tell the rest.
+void interview(const Values& values, Duration limit, Depth depth, NodeAnswer& node) {
+  auto asked = asked_at(values, door_of(node), limit);
+  if (!asked) {
+    node.silence = NoAnswer::strange;
+    node.error = "cannot be asked: " + asked.error().message;
+    return;
+  }
+  const NodeProbe questions{*std::move(asked)};
+  ask_for_status(questions, node);
+  if (!node.status || depth == Depth::status) return;
+  ask_for_history(questions, node);
+}
+
+}  // namespace
+
+void interview_all(const Values& values, Duration limit, Depth depth,
+                   std::vector<NodeAnswer>& nodes) {
+  std::vector<std::string> doors;
+  doors.reserve(nodes.size());
+  for (const NodeAnswer& it : nodes) doors.push_back(door_of(it));
+  ask_at_once(doors, [&](std::size_t i) {
+    const bool is_lost = depth == Depth::status && nodes[i].silence;
+    if (!is_lost) interview(values, limit, depth, nodes[i]);
+  });
+}
+
+}  // namespace duckduckgoose::cli

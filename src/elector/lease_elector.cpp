@@ -1,0 +1,174 @@
+#include "elector/lease_elector.hpp"
+
+#include <algorithm>
+
+namespace duckduckgoose::elector {
+
+namespace {
+
+using Gives = LeaseElector::Write::Gives;
+
+/// In each tenth of the wait the holder writes, and every machine reads.
+constexpr int writes_in_wait = 10;
+/// A machine that waits for a change, or for its own write, reads so often.
+constexpr Duration delay_max = std::chrono::seconds{2};
+
+/// A wall clock that is further ahead (the year 2112) is wrong, and its token could not be read.
+constexpr Token clock_max{token_max.value / 2};
+
+Duration write_interval(Duration wait) { return std::min(delay_max, wait / writes_in_wait); }
+
+}  // namespace
+
+void LeaseElector::turn_is_over(std::string_view why) {
+  until_.reset();
+  write_.reset();  // it may still arrive, but gives no time any more
+  sought_heir_.clear();
+  must_free_ = true;
+  why_ = word_of(why);
+}
+
+void LeaseElector::read(Instant now, const ReadResult& read_result) {
+  if (!seen_ || seen_->version != read_result.version) since_ = now;
+  seen_ = read_result;
+  if (write_ && read_result.record && read_result.record->nonce == write_->record.nonce) {
+    arrived(now, *std::exchange(write_, std::nullopt));
+  } else if (write_ && read_result.version != write_->replaces) {
+    write_.reset();  // another write was earlier, so this one can never arrive
+  }
+  if (!read_result.record) return;
+  const LeaseRecord& record = *read_result.record;
+  top_ = std::max(top_, record.token);
+  if (!is_mine()) must_free_ = false;
+  if (!until_) return;
+  const bool is_anothers = !record.holder.empty() && !is_mine() && record.token == turn_.token;
+  if (is_anothers || record.token > turn_.token) until_ = std::min(*until_, now);
+  // Each request is heard once. Otherwise a handover for which nobody came would begin again.
+  if (is_mine() && !record.asks.empty() && std::exchange(asked_, record.nonce) != record.nonce) {
+    sought_heir_ = record.asks;
+  }
+  // A candidate may answer an operator before this machine has read the question.
+  if (is_mine() && !record.heir.empty() && sought_heir_.empty()) sought_heir_ = anybody;
+}
+
+void LeaseElector::arrived(Instant now, const Write& write) {
+  const Instant until = write.sent + minus_clock_drift(settings_.wait);
+  if (write.gives == Gives::turn && wants_ && now < until) {
+    until_ = until;
+    turn_ = write.record;
+  } else if (write.gives == Gives::time && now < *until_) {
+    until_ = std::max(*until_, until);
+  }
+}
+
+std::optional<CompareAndSwap> LeaseElector::write(Instant now, Token wall_clock,
+                                                  std::uint64_t nonce) {
+  if (!seen_ || (until_ && now >= *until_)) return std::nullopt;  // its processes may still live
+  const bool may_arrive = write_ && now - write_->sent < write_interval(settings_.wait);
+  if (may_arrive) return std::nullopt;
+  std::optional<Write> next = next_write(now, wall_clock);
+  if (!next) return std::nullopt;
+  next->record.nonce = nonce;
+  next->replaces = seen_->version;
+  next->sent = now;
+  if (next->gives == Gives::time && !next->record.asks.empty()) asked_ = nonce;
+  write_ = std::move(next);
+  return CompareAndSwap{write_->replaces, write_->record};
+}
+
+std::optional<LeaseElector::Write> LeaseElector::next_write(Instant now, Token wall_clock) {
+  if (!is_trusted()) {
+    if (!until_ && !wants_) return std::nullopt;
+    return Write{.record = {.token = top_, .wait = settings_.wait}};
+  }
+  if (until_) return must_renew(now) ? std::optional{renewal()} : std::nullopt;
+  if (is_mine() && (must_free_ || !wants_)) return Write{.record = freed()};
+  if (!wants_) return std::nullopt;
+  if (may_take(now)) return taking(wall_clock);
+  const LeaseRecord& record = *seen_->record;
+  if (record.asks != anybody && record.asks != machine_of(settings_.me)) return std::nullopt;
+  Write write{.record = record};
+  write.record.asks.clear();
+  write.record.heir = settings_.me;
+  return write;
+}
+
+LeaseElector::Write LeaseElector::taking(Token wall_clock) {
+  const LeaseRecord& last = *seen_->record;
+  Write write{.record = {.holder = settings_.me,
+                         .token = std::max(Token{top_.value + 1}, std::min(wall_clock, clock_max)),
+                         .wait = settings_.wait,
+                         .why = last.why,
+                         .from = last.from},
+              .gives = Gives::turn};
+  // Otherwise an earlier write of this start has arrived late, and what it said is still true.
+  if (last.holder != settings_.me) {
+    const bool was_freed = last.wait == Duration{0} || !last.heir.empty();
+    is_late_ = last.holder.empty() ? !was_freed : !is_mine();
+    if (!last.holder.empty()) write.record.why = is_late_ ? was_silent : "has-restarted";
+    if (!last.holder.empty()) write.record.from = last.holder;
+  }
+  return write;
+}
+
+/// The holder tells the store that it lives, and whether it looks for an heir.
+LeaseElector::Write LeaseElector::renewal() const {
+  Write write{.record = turn_, .gives = Write::Gives::time};
+  if (!sought_heir_.empty() && is_mine()) write.record.heir = seen_->record->heir;
+  if (write.record.heir.empty()) write.record.asks = sought_heir_;
+  return write;
+}
+
+LeaseRecord LeaseElector::freed() const {
+  const LeaseRecord& last = *seen_->record;
+  LeaseRecord record{.token = top_, .heir = last.heir, .why = last.why, .from = last.from};
+  if (!record.heir.empty()) {
+    record.wait = std::min(heirs_time, settings_.wait);
+  }
+  if (must_free_) {
+    record.why = why_;
+    record.from = last.holder;
+  }
+  return record;
+}
+
+Instant LeaseElector::read_at(Instant now, bool is_watched) const {
+  const Instant soon = now + write_interval(settings_.wait);
+  const Instant later = (until_ ? written_at() : now) + settings_.wait / writes_in_wait;
+  if (write_ || !seen_ || !seen_->record || !sought_heir_.empty()) return soon;
+  if (until_) return later > now ? later : soon;
+  const Instant free_at = since_ + seen_->record->wait;
+  const Instant next = is_watched ? later : soon;
+  return free_at > now ? std::min(free_at, next) : next;
+}
+
+bool LeaseElector::has_heir() const {
+  return until_ && !sought_heir_.empty() && is_mine() && !seen_->record->heir.empty();
+}
+
+bool LeaseElector::may_hold(Instant now) const {
+  if (!seen_ || until_ || (is_trusted() && is_mine())) return true;
+  return write_ && now - write_->sent < write_interval(settings_.wait);
+}
+
+bool LeaseElector::is_mine() const {
+  if (!seen_->record || seen_->record->holder.empty()) return false;
+  return seen_->record->holder == settings_.me || seen_->record->holder == settings_.former;
+}
+
+bool LeaseElector::is_trusted() const { return seen_->record && seen_->record->token >= top_; }
+
+bool LeaseElector::may_take(Instant now) const {
+  const LeaseRecord& record = *seen_->record;
+  const bool is_heir = record.holder.empty() && record.heir == settings_.me;
+  return record.wait == Duration{0} || is_heir || is_mine() || now - since_ >= record.wait;
+}
+
+bool LeaseElector::must_renew(Instant now) const {
+  const LeaseRecord& record = *seen_->record;
+  const bool has_asked = !record.asks.empty() || !record.heir.empty();
+  return now - written_at() >= settings_.wait / writes_in_wait || !is_mine() ||
+         sought_heir_.empty() == has_asked;
+}
+
+}  // namespace duckduckgoose::elector

@@ -1,0 +1,118 @@
+#include "elector/lease_record.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include "raft/text.hpp"
+
+namespace duckduckgoose::elector {
+
+namespace {
+
+constexpr std::size_t word_bytes_max = 64;
+constexpr std::size_t start_digits = 8;
+constexpr int hex = 16;
+
+/// The same on every machine, whatever its locale.
+bool is_permitted(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
+         c == '_' || c == '-';
+}
+
+/// The member for a key whose value is a word. Null: there is none.
+std::string* word_in(LeaseRecord& record, std::string_view key) {
+  if (key == "holder") return &record.holder;
+  if (key == "asks") return &record.asks;
+  if (key == "heir") return &record.heir;
+  if (key == "why") return &record.why;
+  if (key == "from") return &record.from;
+  return nullptr;
+}
+
+/// False: the text is no number, or one above `max`.
+bool parse(std::string_view text, std::uint64_t& number, std::uint64_t max, int base = 10) {
+  const char* const end = text.data() + text.size();
+  const auto [stopped, error] = std::from_chars(text.data(), end, number, base);
+  return error == std::errc{} && stopped == end && number <= max;
+}
+
+/// False: the value is not one that this key can have.
+bool take(LeaseRecord& record, std::string_view key, std::string_view value) {
+  using std::chrono::milliseconds;
+  if (std::string* const word = word_in(record, key)) {
+    *word = value;
+    return true;
+  }
+  if (key == "token") return parse(value, record.token.value, token_max.value);
+  if (key == "nonce") {
+    return parse(value, record.nonce, std::numeric_limits<std::uint64_t>::max(), hex);
+  }
+  if (key == "wait_ms") {
+    std::uint64_t wait = 0;
+    const bool is_good = parse(value, wait, record_wait_max / milliseconds{1});
+    record.wait = milliseconds{wait};
+    return is_good;
+  }
+  return true;  // a later release may have more keys
+}
+
+}  // namespace
+
+std::string word_of(std::string_view text) {
+  std::string word{text.substr(0, word_bytes_max)};
+  std::ranges::replace_if(word, [](char c) { return !is_permitted(c); }, '-');
+  return word;
+}
+
+/// In the record there is a dash for each character that it cannot have.
+std::string cause_of(const LeaseRecord& record) {
+  if (record.from.empty() || record.why.empty()) return {};
+  std::string why = record.why;
+  std::ranges::replace(why, '-', ' ');
+  return std::string{machine_of(record.from)} + " " + why;
+}
+
+std::string name_of_start(std::string_view machine, std::string_view run_id) {
+  return word_of(machine) + "." + word_of(run_id.substr(0, start_digits));
+}
+
+std::string_view machine_of(std::string_view start) { return start.substr(0, start.rfind('.')); }
+
+std::string to_text(const LeaseRecord& record) {
+  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(record.wait);
+  std::string text = "holder=" + record.holder + ",token=" + std::to_string(record.token.value) +
+                     ",wait_ms=" + std::to_string(wait.count()) +
+                     ",nonce=" + hex_text(record.nonce);
+  const auto add = [&text](std::string_view key, const std::string& value) {
+    if (!value.empty()) text.append(key).append(value);
+  };
+  add(",asks=", record.asks);
+  add(",heir=", record.heir);
+  add(",why=", record.why);
+  add(",from=", record.from);
+  return text;
+}
+
+std::optional<LeaseRecord> parse_record(std::string_view text) {
+  constexpr std::array<std::string_view, 4> needed{"holder", "nonce", "token", "wait_ms"};
+  const bool is_plain =
+      std::ranges::all_of(text, [](char c) { return is_permitted(c) || c == ',' || c == '='; });
+  if (!is_plain || text.size() > record_bytes_max) return std::nullopt;
+  LeaseRecord record;
+  std::set<std::string_view> keys;
+  for (const auto part : std::views::split(text, ',')) {
+    const std::string_view pair{part.begin(), part.end()};
+    const std::size_t sign = pair.find('=');
+    if (sign == std::string_view::npos) return std::nullopt;
+    const bool is_new = keys.insert(pair.substr(0, sign)).second;
+    if (!is_new || !take(record, pair.substr(0, sign), pair.substr(sign + 1))) return std::nullopt;
+  }
+  return std::ranges::includes(keys, needed) ? std::optional{std::move(record)} : std::nullopt;
+}
+
+}  // namespace duckduckgoose::elector

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+namespace duckduckgoose {
+
+/// How much is logged. The level `info` has only changes of state: as long as nothing happens,
+/// nothing is logged.
+enum class LogLevel : std::uint8_t { debug, info, warn, error, off };
+
+/// How a line looks.
+enum class LogFormat : std::uint8_t {
+  logfmt,    ///< `ts=... level=info node=9f3c1a7b term=7 event=goose msg="..." key=val`
+  terminal,  ///< `12:00:01.123 localhost:4001 is the goose ...`: for people.
+  systemd,   ///< `<6>` and logfmt without the time, which the journal has itself.
+  json,      ///< The fields of logfmt as one JSON object a line.
+};
+
+/// What is logged, how and where to.
+struct LogSettings {
+  LogLevel level = LogLevel::info;
+  LogFormat format = LogFormat::logfmt;
+  bool colour = false;  ///< For `terminal`.
+  /// Takes whole lines, each with its line end. None: standard error.
+  std::function<void(std::string_view)> sink;
+};
+
+}  // namespace duckduckgoose

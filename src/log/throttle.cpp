@@ -1,0 +1,66 @@
+#include "log/throttle.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace duckduckgoose {
+
+namespace {
+
+std::size_t hash_of_message(const std::string& message) {
+  return std::hash<std::string>{}(message);
+}
+
+}  // namespace
+
+std::optional<LogThrottle::Due> LogThrottle::due(const std::string& topic, Entry line,
+                                                 Instant now) {
+  if (topics_.size() > topics_max) topics_.clear();
+  Topic& it = topics_[topic];
+  if (it.last && now - it.heard >= std::max(it.wait, calm_after)) it = {};
+  it.heard = now;
+  const std::size_t hash = hash_of_message(line.message);
+  const bool is_new = it.messages.size() < messages_max &&
+                      std::ranges::find(it.messages, hash) == it.messages.end();
+  if (is_new) it.messages.push_back(hash);
+  if (is_new || now >= it.said + it.wait) return write(it, std::move(line), is_new, now);
+  ++it.left_out;
+  if (hash == it.last) {
+    it.waiting.reset();
+  } else {
+    it.waiting = std::move(line);
+  }
+  return std::nullopt;
+}
+
+LogThrottle::Due LogThrottle::write(Topic& topic, Entry line, bool is_new, Instant now) {
+  topic.last = hash_of_message(line.message);
+  topic.wait = is_new ? wait_min : std::min(2 * topic.wait, wait_max);
+  topic.said = now;
+  topic.waiting.reset();
+  return {.line = std::move(line), .left_out = std::exchange(topic.left_out, 0)};
+}
+
+std::vector<LogThrottle::Due> LogThrottle::overdue(Instant now) {
+  std::vector<Due> lines;
+  for (auto& [name, topic] : topics_) {
+    if (!topic.waiting || now < topic.said + topic.wait) continue;
+    --topic.left_out;  // it is not left out any more
+    Entry line = *std::exchange(topic.waiting, std::nullopt);
+    lines.push_back(write(topic, std::move(line), false, now));
+  }
+  return lines;
+}
+
+std::optional<Instant> LogThrottle::wake_at() const {
+  std::optional<Instant> next;
+  for (const auto& [name, topic] : topics_) {
+    if (!topic.waiting) continue;
+    const Instant at = topic.said + topic.wait;
+    next = std::min(next.value_or(at), at);
+  }
+  return next;
+}
+
+}  // namespace duckduckgoose

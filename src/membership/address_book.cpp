@@ -1,0 +1,296 @@
+#include "membership/address_book.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "membership/bootstrap.hpp"
+#include "membership/profile.hpp"
+
+namespace duckduckgoose::membership {
+
+namespace {
+
+constexpr int promises_until_ended = 10;
+constexpr std::size_t digits_in_name = 8;
+
+bool is_in(const std::vector<NodeId>& ids, NodeId id) {
+  return std::ranges::find(ids, id) != ids.end();
+}
+
+/// Names of hosts may differ in small and capital letters (RFC 4343).
+bool is_same(std::string_view one, std::string_view other) {
+  const auto small = [](char c) {
+    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  };
+  return std::ranges::equal(one, other, {}, small, small);
+}
+
+}  // namespace
+
+AddressBook::AddressBook(const Record& mine, const std::string& address,
+                         std::vector<std::string> join)
+    : me_{mine.node.id} {
+  move_to(address);
+  set_configuration(mine.config);
+  to_save_.assign(mine.addresses.begin(), mine.addresses.end());  // as they stand on the disk
+  for (std::string& it : join) hints_.push_back({.address = std::move(it), .is_in_join = true});
+  for (const std::string& it : mine.addresses) {
+    if (std::ranges::find(hints_, it, &Hint::address) == hints_.end()) {
+      hints_.push_back({.address = it});
+    }
+  }
+}
+
+void AddressBook::move_to(const std::string& address) {
+  address_ = address;
+  is_address_in_doubt_ = false;
+  put(me_, address);
+}
+
+Configuration AddressBook::set_configuration(const Configuration& config) {
+  Configuration before = std::exchange(config_, config);
+  for (const Member& voter : config_.members) {
+    if (std::ranges::find(before.members, voter) == before.members.end()) {
+      note(voter.id, voter.address);
+    }
+  }
+  for (auto& [id, node] : nodes_) {
+    if (!config_.has(id)) node.is_displaced = node.is_lost = false;
+  }
+  save_voters();
+  return before;
+}
+
+AddressBook::Neighbour AddressBook::greeted(NodeId id, const std::string& address) {
+  const Neighbour* const known = find(id);
+  Neighbour before = known != nullptr ? *known : Neighbour{};
+  note(id, address);
+  const auto node = nodes_.find(id);
+  if (node != nodes_.end()) node->second.is_displaced = node->second.is_lost = false;
+  return before;
+}
+
+/// If the node was unknown before, the log can still name it by its address.
+void AddressBook::refused(NodeId id, const Neighbour& before) {
+  put(id, before.address);
+  const auto node = nodes_.find(id);
+  if (node == nodes_.end()) return;
+  node->second.is_displaced = before.is_displaced;
+  node->second.is_lost = before.is_lost;
+}
+
+void AddressBook::note(NodeId id, const std::string& address) {
+  if (id != me_ && is_same(address, address_)) is_address_in_doubt_ = true;
+  put(id, address);
+}
+
+void AddressBook::put(NodeId id, const std::string& address) {
+  if (address.empty()) return;
+  if (!nodes_.contains(id)) make_room();
+  Neighbour& node = nodes_[id];
+  node.address = address;
+  node.noted = ++notes_;
+}
+
+void AddressBook::make_room() {
+  if (nodes_.size() < nodes_max) return;
+  auto oldest = nodes_.end();
+  for (auto it = nodes_.begin(); it != nodes_.end(); ++it) {
+    const bool is_older = oldest == nodes_.end() || it->second.noted < oldest->second.noted;
+    if (!config_.has(it->first) && is_older) oldest = it;
+  }
+  nodes_.erase(oldest);
+}
+
+void AddressBook::met(NodeId id, std::vector<std::string> places) {
+  const auto node = nodes_.find(id);
+  if (node != nodes_.end()) node->second.places = std::move(places);
+}
+
+bool AddressBook::introduced(const std::string& address) {
+  const auto is_introduced = [](const Hint& it) { return it.introduced.has_value(); };
+  const auto before = std::ranges::find_if(
+      hints_, [&](const Hint& it) { return is_introduced(it) && it.address == address; });
+  if (before != hints_.end()) {
+    before->introduced = config_.stamp;
+    return false;
+  }
+  const auto oldest = std::ranges::find_if(hints_, is_introduced);
+  const auto introductions = static_cast<std::size_t>(hints_.end() - oldest);
+  if (introductions == addresses_max) hints_.erase(oldest);
+  hints_.push_back({.address = address, .introduced = config_.stamp});
+  return true;
+}
+
+bool AddressBook::answered(const Answer& answer, ClusterId ours, bool is_reached) {
+  const NodeId voter = answer.looked_for;
+  const bool is_displaced = !is_reached && is_gone(voter, ours, answer.met, answer.cluster);
+  const auto node = nodes_.find(voter);
+  if (node != nodes_.end()) {
+    node->second.is_displaced = is_displaced;
+    node->second.is_lost = is_displaced && is_lost(voter, ours, answer.met, answer.cluster);
+  }
+  return is_displaced;
+}
+
+void AddressBook::proved(NodeId id, const std::string& address,
+                         const std::vector<NodeId>& reached) {
+  for (const Member& voter : config_.members) {
+    const bool was_there = voter.id != id && voter.address == address;
+    if (was_there && !is_in(reached, voter.id)) nodes_[voter.id].is_displaced = true;
+  }
+}
+
+std::vector<DialTarget> AddressBook::goals(const Situation& now) {
+  std::vector<DialTarget> goals;
+  bool all_linked = true;
+  bool any_linked = false;
+  for (const Member& voter : config_.members) {
+    if (voter.id == me_) continue;
+    goals.push_back({voter.address, voter.id});
+    const bool is_linked = is_in(now.linked, voter.id);
+    all_linked = all_linked && is_linked;
+    any_linked = any_linked || is_linked;
+  }
+  if (is_address_in_doubt_) goals.push_back({.address = address_});
+  // If another node answers at a voter's address, that node is dialled as well.
+  const auto is_goal = [&](const DialTarget& goal, const std::string& address) {
+    return is_same(goal.address, address) && (!goal.id || !is_displaced(*goal.id));
+  };
+  // Others have told this node the numeric addresses of linked voters, too. A second link would
+  // only replace the first one, in the middle of an election.
+  const auto leads_to_linked = [&](const std::string& address) {
+    return std::ranges::any_of(now.reached, [&](NodeId it) { return place_of(it) == address; });
+  };
+  const auto add = [&](const std::string& address, bool is_of_voter = false) {
+    const bool is_known =
+        leads_to_linked(address) ||
+        std::ranges::any_of(goals, [&](const DialTarget& goal) { return is_goal(goal, address); });
+    const bool is_of_use = !address.empty() && !is_same(address, address_) && !is_known;
+    if (is_of_use) goals.push_back({address, std::nullopt, is_of_voter});
+  };
+  if (now.must_ask_join) {
+    for (const Hint& it : hints_) {
+      if (it.is_in_join) add(it.address);
+    }
+  }
+  // n4 does not vote, and is linked to all voters that it knows. If it has no goose all the same, a
+  // link may be dead, or n5 has become a voter meanwhile and leads.
+  if (all_linked && !now.is_lost) {
+    std::erase_if(hints_,
+                  [&](const Hint& it) { return it.introduced && *it.introduced < config_.stamp; });
+    return goals;
+  }
+  for (const Member& voter : config_.members) {
+    if (!is_in(now.linked, voter.id)) add(place_of(voter), true);
+  }
+  for (const Hint& it : hints_) add(it.address);
+  if (!any_linked) {
+    for (const std::string& address : to_save_) add(address);
+  }
+  return goals;
+}
+
+/// After a power cut all nodes may come back at other addresses. Then the linked node may know only
+/// this one, or only this one may know the linked node.
+std::vector<Introduction> AddressBook::introductions(NodeId id, const std::string& address,
+                                                     const std::vector<NodeId>& linked) const {
+  std::vector<Introduction> all;
+  for (const Member& voter : config_.members) {
+    if (voter.id == id || voter.id == me_) continue;
+    all.push_back({id, address_of(voter.id)});
+    // The other node may have no name server that knows the voter's name.
+    if (std::string place = place_of(voter); !place.empty()) all.push_back({id, std::move(place)});
+  }
+  const Member* const voter = config_.find(id);
+  if (voter == nullptr || address.empty()) return all;
+  std::string moved_to = address;
+  if (voter->address == address) {
+    // The voter was told a numeric address, and its machine has another one by now.
+    if (has_name(address)) return all;
+    moved_to = place_of(id);
+  }
+  if (moved_to.empty() || moved_to == voter->address) return all;
+  for (const NodeId to : linked) {
+    if (to != id) all.push_back({to, moved_to});
+  }
+  return all;
+}
+
+bool AddressBook::is_displaced(NodeId voter) const {
+  const Neighbour* const node = find(voter);
+  return node != nullptr && node->is_displaced;
+}
+
+std::vector<NodeId> AddressBook::displaced() const {
+  std::vector<NodeId> all;
+  for (const Member& voter : config_.members) {
+    if (is_displaced(voter.id)) all.push_back(voter.id);
+  }
+  return all;
+}
+
+bool AddressBook::has_cluster_ended(const Record& record, bool has_leader, Instant now) {
+  std::vector<NodeId> lost = displaced();
+  const bool are_all = !record.config.has(record.node.id) && can_never_have_leader(record, lost);
+  std::erase_if(lost, [this](NodeId it) { return !find(it)->is_lost; });
+  if (can_never_have_leader(record, lost)) return true;
+  if (!are_all || has_leader) {
+    all_displaced_since_.reset();
+    return false;
+  }
+  if (!all_displaced_since_) all_displaced_since_ = now;
+  return now - *all_displaced_since_ >= promises_until_ended * record.config.promise;
+}
+
+void AddressBook::save(const std::string& address) {
+  const bool is_of_use = !address.empty() && address != address_;
+  const bool is_new = std::ranges::find(to_save_, address) == to_save_.end();
+  if (is_of_use && is_new && to_save_.size() < addresses_max) to_save_.push_back(address);
+}
+
+void AddressBook::save_voters() {
+  for (const Member& voter : config_.members) {
+    if (voter.id != me_) save(voter.address);
+  }
+}
+
+void AddressBook::choose_addresses(const std::vector<NodeId>& linked) {
+  to_save_.clear();
+  save_voters();
+  for (const Member& voter : config_.members) save(place_of(voter));
+  for (const NodeId id : linked) save(address_of(id));
+}
+
+const AddressBook::Neighbour* AddressBook::find(NodeId id) const {
+  const auto node = nodes_.find(id);
+  return node == nodes_.end() ? nullptr : &node->second;
+}
+
+std::string AddressBook::name_of(NodeId id) const {
+  const Neighbour* const node = find(id);
+  return node != nullptr ? node->address : to_text(id).substr(0, digits_in_name);
+}
+
+std::string AddressBook::address_of(NodeId id) const {
+  const Neighbour* const node = find(id);
+  return node != nullptr ? node->address : std::string{};
+}
+
+std::vector<std::string> AddressBook::places_of(NodeId id) const {
+  const Neighbour* const node = find(id);
+  return node != nullptr ? node->places : std::vector<std::string>{};
+}
+
+std::string AddressBook::place_of(NodeId id) const {
+  const std::vector<std::string> places = places_of(id);
+  return places.empty() ? std::string{} : places.front();
+}
+
+std::string AddressBook::place_of(const Member& voter) const {
+  const bool is_of_use = voter.id != me_ && has_name(voter.address);
+  return is_of_use ? place_of(voter.id) : std::string{};
+}
+
+}  // namespace duckduckgoose::membership

@@ -1,0 +1,242 @@
+#include "membership/bootstrap.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/prng.hpp"
+#include "membership/words.hpp"
+
+namespace duckduckgoose::membership {
+
+namespace {
+
+Refuse refuse(RefuseReason reason, std::string message) { return {reason, std::move(message)}; }
+
+/// The old cluster of a recovered node may have had so many elections that the node has not heard
+/// of. All tokens of the new cluster must be higher than theirs.
+constexpr std::uint64_t unheard_terms = std::uint64_t{1} << 20U;
+
+/// Makes the id of a new cluster out of all that its founders know. So all of them find the same
+/// id.
+class Mixed {
+ public:
+  Mixed& with(std::uint64_t value) {
+    state_ = Prng{state_ ^ Prng{value}.next()}.next();
+    return *this;
+  }
+  Mixed& with(std::string_view text) {
+    for (const char it : text) with(static_cast<unsigned char>(it));
+    return with(text.size());
+  }
+  Mixed& with(Duration duration) { return with(static_cast<std::uint64_t>(duration.count())); }
+
+  [[nodiscard]] ClusterId id() const {
+    Prng next{state_};
+    ClusterId id{next.next()};
+    while (id == ClusterId{}) id = {next.next()};
+    return id;
+  }
+
+ private:
+  std::uint64_t state_ = 0;
+};
+
+/// The id of a cluster that this node founds alone. Another node gets another id, and so does the
+/// same node when it founds again with another `born`.
+ClusterId cluster_id_of(const Record::Node& node) {
+  return Mixed{}.with(node.id.value).with(node.born).id();
+}
+
+ClusterId cluster_id_of(const BootstrapConfig& bootstrap, const std::vector<Founder>& founders) {
+  Mixed mixed;
+  mixed.with(bootstrap.cluster).with(bootstrap.promise);
+  const Limits& limits = bootstrap.limits;
+  mixed.with(static_cast<std::uint64_t>(limits.voters));
+  mixed.with(limits.replace_after).with(limits.shrink_after);
+  for (const Founder& it : founders) {
+    mixed.with(it.slot).with(it.node.id.value).with(it.node.born).with(it.node.may_lead ? 1U : 0U);
+  }
+  return mixed.id();
+}
+
+/// n1 was once started alone on its host, and founded a cluster of one. Now it is told to join
+/// nodes on other hosts. If n1 resumed its own cluster, it would never ask them, and each host
+/// could have a leader of its own.
+bool would_stay_alone(const Record& record, const Start& start) {
+  const bool is_alone = record.config.members.size() == 1 && record.config.has(record.node.id);
+  return is_alone && start.known_on_loopback && start.joins_other_host;
+}
+
+Decision decide_resume(const Record& record, const Start& start) {
+  const std::string& name = record.cluster.name;
+  if (start.init) {
+    return refuse(RefuseReason::settings,
+                  "init: this node is in cluster " + name +
+                      " already; start it without init, or start over with `duckduckgoose reset`");
+  }
+  if (start.cluster && *start.cluster != name) {
+    return refuse(RefuseReason::settings,
+                  "--cluster " + *start.cluster + ": the data here belong to cluster " + name +
+                      "; use that name, other data, or start over with `duckduckgoose reset`");
+  }
+  if (would_stay_alone(record, start)) {
+    return refuse(RefuseReason::settings,
+                  "--join " + joined(start.join) + ": the data in " + start.data +
+                      " are a cluster of this node alone, at " +
+                      record.config.members.front().address + "; run `duckduckgoose reset --data " +
+                      start.data +
+                      "` to let it join the others, or start it without --join to keep that "
+                      "cluster");
+  }
+  return Resume{};
+}
+
+/// Decides for a start with --expect N: --join must name exactly N founders, each once.
+Decision decide_founding(const std::string& name, const Start& start, std::size_t expect) {
+  constexpr std::size_t most = Configuration::founders_max;
+  if (expect % 2 == 0 || expect > most) {
+    return refuse(RefuseReason::options,
+                  "--expect " + std::to_string(expect) +
+                      ": a cluster is founded by an odd number of nodes, at most " +
+                      std::to_string(most) + "; others join it then");
+  }
+  std::vector<std::string> slots = start.join;
+  std::ranges::sort(slots);
+  const auto doubled = std::ranges::adjacent_find(slots);
+  if (doubled != slots.end()) {
+    return refuse(RefuseReason::options,
+                  "--expect " + std::to_string(expect) + ": --join names " + *doubled + " twice");
+  }
+  if (slots.size() != expect) {
+    return refuse(RefuseReason::options,
+                  "--expect " + std::to_string(expect) + " needs the addresses of all " +
+                      std::to_string(expect) + " in --join, and it has " +
+                      (slots.empty() ? std::string{"none"}
+                                     : std::to_string(slots.size()) + ": " + joined(slots)));
+  }
+  return AskTargets{name, start.join, BootstrapConfig{name, std::move(slots), start.promise, {}}};
+}
+
+}  // namespace
+
+Decision decide_start(const Record& record, const Start& start) {
+  if (!record.is_fresh()) return decide_resume(record, start);
+  const std::string name = start.cluster.value_or(std::string{cluster_name_default});
+  if (start.init && !start.join.empty()) {
+    return refuse(RefuseReason::options, "init founds a cluster, and --join " + joined(start.join) +
+                                             " joins one: give one of the two");
+  }
+  if (start.expect && start.init) {
+    return refuse(RefuseReason::options, "init founds a cluster of one, and --expect " +
+                                             std::to_string(*start.expect) +
+                                             " one of more: give one of the two");
+  }
+  if (start.needs_cluster && start.join.empty() && !start.init) {
+    return refuse(RefuseReason::settings,
+                  "no setting names the cluster of this node: " + *start.needs_cluster);
+  }
+  if (start.expect) return decide_founding(name, start, *start.expect);
+  if (!start.join.empty()) return AskTargets{name, start.join, {}};
+  if (!record.node.may_lead) {
+    return refuse(RefuseReason::settings,
+                  "a witness never leads, so it founds no cluster: give --join HOST:PORT of a node "
+                  "of its cluster");
+  }
+  if (!start.init && !start.loopback_only) {
+    return refuse(
+        RefuseReason::settings,
+        "a node that other machines can reach does not found a cluster by itself: run "
+        "`duckduckgoose init` once, on the first node, and start the others with --join HOST:PORT "
+        "of that one; or give all the same --join A,B,C with --expect 3");
+  }
+  return FoundAlone{name};
+}
+
+Enrolled found_alone(const Record& record, std::string cluster, std::string address,
+                     Duration promise, Limits limits) {
+  const Member founder{record.node.id, std::move(address), record.node.may_lead};
+  return {.cluster = {.name = std::move(cluster), .id = cluster_id_of(record.node)},
+          .config = {.stamp = {.term = Term{}, .version = 1},
+                     .token_base = record.node.born,
+                     .promise = promise,
+                     .limits = limits,
+                     .members = {founder},
+                     .removed = {}}};
+}
+
+Enrolled found_together(const BootstrapConfig& bootstrap, const std::vector<Founder>& founders) {
+  Enrolled founded{.cluster = {.name = bootstrap.cluster, .id = cluster_id_of(bootstrap, founders)},
+                   .config = {.stamp = {.term = Term{}, .version = 1},
+                              .token_base = 0,
+                              .promise = bootstrap.promise,
+                              .limits = bootstrap.limits,
+                              .members = {},
+                              .removed = {}}};
+  Configuration& config = founded.config;
+  for (const Founder& it : founders) {
+    config.token_base = std::max(config.token_base, it.node.born);
+    config.add({it.node.id, it.slot, it.node.may_lead});
+  }
+  return founded;
+}
+
+Record recovered(Record record, std::uint64_t now) {
+  Configuration& config = record.config;
+  // may_be_recovered() needs a token base far above `born`, also if this node joined late.
+  const std::uint64_t highest = std::max(config.token(record.term).value, record.node.born);
+  // An operator may recover two voters by mistake. Then there are two leaders, and only different
+  // tokens let a resource refuse one of them.
+  constexpr std::uint64_t apart = std::uint64_t{1} << 16U;
+  config.token_base = std::max(now, highest + unheard_terms) + record.node.id.value % apart;
+  config.stamp = {.term = Term{}, .version = 1};
+  std::erase_if(config.members, [&](const Member& it) { return it.id != record.node.id; });
+  for (Member& it : config.members) it.may_lead = true;  // its cordon ends, which needs a leader
+  config.removed.clear();
+  record.cluster.id =
+      Mixed{}.with(record.cluster.id.value).with(record.node.id.value).with(config.token_base).id();
+  record.term = Term{};
+  record.voted_for.reset();
+  record.seen.clear();
+  record.addresses.clear();
+  ++record.saves;
+  return record;
+}
+
+/// A node that founds a cluster alone takes its `born` as the token base. recovered() takes a
+/// higher number, so any other base shows that the node was recovered.
+bool was_just_recovered(const Record& record) {
+  const Configuration& config = record.config;
+  return config.is_single() && config.has(record.node.id) && config.stamp.term == Term{} &&
+         config.token_base != record.node.born;
+}
+
+/// The token base of a cluster is the `born` of its newest founder, and never changes. So it is far
+/// above that of this node only if the node was recovered, or waited long for the other founders.
+bool may_be_recovered(const Record& record) {
+  return record.config.token_base > record.node.born + unheard_terms / 2;
+}
+
+bool is_gone(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs) {
+  return met != voter || (theirs != ClusterId{} && theirs != ours);
+}
+
+bool is_lost(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs) {
+  return theirs != ours && is_gone(voter, ours, met, theirs);
+}
+
+bool can_never_have_leader(const Record& record, const std::vector<NodeId>& lost) {
+  const std::vector<Member>& voters = record.config.members;
+  const auto is_lost = [&](const Member& it) {
+    return std::ranges::find(lost, it.id) != lost.end();
+  };
+  const auto left =
+      voters.size() - static_cast<std::size_t>(std::ranges::count_if(voters, is_lost));
+  const bool was_removed = record.config.removed_by(record.node.id) == RemovedBy::operator_;
+  if (record.is_fresh() || voters.empty() || was_removed) return false;
+  const bool votes = record.config.has(record.node.id);
+  if (!votes) return left == 0;
+  return record.config.stamp.term == Term{} && left < majority_of(voters.size());
+}
+
+}  // namespace duckduckgoose::membership

@@ -1,0 +1,296 @@
+#include "membership/discovery.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "membership/words.hpp"
+
+namespace duckduckgoose::membership {
+
+namespace {
+
+/// A cluster that never had a leader may still be given up by its founders. So a node joins it only
+/// if its configuration names the node.
+bool is_joinable(const Record::Node& me, const Configuration& config) {
+  return config.stamp.term > Term{} || config.has(me.id);
+}
+
+/// True if this cluster can never have a leader again, because other nodes answer at the addresses
+/// of all its voters. If this node found that out while it was a member, it need not ask them.
+bool is_abandoned(const TargetAnswer& of, ClusterId left, const std::vector<Heard>& heard) {
+  if (of.cluster.id == left) return !of.knows_leader;
+  const auto is_gone_from = [&](const Member& voter, const Heard& it) {
+    const auto* answer = std::get_if<TargetAnswer>(&it);
+    return answer != nullptr && answer->target == voter.address &&
+           is_gone(voter.id, of.cluster.id, answer->node.id, answer->cluster.id);
+  };
+  return std::ranges::all_of(of.config.members, [&](const Member& voter) {
+    return std::ranges::any_of(heard, [&](const Heard& it) { return is_gone_from(voter, it); });
+  });
+}
+
+/// The answers of all targets, sorted by their meaning for a fresh node.
+struct Sorted {
+  std::vector<const TargetAnswer*> of_our_name;
+  std::vector<std::string> foreign;  ///< "localhost:4001 is in cluster prod"
+  std::vector<std::string> strange;  ///< "localhost:4001: no common protocol version: ..."
+  std::vector<std::string> waits;    ///< Targets that may answer otherwise later.
+  bool has_fresh = false;            ///< Another node is in no cluster yet.
+};
+
+std::string with_reason(const std::string& target, const std::string& why) {
+  return target + " (" + why + ")";
+}
+
+Sorted sort(const Record::Node& me, const AskTargets& ask, const std::vector<Heard>& heard) {
+  Sorted sorted;
+  for (const Heard& it : heard) {
+    if (const auto* silent = std::get_if<TargetSilent>(&it)) {
+      if (silent->is_other_protocol) {
+        sorted.strange.push_back(silent->target + ": " + silent->why);
+      } else {
+        sorted.waits.push_back(with_reason(silent->target, silent->why));
+      }
+      continue;
+    }
+    const auto& answer = std::get<TargetAnswer>(it);
+    if (answer.node.id == me.id) {
+      sorted.waits.push_back(with_reason(answer.target, "this node itself"));
+    } else if (answer.cluster.name != ask.cluster) {
+      sorted.foreign.push_back(answer.target + " is in cluster " + answer.cluster.name);
+    } else if (answer.cluster.id == ClusterId{}) {
+      sorted.waits.push_back(with_reason(answer.target, "in no cluster yet"));
+      sorted.has_fresh = true;
+    } else if (!is_joinable(me, answer.config)) {
+      sorted.waits.push_back(with_reason(answer.target, "its cluster never had a goose"));
+    } else if (is_abandoned(answer, ask.left, heard)) {
+      sorted.waits.push_back(with_reason(answer.target, "its cluster has no voter left"));
+    } else {
+      sorted.of_our_name.push_back(&answer);
+    }
+  }
+  return sorted;
+}
+
+Join join(const TargetAnswer& answer) {
+  std::string message = "joins cluster " + answer.cluster.name + " through " + answer.target;
+  if (!answer.knows_leader) {
+    message += ", which knows no goose now; one needs a majority of " +
+               std::to_string(answer.config.members.size()) + " voters";
+  }
+  return {.enrolled = {answer.cluster, answer.config}, .message = std::move(message)};
+}
+
+/// Chooses among the clusters that have the wanted name. A cluster that had a leader comes first,
+/// with its newest configuration. If two clusters had a leader, this node joins neither, because
+/// only an operator knows which one is meant. If no cluster had a leader, the node takes the one
+/// that was founded last. It has given no vote yet, so it may choose. But all nodes must choose the
+/// same cluster, or none might get a majority.
+Choice choose(const std::string& cluster, std::vector<const TargetAnswer*> answers) {
+  const auto was_led = [](const TargetAnswer* it) { return it->config.stamp.term > Term{}; };
+  const auto rank = [&](const TargetAnswer* it) {
+    return was_led(it) ? std::tuple{it->config.stamp, std::uint64_t{0}, ClusterId{}}
+                       : std::tuple{ConfigVersion{}, it->config.token_base, it->cluster.id};
+  };
+  const TargetAnswer& best = **std::ranges::max_element(answers, {}, rank);
+  const auto other = std::ranges::find_if(answers, [&](const TargetAnswer* it) {
+    return was_led(it) && it->cluster.id != best.cluster.id;
+  });
+  if (other == answers.end()) return join(best);
+  return AskAgain{best.target + " and " + (*other)->target +
+                  " are in two clusters that are both named " + cluster +
+                  "; this node joins neither until one of them is gone"};
+}
+
+const std::string& target_of(const Heard& heard) {
+  return std::visit([](const auto& it) -> const std::string& { return it.target; }, heard);
+}
+
+/// Why the node that answered cannot found a cluster with `me`; none if it can.
+std::optional<std::string> why_not(const BootstrapConfig& ours, const Record::Node& me,
+                                   const TargetAnswer& answer) {
+  if (answer.node.id == me.id) return std::nullopt;
+  if (answer.cluster.id != ClusterId{}) {
+    return answer.config.stamp.term == Term{} ? "its cluster never had a goose"
+                                              : "its cluster has no voter left";
+  }
+  const std::optional<BootstrapConfig>& theirs = answer.bootstrap;
+  if (!theirs) return "was started without --expect " + std::to_string(ours.slots.size());
+  if (theirs->slots != ours.slots) return "has another --join: " + joined(theirs->slots);
+  if (theirs->promise != ours.promise) return "has another --promise";
+  if (*theirs != ours) return "has other limits";
+  return std::nullopt;
+}
+
+}  // namespace
+
+Discovery::Discovery(Record::Node me, AskTargets ask, std::optional<std::string> advertise)
+    : me_{me}, ask_{std::move(ask)}, own_slot_{std::move(advertise)} {}
+
+bool Discovery::add_target(const std::string& target) {
+  std::vector<std::string>& targets = ask_.targets;
+  const bool is_new = std::ranges::find(targets, target) == targets.end();
+  if (!is_new || targets.size() == targets_max) return false;
+  targets.push_back(target);
+  has_new_target_ = true;
+  return true;
+}
+
+bool Discovery::add_seeker(const std::string& target) {
+  if (!add_target(target)) return false;
+  seekers_.push_back(target);
+  return true;
+}
+
+bool Discovery::is_of_other_cluster(const Heard& heard) const {
+  const auto* const answer = std::get_if<TargetAnswer>(&heard);
+  const bool is_seeker = std::ranges::find(seekers_, target_of(heard)) != seekers_.end();
+  if (answer == nullptr || !is_seeker) return false;
+  const auto is_there = [this](const Member& it) { return is_slot(it.address); };
+  const auto slots = std::ranges::count_if(answer->config.members, is_there);
+  return !answer->knows_leader ||
+         static_cast<std::size_t>(slots) < majority_of(ask_.bootstrap->slots.size());
+}
+
+void Discovery::begin_round() {
+  asked_ = ask_.targets.size();
+  has_new_target_ = false;
+  heard_.clear();
+}
+
+void Discovery::on_answer(Heard heard) {
+  const std::string& target = target_of(heard);
+  const auto is_same = [&](const Heard& it) { return target_of(it) == target; };
+  if (std::ranges::any_of(heard_, is_same)) return;
+  const auto* answer = std::get_if<TargetAnswer>(&heard);
+  if (answer != nullptr && answer->node.id == me_.id && is_slot(target)) own_slot_ = target;
+  heard_.push_back(std::move(heard));
+}
+
+/// True if `target` is the address of one founder. Any other target may be a name that all nodes
+/// share, so any of them may answer there.
+bool Discovery::is_slot(const std::string& target) const {
+  if (!ask_.bootstrap) return false;
+  const std::vector<std::string>& slots = ask_.bootstrap->slots;
+  return std::ranges::find(slots, target) != slots.end();
+}
+
+std::vector<std::string> Discovery::silent_slots() const {
+  std::vector<std::string> silent;
+  for (const Heard& it : heard_) {
+    const auto* const slot = std::get_if<TargetSilent>(&it);
+    if (slot == nullptr || slot->is_other_protocol || !is_slot(slot->target)) continue;
+    silent.push_back(with_reason(slot->target, slot->why));
+  }
+  return silent;
+}
+
+/// The founders, if a fresh node with the same settings answers in each slot. Otherwise a text that
+/// says what is missing.
+std::variant<std::vector<Founder>, std::string> Discovery::roster() const {
+  const BootstrapConfig& bootstrap = *ask_.bootstrap;
+  std::vector<Founder> founders;
+  std::vector<std::string> missing;
+  for (const Heard& it : heard_) {
+    const std::string& target = target_of(it);
+    if (!is_slot(target)) continue;
+    const auto* answer = std::get_if<TargetAnswer>(&it);
+    // Some nodes cannot dial themselves. Then the node is a founder all the same, if it knows its
+    // slot.
+    if (answer == nullptr && target == own_slot_) {
+      founders.push_back({target, me_});
+      continue;
+    }
+    const auto why =
+        answer != nullptr ? why_not(bootstrap, me_, *answer) : std::get<TargetSilent>(it).why;
+    if (why) {
+      missing.push_back(with_reason(target, *why));
+    } else {
+      founders.push_back({target, answer->node});
+    }
+  }
+  if (!missing.empty()) {
+    std::vector<std::string> seen;
+    for (const Founder& it : founders) {
+      if (it.node.id != me_.id) seen.push_back(it.slot);
+    }
+    return joined(missing) + (seen.empty() ? "" : "; found: " + joined(seen));
+  }
+  std::ranges::sort(founders, {}, &Founder::slot);
+  for (std::size_t i = 0; i < founders.size(); ++i) {
+    for (std::size_t j = 0; j < i; ++j) {
+      if (founders[i].node.id == founders[j].node.id)
+        return "another node at " + founders[i].slot + ", which is the same as " + founders[j].slot;
+    }
+  }
+  if (std::ranges::find(founders, me_.id, [](const Founder& it) { return it.node.id; }) ==
+      founders.end())
+    return "the address of this node in --join " + joined(bootstrap.slots) +
+           "; add it there, or give --advertise";
+  if (std::ranges::none_of(founders, [](const Founder& it) { return it.node.may_lead; }))
+    return std::string{"a node that can be the goose: all of them are witnesses"};
+  return founders;
+}
+
+Choice Discovery::decide() {
+  std::vector<Heard> heard = heard_;
+  std::erase_if(heard, [this](const Heard& it) { return is_of_other_cluster(it); });
+  const Sorted sorted = sort(me_, ask_, heard);
+  const auto before = std::exchange(seen_, std::nullopt);
+  if (!sorted.of_our_name.empty()) {
+    const std::vector<std::string> silent = silent_slots();
+    const bool may_find_slot = needs_own_slot_ && !own_slot_ && !silent.empty();
+    if (!may_find_slot || rounds_without_slot_++ >= rounds_without_slot_max) {
+      return choose(ask_.cluster, sorted.of_our_name);
+    }
+    return AskAgain{"waits to join cluster " + ask_.cluster +
+                    " until it finds its own address in --join; no answer from " + joined(silent) +
+                    "; --advertise HOST:PORT tells it"};
+  }
+  if (sorted.waits.empty() && !sorted.strange.empty()) {
+    return Refuse{RefuseReason::protocol, joined(sorted.strange)};
+  }
+  if (sorted.waits.empty() && !sorted.foreign.empty()) {
+    return Refuse{RefuseReason::settings, joined(sorted.foreign) +
+                                              ", and this node is to join cluster " + ask_.cluster +
+                                              "; change --cluster or --join"};
+  }
+  std::string also = sorted.foreign.empty() ? "" : "; " + joined(sorted.foreign);
+  if (!sorted.strange.empty()) also += "; " + joined(sorted.strange);
+  if (!ask_.bootstrap && sorted.has_fresh) {
+    also +=
+        "; to found a cluster give --expect (DUCK_EXPECT) to all its nodes, or type "
+        "`duckduckgoose init` on one";
+  }
+  if (!ask_.bootstrap || !sorted.foreign.empty()) {
+    return AskAgain{"waits for a node of cluster " + ask_.cluster + ": " + joined(sorted.waits) +
+                    also};
+  }
+  const std::string number = std::to_string(ask_.bootstrap->slots.size());
+  auto found = roster();
+  if (const auto* why = std::get_if<std::string>(&found)) {
+    return AskAgain{"waits to found cluster " + ask_.cluster + " with all " + number +
+                    " nodes, or to join it; missing: " + *why};
+  }
+  auto& founders = std::get<std::vector<Founder>>(found);
+  if (founders == before && !has_new_target_) {
+    return Join{
+        .enrolled = found_together(*ask_.bootstrap, founders),
+        .message = "founds cluster " + ask_.cluster + " with " + joined(ask_.bootstrap->slots)};
+  }
+  seen_ = std::move(founders);
+  return AskAgain{"found all " + number + " nodes of cluster " + ask_.cluster +
+                      ", and asks them once more before founding it",
+                  true};
+}
+
+Duration ask_again_after(unsigned rounds) {
+  constexpr Duration shortest = std::chrono::milliseconds{100};
+  constexpr Duration longest = std::chrono::seconds{5};
+  // 100 ms doubled six times are 6.4 s, more than the longest
+  constexpr unsigned doublings_max = 6;
+  return std::min(shortest * (1U << std::min(rounds, doublings_max)), longest);
+}
+
+}  // namespace duckduckgoose::membership

@@ -1,0 +1,158 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "membership/profile.hpp"
+#include "raft/raft.hpp"
+#include "raft/text.hpp"
+
+/// The members of a cluster, as values: how a cluster is founded and joined, and how its leader
+/// keeps the voters right. See docs/membership.md.
+namespace duckduckgoose::membership {
+
+/// A voter that has acknowledged nothing for so long is silent. Then the leader makes an even
+/// number of voters odd. That is early enough: its lease lasts for almost one promise.
+[[nodiscard]] constexpr Duration silent_after(Duration promise) { return promise / 3; }
+
+/// An observer is promoted only if it has answered one of the last two heartbeats. This is much
+/// less than silent_after(), so that one late answer does not get a new voter demoted at once.
+[[nodiscard]] constexpr Duration prompt_within(Duration promise) { return promise / 5; }
+
+static_assert(prompt_within(promise_min) < silent_after(promise_min));
+static_assert(silent_after(promise_min) < minus_clock_drift(promise_min) / 2);
+
+/// The leader's view of one node.
+struct PeerView {
+  Member member;
+  bool voter = false;
+  bool linked = false;
+  bool acknowledged = false;      ///< It has acknowledged a heartbeat of this term.
+  bool in_configuration = false;  ///< It has acknowledged exactly the present configuration.
+  Duration silent{0};  ///< The time since it last acknowledged, or since the tenure began.
+  /// It has handed over to this leader a moment ago. If it got the leadership back at once, it
+  /// might hand over again, and so on.
+  bool gave_way = false;
+  bool displaced = false;  ///< Another id was met at its address.
+  bool aside = false;      ///< It does not want to lead now, or has just restarted.
+
+  // add_profiles() sets these.
+  std::string host{};         ///< What it fails with. Empty: the host of its address.
+  bool is_able = true;        ///< It has announced all that any node of the cluster has announced.
+  bool only_watches = false;  ///< It wants no vote.
+  int priority = priority_default;
+  /// False: this process has never had a link to it, so its host is a guess.
+  bool is_known = true;
+};
+
+/// True if the node is linked, and has acknowledged a heartbeat of this term within silent_after().
+/// A node that has lost its link cannot answer now, even if it did a moment ago. So the leader must
+/// not count on it when it drops another voter.
+[[nodiscard]] bool answers(const PeerView& seen, Duration promise);
+
+/// The observers that a LeaderView has.
+enum class Observers {
+  all,        ///< All that are linked. There may be thousands, so this is for rare questions.
+  near_vote,  ///< Those that could become voters, because they acknowledge heartbeats: a few.
+};
+
+/// The leader's view of every other voter and of observers, ascending by id. Empty if this node
+/// does not lead.
+[[nodiscard]] std::vector<PeerView> peers_of(const Raft& raft, Instant now,
+                                             Observers observers = Observers::all);
+
+/// A change of the configuration that is not in force yet.
+struct InFlight {
+  /// The voters that Undo would bring back. None if the change cannot be undone.
+  std::optional<std::vector<Member>> former;
+};
+
+/// The leader's view of the cluster, by which it looks after its voters.
+struct LeaderView {
+  NodeId leader;
+  /// As peers_of() returns them. The leader itself need not be among them.
+  std::vector<PeerView> peers;
+  std::optional<InFlight> in_flight;
+  /// The nodes that operators want to remove, the oldest request first. Those that are removed
+  /// already are skipped.
+  std::vector<NodeId> removals;
+};
+
+/// The leader's present view. None if this node does not lead, or is about to hand over.
+/// `displaced` are voters at whose addresses the node has met other ids.
+[[nodiscard]] std::optional<LeaderView> leader_view_of(const Raft& raft, Instant now,
+                                                       std::vector<NodeId> removals = {},
+                                                       const std::vector<NodeId>& displaced = {},
+                                                       Observers observers = Observers::all);
+
+/// Adds what the nodes have announced. `profiles` has the profiles of the leader, of all linked
+/// nodes, and of the voters that were linked before, and `work` is their work_of_all().
+void add_profiles(LeaderView& leader_view, const Profiles& profiles,
+                  const std::vector<std::string>& work);
+
+/// The reason for a change of the voters.
+enum class Why {
+  newcomer_is_silent,     ///< Undo: the voter that was just added does not answer.
+  majority_is_silent,     ///< Undo: too few voters answer under the change, and enough did before.
+  removal_was_asked,      ///< DropVoter or BarNode: an operator asked for it.
+  removal_needs_a_voter,  ///< AddVoter: too few would answer without the voter to be removed.
+  removal_needs_a_successor,  ///< AddVoter: the leader is to be removed, and no other may lead.
+  work_needs_a_successor,     ///< AddVoter: no voter can do the work, and this node can.
+  pair_is_there,              ///< AddVoter: two observers are ready, and this is the first of them.
+  number_is_even,   ///< AddVoter, or DropVoter if no observer is ready: the number must become odd.
+  voter_is_silent,  ///< DropVoter: the number is even, and this voter does not answer.
+  limit_is_lower,   ///< DropVoter: there are more voters than the limit allows.
+  lost_disk,        ///< DropVoter: a new node answers at its address, so its disk is lost.
+  dead_is_replaced,  ///< DropVoter: it is dead, and an observer is ready.
+  dead_are_many,     ///< DropVoter: two are dead for long, and no observer is ready.
+  dead_leaves_even,  ///< DropVoter: the number is even, and this voter is dead.
+  host_is_fatal,     ///< DropVoter: it is dead, and only with fewer voters any host may fail.
+  vote_moves,        ///< AddVoter: it gets the vote of a worse voter, which is dropped next.
+  address_is_new,    ///< Readdress: the voter answers at another address.
+};
+
+/// One change of the configuration and its reason.
+struct Reconciliation {
+  Edit edit;
+  Why why = Why::number_is_even;
+  bool operator==(const Reconciliation&) const = default;
+};
+
+/// The next change that the leader should make, on its own account or for an operator. None if all
+/// is as it should be, or if the leader has to wait. Ask again after every step of the core.
+///
+/// Each change adds or drops at most one voter, and is one that rule 7 allows: a majority has
+/// acknowledged `config`, and the voters of the next configuration that answer now are a majority
+/// of it. If no node dies or returns meanwhile, the changes end at an odd number of voters. Of the
+/// observers only Observers::near_vote matter. Source: docs/membership.md, and rule 7 in
+/// docs/protocol.md.
+[[nodiscard]] std::optional<Reconciliation> reconcile(const Configuration& config,
+                                                      const LeaderView& leader_view);
+
+/// The node to which the leader should hand over now, because the leader itself is to be removed,
+/// or because it cannot do the work and another voter can. None if there is no such reason, or if
+/// no voter that stays can lead yet: then reconcile() promotes one. If that is not possible
+/// either, the leader stays.
+[[nodiscard]] std::optional<NodeId> handover_due(const Configuration& config,
+                                                 const LeaderView& leader_view);
+
+/// Why `id` can never be removed: unknown_node, or last_leader if no other node could lead. None if
+/// the removal can be asked for, or is done already.
+[[nodiscard]] std::optional<Outcome> why_not_remove(const Configuration& config,
+                                                    const LeaderView& leader_view, NodeId id);
+
+/// Why an operator cannot forbid `id` to lead: unknown_node if it has no vote, or last_leader if no
+/// other voter could lead. The leader itself has to hand over first.
+[[nodiscard]] std::optional<Outcome> why_not_cordon(const Configuration& config, NodeId id);
+
+/// A line for people, with names and numbers:
+/// "B is removed: silent for 31s, and another node can take its place".
+[[nodiscard]] std::string to_text(const Reconciliation& upkeep, const Configuration& config,
+                                  const LeaderView& leader_view, const Names& names = {});
+
+/// The name of the reason, one word for a log: "dead_is_replaced".
+[[nodiscard]] std::string_view to_text(Why why);
+
+}  // namespace duckduckgoose::membership

@@ -1,0 +1,313 @@
+#include "names/name_agent.hpp"
+
+#include <algorithm>
+
+#include "raft/lease.hpp"
+
+namespace duckduckgoose::names {
+
+namespace {
+
+/// The number before the first question of this start. Each start has 2^32 numbers of its own, and
+/// all stay below 2^53.
+std::uint64_t first_number(std::uint64_t starts) {
+  constexpr std::uint64_t starts_max = std::uint64_t{1} << 20U;
+  return (starts % starts_max) << 32U;
+}
+
+bool has(ClaimState is) { return is == ClaimState::runs || is == ClaimState::leaves; }
+
+}  // namespace
+
+NameAgent::NameAgent(const Options& options, Instant now)
+    : cluster_(options.cluster),
+      promise_(options.promise),
+      started_(now),
+      number_(first_number(options.starts)),
+      asked_at_(now),
+      frames_since_(now) {}
+
+bool NameAgent::come(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority) {
+  lapse(now);
+  if (!entries_.contains(name) && entries_.size() == names_max) return false;
+  entries_[name].runners.push_back({runner, priority, now});
+  return true;
+}
+
+NameAgent::Entry* NameAgent::entry_of(RunnerId runner) {
+  for (auto& [name, entry] : entries_) {
+    if (std::ranges::find(entry.runners, runner, &Entry::AttachedRunner::id) !=
+        entry.runners.end()) {
+      return &entry;
+    }
+  }
+  return nullptr;
+}
+
+RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest& ask) {
+  lapse(now);
+  RunnerResponse told{.number = ask.number};
+  std::erase(to_call_, runner);
+  Entry* const entry = entry_of(runner);
+  if (entry == nullptr) return told;
+  if (entry->runners.front().id != runner) {
+    // The keeper of a dead runner says that the command is dead, and another runner waits already.
+    const bool has_ended = !has(ask.is) && ask.token == entry->token;
+    if (entry->turn == TurnState::alone && has_ended) end_turn(now, *entry);
+    return told;
+  }
+  entry->heard = now;
+  entry->is = ask.is;
+  entry->frees_vip = ask.frees_vip;
+  entry->stop = ask.stop;
+  if (has(ask.is)) {
+    if (entry->turn == TurnState::alone && ask.token == entry->token) entry->turn = TurnState::runs;
+    if (entry->turn == TurnState::none) rejoin(*entry, ask);
+    if (entry->turn != TurnState::runs || ask.token != entry->token) return told;
+  } else {
+    // The runner has killed all processes of that turn. A turn of an earlier start is not named:
+    // its goose may have given the name to this node again, and the answer may be lost (N5).
+    if (ask.token == entry->token && !entry->is_over) end_turn(now, *entry);
+    // This runner was told of a turn, and has given up the name before it has read that.
+    const bool never_began = entry->turn == TurnState::offered || entry->turn == TurnState::runs;
+    if (ask.is == ClaimState::over && never_began) end_turn(now, *entry);
+    if (ask.is == ClaimState::over || entry->turn == TurnState::none ||
+        entry->turn == TurnState::alone)
+      return told;
+    entry->turn = TurnState::runs;
+  }
+  told.token = entry->token;
+  told.lasts = entry->until - now;
+  told.promise = promise_;
+  told.cluster_id = cluster_;
+  told.late = entry->late;
+  // During a hold no other node gets the name, so the command goes on until its end. A runner that
+  // gives the name up has nothing that could go on.
+  told.end = entry->must_end && (ask.is == ClaimState::leaves || now >= entry->held_until);
+  entry->end_waits = entry->must_end && !told.end;
+  return told;
+}
+
+/// The command of an earlier start of this node has gone on. Its grant counts until it is over, and
+/// the goose has to be asked before that. Nobody knows what holds the earlier start gave, so the
+/// end of this turn is said only when they are surely over.
+void NameAgent::rejoin(Entry& entry, const RunnerRequest& ask) {
+  const Entry::AttachedRunner& runner = entry.runners.front();
+  // The runner has read the hello of this node before it asked. So it counted `left` later than
+  // that.
+  const Duration left = std::min<Duration>(ask.left, grant_of(promise_max_with_names));
+  const Instant until = runner.came + minus_clock_drift(left);
+  const bool is_ours = ask.cluster_id == cluster_ && ask.token && *ask.token > entry.token;
+  if (!is_ours || until <= entry.heard) return;
+  entry.turn = TurnState::runs;
+  entry.token = *ask.token;
+  entry.until = until;
+  entry.is_over = false;
+  entry.held_until = started_ + grant_of(promise_);
+}
+
+void NameAgent::end_turn(Instant now, Entry& entry) {
+  entry.turn = TurnState::none;
+  entry.is_over = true;
+  entry.ended = now;
+  entry.must_end = false;
+}
+
+void NameAgent::leave(Instant now, RunnerId runner) {
+  lapse(now);
+  std::erase(to_call_, runner);
+  Entry* const entry = entry_of(runner);
+  if (entry == nullptr) return;
+  const bool was_first = entry->runners.front().id == runner;
+  std::erase_if(entry->runners, [runner](const auto& it) { return it.id == runner; });
+  if (!was_first) return;
+  if (entry->turn == TurnState::offered) end_turn(now, *entry);  // its runner never knew
+  if (entry->turn == TurnState::runs) entry->turn = TurnState::alone;
+  entry->is = ClaimState::over;
+  if (!entry->runners.empty()) to_call_.push_back(entry->runners.front().id);
+}
+
+/// True if nobody here needs the name. A late answer may still bring the token of the last turn,
+/// and it must not be taken again. After a hold the goose still has to hear that the turn is over.
+bool NameAgent::is_done(Instant now, const Entry& entry) const {
+  const Instant until = std::max(entry.ended + grant_of(promise_), entry.held_until);
+  return entry.runners.empty() && entry.turn == TurnState::none && (!entry.is_over || now >= until);
+}
+
+/// Ends what time has ended, before anything else is looked at. So a late answer revives nothing.
+void NameAgent::lapse(Instant now) {
+  bool may_forget = false;
+  for (auto& [name, entry] : entries_) {
+    // A runner that does not take what it has waited for hangs. It may ask again later.
+    const bool hangs = entry.turn == TurnState::offered && now >= entry.offered + promise_;
+    if (hangs) entry.is = ClaimState::over;
+    // When its time is over, the runner has killed the command.
+    if (entry.turn != TurnState::none && (hangs || now >= entry.until)) end_turn(now, entry);
+    if (entry.end_waits && now >= entry.held_until) {
+      entry.end_waits = false;
+      if (entry.turn == TurnState::runs) to_call_.push_back(entry.runners.front().id);
+    }
+    may_forget = may_forget || is_done(now, entry);
+  }
+  if (!may_forget || !is_confirmed_ || said_ != claims(now)) return;
+  std::erase_if(entries_, [&](const auto& it) { return is_done(now, it.second); });
+}
+
+/// What the goose has to know of a name. None: nothing.
+std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
+                                         const Entry& entry) const {
+  const auto priority = entry.runners.empty() ? priority_default : entry.runners.front().priority;
+  Claim claim{.name = name, .priority = priority};
+  if (entry.turn == TurnState::runs) {
+    // A runner that hangs has to lose the name, so nobody asks for it any more.
+    if (now >= entry.heard + grant_of(promise_)) return {};
+    claim.is =
+        entry.is == ClaimState::leaves || is_cordoned_ ? ClaimState::leaves : ClaimState::runs;
+    claim.token = entry.token;
+    claim.frees_vip = entry.frees_vip;
+    claim.stop = entry.stop;
+    return claim;
+  }
+  if (entry.turn == TurnState::alone || now < entry.held_until) return {};
+  if (entry.is_over) claim.token = entry.token;
+  if (entry.turn == TurnState::offered || (entry.is == ClaimState::waits && !is_cordoned_))
+    return claim;
+  if (!entry.is_over) return {};
+  claim.is = ClaimState::over;
+  return claim;
+}
+
+std::vector<Claim> NameAgent::claims(Instant now) const {
+  std::vector<Claim> list;
+  for (const auto& [name, entry] : entries_) {
+    if (auto claim = claim_of(now, name, entry)) list.push_back(std::move(*claim));
+  }
+  return list;
+}
+
+std::optional<RenewRequest> NameAgent::question(Instant now, Term term, Transport way) {
+  lapse(now);
+  if (term != term_) {
+    // The next goose knows nothing of this node. If there is nothing to say, that is right.
+    term_ = term;
+    said_.clear();
+    is_confirmed_ = true;
+    said_in_ = 0;
+    unanswered_ = 0;
+  }
+  std::vector<Claim> list = claims(now);
+  if (list.empty() && said_.empty() && is_confirmed_) return {};
+  RenewRequest question{.number = ++number_, .term = term};
+  const bool knows = is_confirmed_ && said_in_ != 0 && unanswered_ < unanswered_max;
+  if (knows && list == said_) {
+    question.as = said_in_;
+  } else {
+    said_ = list;
+    said_in_ = number_;
+    is_confirmed_ = false;
+    question.list = std::move(list);
+  }
+  ++unanswered_;
+  asked_.push_back({number_, now});
+  if (asked_.size() > asked_max) asked_.pop_front();
+  asked_at_ = now;
+  way_ = way;
+  if (way == Transport::own_frame) {
+    if (now >= frames_since_ + promise_ / 10) {
+      frames_since_ = now;
+      frames_ = 0;
+    }
+    ++frames_;
+  }
+  return question;
+}
+
+void NameAgent::read(Instant now, const RenewResponse& answer) {
+  lapse(now);
+  const auto asked = std::ranges::find(asked_, answer.number, &SentRequest::number);
+  if (asked == asked_.end()) return;
+  if (said_in_ != 0 && answer.number >= said_in_) {
+    is_confirmed_ = true;
+    unanswered_ = 0;
+  }
+  promise_ = answer.lasts / 2;
+  const Instant until = asked->at + minus_clock_drift(answer.lasts);
+  if (until <= now) return;
+  for (const Grant& grant : answer.yours) {
+    const auto known = entries_.find(grant.name);
+    if (known == entries_.end()) continue;
+    Entry& entry = known->second;
+    if (entry.turn == TurnState::none && grant.token > entry.token) {
+      entry = {.runners = entry.runners, .is = entry.is, .heard = entry.heard};
+      entry.turn = TurnState::offered;
+      entry.token = grant.token;
+      entry.offered = now;
+      entry.late = grant.late;
+      if (entry.is == ClaimState::waits) to_call_.push_back(entry.runners.front().id);
+      if (entry.is != ClaimState::waits) end_turn(now, entry);  // it has changed its mind meanwhile
+    }
+    if (entry.turn == TurnState::none || grant.token != entry.token) continue;
+    // The first answer of a new goose comes late. The runner would end its command if it heard of
+    // that only with its next question.
+    const bool was_low = entry.until < now + promise_;
+    entry.until = std::max(entry.until, until);
+    const bool must_end = std::ranges::find(answer.end, grant.name) != answer.end.end();
+    const bool must_hear = was_low || (must_end && !entry.must_end);
+    if (must_hear && entry.turn == TurnState::runs) to_call_.push_back(entry.runners.front().id);
+    entry.must_end = must_end;
+  }
+}
+
+bool NameAgent::has_names() const {
+  return std::ranges::any_of(entries_,
+                             [](const auto& it) { return it.second.turn != TurnState::none; });
+}
+
+/// How long this node waits before it asks by itself. Where heartbeats come, each of them takes a
+/// question along, so that time is never reached.
+Duration NameAgent::request_interval() const {
+  if (!has_names()) return promise_;
+  return way_ == Transport::heartbeat ? promise_ / 4 : promise_ / 10;
+}
+
+/// The time from which on this node may send another frame of its own.
+Instant NameAgent::next_frame(Instant now) const {
+  return frames_ < frames_max ? now : std::max(now, frames_since_ + promise_ / 10);
+}
+
+NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
+  lapse(now);
+  Effects effects;
+  std::swap(effects.call, to_call_);
+  const auto wake_at = [&](Instant at) {
+    effects.wake_at = std::min(at, effects.wake_at.value_or(at));
+  };
+  for (const auto& [name, entry] : entries_) {
+    if (entry.turn != TurnState::none) wake_at(entry.until);
+    if (entry.turn == TurnState::offered) wake_at(entry.offered + promise_);
+    if (entry.held_until > now) wake_at(entry.held_until);
+  }
+  if (!term) return effects;
+  const std::vector<Claim> list = claims(now);
+  const bool is_known = *term == term_ ? list == said_ : list.empty();
+  const bool is_done = is_confirmed_ || *term != term_;
+  if (is_known && list.empty() && is_done) return effects;
+  const Instant next = next_frame(now);
+  effects.ask = (!is_known && next <= now) || now >= asked_at_ + request_interval();
+  if (!is_known) wake_at(next > now ? next : now + request_interval());
+  wake_at(std::max(now, asked_at_) + request_interval());
+  return effects;
+}
+
+std::optional<Instant> NameAgent::hold(Instant now, const std::string& name, Duration wanted) {
+  lapse(now);
+  const auto known = entries_.find(name);
+  if (known == entries_.end() || known->second.turn != TurnState::runs) return {};
+  Entry& entry = known->second;
+  if (entry.must_end) return {};
+  const Instant until = std::min(now + wanted, entry.until);
+  entry.held_until = std::max(entry.held_until, until);
+  return until;
+}
+
+}  // namespace duckduckgoose::names

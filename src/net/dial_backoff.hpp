@@ -1,0 +1,32 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "base/prng.hpp"
+#include "base/types.hpp"
+
+namespace duckduckgoose::net {
+
+/// How long to wait before a peer is dialled again: 50 ms, then twice as long each time, up to 2 s.
+/// A random part of up to a half is taken off, so that many nodes do not dial at the same moment.
+/// This is a value: its random numbers come from a seed.
+class DialBackoff {
+ public:
+  static constexpr Duration wait_min = std::chrono::milliseconds{50};
+  static constexpr Duration wait_max = std::chrono::seconds{2};
+
+  explicit DialBackoff(std::uint64_t seed) noexcept : prng_{seed} {}
+
+  /// The next wait. Call it once for each failure.
+  [[nodiscard]] Duration next();
+
+  /// The peer has answered. The next wait is at most `first`.
+  void reset(Duration first = wait_min) noexcept { wait_ = first; }
+
+ private:
+  Duration wait_ = wait_min;
+  Prng prng_;
+};
+
+}  // namespace duckduckgoose::net

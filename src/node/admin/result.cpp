@@ -1,0 +1,136 @@
+#include "node/admin/result.hpp"
+
+#include <array>
+#include <utility>
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr std::string_view not_goose_type = "not_goose";
+constexpr std::string_view lost_type = "goose_lost";
+constexpr std::string_view unknown_request_type = "unknown_request";
+/// By this an older node knows the answer, and this one that of an older goose.
+constexpr std::string_view unknown_request_start = "The goose takes no ";
+
+/// The title of a problem is the same for each type (RFC 9457, 3.1.3).
+constexpr std::array<std::pair<std::string_view, std::string_view>, 19> titles{{
+    {"bad_request", "The request cannot be read"},
+    {"unknown_node", "No such node"},
+    {"unknown_name", "No such name"},
+    {"unknown_request", "The goose takes no such request"},
+    {"not_goose", "This node is not the goose"},
+    {"not_duck", "This node is the goose"},
+    {"goose_lost", "This node was the goose"},
+    {"no_goose", "No goose can be reached"},
+    {"older_goose", "The goose is of an older release"},
+    {"no_quorum", "No majority has answered"},
+    {"not_ready", "This node is not ready"},
+    {"change_in_flight", "Another change is under way"},
+    {"voters_silent", "A voter that the change needs is silent"},
+    {"last_leader", "The last possible goose cannot be removed"},
+    {"witness", "A witness is never the goose"},
+    {"no_successor", "No other node can take over"},
+    {"unreachable", "The node does not answer"},
+    {"other_cluster", "The node is in another cluster"},
+    {"removed", "The node was removed from its cluster"},
+}};
+
+std::string title_of(std::string_view type) {
+  for (const auto& [known, title] : titles) {
+    if (known == type) return std::string{title};
+  }
+  return std::string{type};
+}
+
+Result problem(unsigned status, std::string_view type, std::string detail) {
+  return {status, wire::Problem{.type = std::string{type},
+                                .title = title_of(type),
+                                .status = status,
+                                .detail = std::move(detail)}};
+}
+
+bool is_problem(const Result& result, std::string_view type) {
+  const auto found = result.status == 503 ? problem_in(result) : std::nullopt;
+  return found && found->type == type;
+}
+
+}  // namespace
+
+Result in_force(std::string detail) { return {200, wire::Done{true, std::move(detail)}}; }
+Result accepted(std::string detail) { return {202, wire::Done{false, std::move(detail)}}; }
+Result bad_request(std::string detail) { return problem(400, "bad_request", std::move(detail)); }
+Result unknown_node(std::string detail) { return problem(404, "unknown_node", std::move(detail)); }
+Result unknown_request(std::string_view method) {
+  return problem(404, unknown_request_type,
+                 std::string{unknown_request_start}.append(method).append(" of this path."));
+}
+bool is_unknown_request(const Result& result) {
+  const auto found = result.status == 404 ? problem_in(result) : std::nullopt;
+  return found &&
+         (found->type == unknown_request_type || found->detail.starts_with(unknown_request_start));
+}
+Result unknown_name(const std::string& name) {
+  return problem(404, "unknown_name", "No machine has " + name + " or waits for it.");
+}
+Result conflict(std::string_view type, std::string detail) {
+  return problem(409, type, std::move(detail));
+}
+Result unavailable(std::string_view type, std::string detail) {
+  return problem(503, type, std::move(detail));
+}
+
+Result received(wire::Reply reply) { return {reply.status, std::move(reply.body)}; }
+
+std::string json_of(Result result) {
+  if (auto* const json = std::get_if<std::string>(&result.content)) return std::move(*json);
+  if (const auto* const done = std::get_if<wire::Done>(&result.content)) return to_json(*done);
+  if (const auto* const why = std::get_if<wire::Problem>(&result.content)) return to_json(*why);
+  return wire::to_json(std::get<wire::Status>(result.content));
+}
+
+net::Response answer_of(Result result) {
+  net::Response answer{.status = result.status, .body = json_of(std::move(result))};
+  if (answer.status >= 400) answer.content_type = "application/problem+json";
+  return answer;
+}
+
+net::Response made(unsigned status, std::string body) {
+  return {.status = status, .body = std::move(body)};
+}
+
+net::Response made_with(unsigned status, std::string header, std::string value) {
+  return {.status = status, .headers = {{std::move(header), std::move(value)}}};
+}
+
+std::optional<wire::Problem> problem_in(const Result& result) {
+  if (const auto* const mine = std::get_if<wire::Problem>(&result.content)) return *mine;
+  const auto* const json = std::get_if<std::string>(&result.content);
+  if (json == nullptr || result.status < 400) return std::nullopt;
+  const auto read = wire::parse_problem(*json);
+  return read ? std::optional{*read} : std::nullopt;
+}
+
+std::optional<wire::Status> status_in(const Result& result) {
+  if (const auto* const mine = std::get_if<wire::Status>(&result.content)) return *mine;
+  const auto* const json = std::get_if<std::string>(&result.content);
+  if (json == nullptr) return std::nullopt;
+  const auto read = wire::parse_status(*json);
+  return read ? std::optional{*read} : std::nullopt;
+}
+
+Result not_goose() {
+  return unavailable(not_goose_type, "Another node is the goose now; ask that one.");
+}
+
+Result goose_was_lost() {
+  return unavailable(lost_type, "This node was the goose when it was asked; ask the next one.");
+}
+
+bool is_not_goose(const Result& result) {
+  return is_problem(result, not_goose_type) || may_be_done(result);
+}
+
+bool may_be_done(const Result& result) { return is_problem(result, lost_type); }
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,227 @@
+#include "node/context/preflight.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/address.hpp"
+#include "node/context/hosts.hpp"
+#include "store/fresh.hpp"
+#include "supervise/keeper_core/keeper_core.hpp"
+#include "wire/address.hpp"
+#include "wire/duration.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::node {
+
+ProcessExit failure_of(const store::StoreError& error) {
+  using Kind = store::StoreErrorKind;
+  switch (error.kind) {
+    case Kind::in_use:
+      return {exit_code::in_use, error.message};
+    case Kind::damaged:
+    case Kind::unknown_format:
+    case Kind::vanished:
+      return {exit_code::configuration, error.message};
+    case Kind::disk:
+    case Kind::full:
+    case Kind::must_stop:
+      return {exit_code::disk, error.message};
+  }
+  std::unreachable();
+}
+
+ProcessExit failure_of(const net::ListenError& error) {
+  using Kind = net::ListenError::Kind;
+  switch (error.kind) {
+    case Kind::in_use:
+      return {exit_code::in_use, error.text};
+    case Kind::not_permitted:
+      return {exit_code::configuration, error.text};
+    case Kind::no_such_address:  // while the machine boots, it may still be missing
+    case Kind::other:
+      return {exit_code::try_again, error.text};
+  }
+  std::unreachable();
+}
+
+ProcessExit failure_of(const membership::Refuse& refuse) {
+  using Reason = membership::RefuseReason;
+  switch (refuse.reason) {
+    case Reason::options:
+      return {exit_code::usage, refuse.message};
+    case Reason::protocol:
+      return {exit_code::protocol, refuse.message};
+    case Reason::settings:
+      return {exit_code::configuration, refuse.message};
+  }
+  std::unreachable();
+}
+
+bool is_loopback_only(const Settings& settings) { return net::is_loopback(settings.listen); }
+
+std::expected<void, ProcessExit> check(const Settings& settings) {
+  if (is_loopback_only(settings) || settings.insecure || settings.secret_file) return {};
+  const std::string why =
+      settings.listens_for
+          ? *settings.listens_for + " is not localhost, so this node has to listen on all addresses"
+          : "--listen " + settings.listen + " can be reached from other machines";
+  const std::string or_else =
+      settings.listens_for ? ", or --listen localhost if all nodes are on this machine" : "";
+  return std::unexpected{ProcessExit{
+      exit_code::configuration,
+      why +
+          ", and without a secret anybody there could take part: copy the file "
+          "/etc/duckduckgoose/secret from a machine of the cluster. If none has it yet, type "
+          "`duckduckgoose secret /etc/duckduckgoose/secret` on one. Or add --insecure in a closed "
+          "lab" +
+          or_else}};
+}
+
+std::expected<std::optional<trust::SecretFile>, ProcessExit> read_secret(const Settings& settings) {
+  if (!settings.secret_file) return std::nullopt;
+  auto file = trust::read_secret_file(*settings.secret_file);
+  if (!file) return std::unexpected{ProcessExit{exit_code::configuration, std::move(file.error())}};
+  return std::optional{std::move(*file)};
+}
+
+bool is_reachable_at(const Settings& settings) {
+  return settings.advertise || !net::is_everywhere(settings.listen);
+}
+
+std::expected<void, ProcessExit> check_founder(const Settings& settings) {
+  if (is_reachable_at(settings)) return {};
+  return std::unexpected{
+      ProcessExit{exit_code::configuration,
+                  "Others need this node's address: add --advertise HOST:PORT, for "
+                  "example --advertise duck1.example.org:" +
+                      std::to_string(settings.port)}};
+}
+
+bool is_in_join(const Settings& settings, const std::string& address) {
+  return std::ranges::any_of(
+      settings.join, [&address](const std::string& it) { return wire::is_same_name(it, address); });
+}
+
+std::optional<std::string> slot_of(const Record& record, const Settings& settings) {
+  const bool is_gone = record.slot && !settings.join.empty() && !is_in_join(settings, *record.slot);
+  return is_gone ? std::nullopt : record.slot;
+}
+
+bool misses_slot(const Settings& settings, const std::string& address) {
+  return settings.expect && !is_reachable_at(settings) && !is_in_join(settings, address);
+}
+
+std::optional<std::string> why_name_is_old(const Settings& settings, const std::string& address) {
+  const auto mine = wire::parse_address(address);
+  const bool is_name = !is_reachable_at(settings) && mine && net::is_name(mine->host);
+  if (!is_name || settings.join.empty() || is_in_join(settings, address)) return std::nullopt;
+  return "the other nodes know this one as " + address +
+         ", which is not in --join: if they do not reach it there any more, add --advertise "
+         "HOST:PORT";
+}
+
+std::string own_address(const Settings& settings, std::uint16_t port, const Record& record) {
+  if (settings.advertise) return *settings.advertise;
+  std::string listening = wire::to_text(wire::Address{settings.listen, port});
+  if (is_reachable_at(settings)) return listening;
+  const Member* const member = record.config.find(record.node.id);
+  if (member != nullptr) {
+    // The operator may have changed the port, and --join with it.
+    const auto known = wire::parse_address(member->address);
+    const std::string now = known ? wire::to_text(wire::Address{known->host, port}) : "";
+    const bool has_moved = !is_in_join(settings, member->address) && is_in_join(settings, now);
+    return has_moved ? now : member->address;
+  }
+  return slot_of(record, settings).value_or(listening);
+}
+
+std::expected<Record, ProcessExit> load_or_make(store::Directory& directory,
+                                                const Settings& settings) {
+  auto loaded = directory.load();
+  if (!loaded) return std::unexpected{failure_of(loaded.error())};
+  if (*loaded) return std::move(**loaded);
+  auto made =
+      store::fresh_record(settings.cluster.value_or(std::string{membership::cluster_name_default}),
+                          !settings.witness, net::Loop::unix_ms());
+  if (!made) return std::unexpected{failure_of(made.error())};
+  return std::move(*made);
+}
+
+std::expected<void, ProcessExit> check_grace(const Settings& settings, const Record& record) {
+  if (!settings.job || !settings.job->grace) return {};
+  const bool founds = record.is_fresh() && settings.join.empty();
+  if (!founds) return {};
+  const Duration grace = *settings.job->grace;
+  const Duration promise = settings.promise.value_or(promise_default);
+  if (grace <= keeper::grace_max(promise)) return {};
+  return std::unexpected{ProcessExit{
+      exit_code::configuration, "--grace " + wire::to_text(grace) + " needs a promise of " +
+                                    wire::to_text(2 * grace) + " or more, and this cluster's is " +
+                                    wire::to_text(promise) +
+                                    ": what the goose runs must be dead before its lease ends"}};
+}
+
+std::optional<std::string> why_grace_is_cut(const Settings& settings, Duration promise) {
+  const auto grace = settings.job ? settings.job->grace : std::nullopt;
+  if (!grace || *grace <= keeper::grace_max(promise)) return std::nullopt;
+  return "--grace " + wire::to_text(*grace) + " is more than half of the promise, " +
+         wire::to_text(promise) + ": " + wire::to_text(keeper::grace_max(promise)) +
+         " count, as what the goose runs must be dead before its lease ends";
+}
+
+membership::Start start_of(const Settings& settings, const Record& record, bool init) {
+  const auto is_elsewhere = [](const std::string& node) {
+    const auto address = wire::parse_address(node);
+    return address && net::is_elsewhere(address->host);
+  };
+  const Member* const member = record.config.find(record.node.id);
+  return {.cluster = settings.cluster,
+          .join = settings.join,
+          .expect = settings.expect,
+          .needs_cluster = settings.needs_cluster,
+          .promise = settings.promise.value_or(promise_default),
+          .loopback_only = is_loopback_only(settings),
+          .init = init,
+          .data = settings.data,
+          .joins_other_host = std::ranges::any_of(settings.join, is_elsewhere),
+          .known_on_loopback = member != nullptr && is_loopback_address(member->address)};
+}
+
+std::optional<std::string> why_alone(const Settings& settings, const Record& record) {
+  const Configuration& config = record.config;
+  const bool is_alone = config.is_single() && config.has(record.node.id);
+  if (!settings.needs_cluster || !is_alone) return std::nullopt;
+  if (!settings.join.empty()) {
+    return "this node is alone in its cluster, and --join names no other node: " +
+           *settings.needs_cluster;
+  }
+  if (!is_loopback_address(config.members.front().address)) return std::nullopt;
+  return "this node founded a cluster alone, which no other machine can join, and no setting names "
+         "another one: " +
+         *settings.needs_cluster;
+}
+
+std::optional<ProcessExit> why_not_alone(const Settings& settings, const Configuration& config,
+                                         NodeId self) {
+  if (!settings.needs_cluster || !config.is_single() || !config.has(self)) return std::nullopt;
+  return ProcessExit{
+      exit_code::configuration,
+      "--join names only this node, which would found a cluster alone: " + *settings.needs_cluster};
+}
+
+/// The tokens of a cluster begin with the `born` of its founder. The first start of that node may
+/// have been long ago, and there may have been another cluster since then.
+std::expected<membership::Decision, ProcessExit> decide(Record& record, const Settings& settings,
+                                                        bool init) {
+  membership::Decision decision =
+      membership::decide_start(record, start_of(settings, record, init));
+  if (const auto* refuse = std::get_if<membership::Refuse>(&decision)) {
+    return std::unexpected{failure_of(*refuse)};
+  }
+  if (std::holds_alternative<membership::FoundAlone>(decision)) {
+    record.node.born = std::max(record.node.born, net::Loop::unix_ms());
+  }
+  return decision;
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,86 @@
+#include "node/engine/leader_lease_source.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "membership/profile.hpp"
+#include "supervise/keeper_core/vip_timing.hpp"
+#include "wire/cause.hpp"
+
+namespace duckduckgoose::node {
+
+/// Notes that the promise has become longer. For a while the last goose may have had the shorter
+/// one.
+void LeaderLeaseSource::on_core_step() {
+  const Duration promise = engine_.config().promise;
+  const Duration before = std::exchange(promise_, promise);
+  if (promise <= before || before == Duration{0}) return;
+  const Instant now = net::Loop::now();
+  shorter_promise_ = now < shorter_until_ ? std::min(before, shorter_promise_) : before;
+  shorter_until_ = now + before + keeper::address_outlives_lease(before);
+}
+
+/// No other node can become the goose before a hold is over. If the command ended sooner, no node
+/// would do its work in that time.
+std::optional<supervise::LeaseSource::WorkLease> LeaderLeaseSource::lease() const {
+  const Leader* const leader = engine_.raft().leader();
+  if (leader == nullptr) return std::nullopt;
+  WorkLease lease{.until = *engine_.raft().lease_end()};
+  if (leader->drain) {
+    const bool may_go_on = leader->drain->reason == ReleaseReason::handover;
+    lease.end = Revocation{.why = leader->drain->reason,
+                           .at = may_go_on ? engine_.raft().held_until() : Instant{}};
+  }
+  return lease;
+}
+
+/// A goose that hands over has removed its addresses before it sends its release. But if the
+/// promises to the last goose have just run out, perhaps no process on that machine could remove
+/// them. If they are not guarded there, its kernel does it a little later.
+keeper::TakeAddresses LeaderLeaseSource::addresses_free() const {
+  const Instant since = engine_.raft().last_unreleased();
+  const Configuration& config = engine_.config();
+  if (!membership::may_keep_address(config, engine_.profiles(), engine_.id()))
+    return {since, since};
+  const Instant now = net::Loop::now();
+  const Duration promise = now < shorter_until_ ? std::min(promise_, shorter_promise_) : promise_;
+  return keeper::take_addresses_after(since, promise);
+}
+
+/// The core saves for how long this node is bound by its lease. If that was not on the disk, a node
+/// that crashes and restarts could lead again while its old command still runs.
+bool LeaderLeaseSource::work_begins() {
+  engine_.step(WorkBegan{});
+  return !engine_.has_failed();
+}
+
+void LeaderLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
+  engine_.drain(why, std::nullopt, [on_answer = std::move(on_answer)](const Answer& answer) {
+    if (!on_answer) return;
+    if (answer.outcome == Outcome::in_force) on_answer(true);
+    if (answer.outcome == Outcome::no_successor) on_answer(false);
+  });
+}
+
+std::string LeaderLeaseSource::why_it_ends(ReleaseReason why) const {
+  return wire::message_of({.code = CauseCode::handover, .previous = engine_.id(), .release = why},
+                          {}, names_);
+}
+
+supervise::DriverContext driver_context_of(const Context& context) {
+  return {.loop = context.loop,
+          .log = context.log,
+          .keeper = context.keeper,
+          .job = context.settings.job,
+          .notes = context.directory,
+          .began = context.began,
+          .words = {.self = "this node",
+                    .owner = "the goose",
+                    .begin = "become the goose",
+                    .stays_away = "this node stays a duck",
+                    .nobody_else = "no other node can be the goose",
+                    .has_started = "its node starts",
+                    .was_late = "its node could not stay the goose"}};
+}
+
+}  // namespace duckduckgoose::node

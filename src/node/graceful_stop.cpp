@@ -1,0 +1,117 @@
+#include "node/graceful_stop.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr Duration leave_again_after = std::chrono::milliseconds{100};
+
+/// The refusals after which a node that wants to leave asks again. They pass: a silent voter is
+/// replaced, and other nodes that leave at the same time have left soon.
+constexpr std::string_view needed = "voters_silent";
+constexpr std::array<std::string_view, 3> passing{needed, "change_in_flight", "too_many"};
+
+}  // namespace
+
+GracefulStop::GracefulStop(const Context& context, Engine& engine,
+                           supervise::SupervisorDriver& work, Peers& peers,
+                           LeaderForwarder& forwarder, Notices& notices, PeerConnector& connector)
+    : context_{context},
+      engine_{engine},
+      work_{work},
+      peers_{peers},
+      forwarder_{forwarder},
+      notices_{notices},
+      connector_{connector} {}
+
+/// If this node is the goose, its command has to end before another node can become the goose and
+/// remove this one.
+void GracefulStop::leave_cluster(std::function<void()> done) {
+  is_leaving_ = true;
+  const auto& job = context_.settings.job;
+  const Duration work_takes = job ? job->stop_timeout : Duration{0};
+  ask_to_leave(net::Loop::now() + work_takes + change_time, std::move(done));
+}
+
+/// The goose may refuse to remove this node only because other voters are silent. Those are
+/// replaced soon, so this node asks again. It does not stop before the goose has answered its last
+/// request: a request that the goose still keeps would remove the node when it comes back.
+void GracefulStop::ask_to_leave(Instant until, std::function<void()> done) {
+  forwarder_.run(
+      {.method = "DELETE",
+       .target = "/members/" + wire::to_text(engine_.id()),
+       .body = {},
+       .until = until},
+      [this, until, done = std::move(done)](const Result& result) {
+        const auto problem = problem_in(result);
+        const Instant again = net::Loop::now() + leave_again_after;
+        const bool is_under_way = result.status == 202;
+        const bool may_pass =
+            is_under_way || (problem && std::ranges::find(passing, problem->type) != passing.end());
+        const bool is_needed = problem && problem->type == needed;
+        const Duration no_takes =
+            is_needed ? AdminHandler::timeout(engine_.config().promise) : Duration{0};
+        if (may_pass && again + no_takes < until) {
+          timer_ =
+              context_.loop.timer_at(again, [this, until, done] { ask_to_leave(until, done); });
+          return;
+        }
+        if (result.status == 200) {
+          context_.log.info("leave", "this node has left its cluster");
+        } else {
+          context_.log.warn("leave",
+                            "this node could not leave its cluster and stays a member: " +
+                                (problem ? problem->detail : "it was not removed in time"));
+        }
+        done();
+      });
+}
+
+void GracefulStop::stop(ReleaseReason why, std::function<void(bool owes)> done) {
+  is_stopping_ = true;
+  connector_.rest();
+  on_stopped_ = std::move(done);
+  work_.stay_duck();
+  engine_.drain(why, std::nullopt, [this](const Answer& answer) {
+    // Another handover is under way, and waits for the end of a hold. It ends the tenure as well,
+    // and then goose_changed() closes the links.
+    if (answer.outcome == Outcome::draining) return;
+    const bool was_goose = answer.outcome != Outcome::not_leader;
+    close_links_after(was_goose && peers_.size() > 0 ? next_goose_time : Duration{0});
+  });
+}
+
+void GracefulStop::goose_changed(const Leadership& leadership) {
+  if (!on_stopped_ || leadership.mine) return;
+  if (!leadership.leader) return close_links_after(next_goose_time);
+  const bool are_many = peers_.size() > Engine::few_links_max;
+  close_links_after(are_many ? settle_time_if_many : settle_time);
+}
+
+/// Closes the links after `wait`. A node that has just handed over waits for the election of the
+/// next goose. If another voter is down, the election needs the vote of this node.
+void GracefulStop::close_links_after(Duration wait) {
+  timer_ = context_.loop.timer_at(net::Loop::now() + wait, [this] { close_links(); });
+}
+
+/// Closes the links, after the messages that are still queued, and ends.
+void GracefulStop::close_links() {
+  timer_.cancel();
+  if (!on_stopped_) return;
+  if (work_.is_busy_alone()) return close_links_after(supervise::KeeperFallback::first_poll_delay);
+  forwarder_.end();
+  notices_.send_waiting();
+  const Raft& core = engine_.raft();
+  const bool owes = core.leader() != nullptr || net::Loop::now() < core.held_until();
+  peers_.close_all("it stops", link_close_time,
+                   [done = std::exchange(on_stopped_, nullptr), owes] { done(owes); });
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <functional>
+
+#include "node/admin/leader_forwarder.hpp"
+#include "node/context/context.hpp"
+#include "node/engine/engine.hpp"
+#include "node/notices.hpp"
+#include "node/peer_connector.hpp"
+#include "node/peers/peers.hpp"
+#include "supervise/driver/supervisor_driver.hpp"
+
+namespace duckduckgoose::node {
+
+/// How a node leaves its cluster and stops, so that the others notice it as little as possible.
+class GracefulStop {
+ public:
+  GracefulStop(const Context& context, Engine& engine, supervise::SupervisorDriver& work,
+               Peers& peers, LeaderForwarder& forwarder, Notices& notices,
+               PeerConnector& connector);
+  GracefulStop(const GracefulStop&) = delete;
+  GracefulStop& operator=(const GracefulStop&) = delete;
+
+  /// Asks the goose to remove this node from its cluster, and calls `done` when the answer has come
+  /// or the time is over. If the node could not be removed, it stays a member.
+  void leave_cluster(std::function<void()> done);
+
+  /// Hands over, if this node is the goose, closes all links, and then calls `done`. `owes`: this
+  /// node is still the goose, or has given a hold that is not over. Then its keeper still has to
+  /// tell the voters of its death.
+  void stop(ReleaseReason why, std::function<void(bool owes)> done);
+
+  void goose_changed(const Leadership& leadership);
+
+  [[nodiscard]] bool has_begun() const { return is_stopping_; }
+  [[nodiscard]] bool is_under_way() const { return is_leaving_ || is_stopping_; }
+  /// This node stops, and still has its links.
+  [[nodiscard]] bool waits_for_next_goose() const { return on_stopped_ != nullptr; }
+
+  static constexpr Duration link_close_time = std::chrono::milliseconds{250};
+  /// How long a stopping node waits for the next goose. Until there is one, the election may need
+  /// the vote of this node, and a slow disk takes its time to save that vote.
+  static constexpr Duration next_goose_time = std::chrono::seconds{1};
+  /// How long a stopping node keeps its links when there is a new goose. In this time the other
+  /// nodes begin to follow the new goose. If the links were closed at once, the other nodes would
+  /// first have to deal with the closed links.
+  static constexpr Duration settle_time = std::chrono::milliseconds{2};
+  /// The same, if there are so many links that it takes longer until all nodes have heard of the
+  /// new goose. With a thousand closed links the cores would be busy, and delay the new goose.
+  static constexpr Duration settle_time_if_many = std::chrono::milliseconds{100};
+
+ private:
+  void ask_to_leave(Instant until, std::function<void()> done);
+  void close_links();
+  void close_links_after(Duration wait);
+
+  const Context& context_;
+  Engine& engine_;
+  supervise::SupervisorDriver& work_;
+  Peers& peers_;
+  LeaderForwarder& forwarder_;
+  Notices& notices_;
+  PeerConnector& connector_;
+  bool is_leaving_ = false;
+  bool is_stopping_ = false;
+  std::function<void(bool)> on_stopped_;  ///< Set while this node stops, until it closes its links.
+  net::Timer timer_;
+};
+
+}  // namespace duckduckgoose::node

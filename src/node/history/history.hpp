@@ -1,0 +1,116 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/log.hpp"
+#include "net/loop.hpp"
+#include "node/history/history_file.hpp"
+#include "node/history/name_history.hpp"
+#include "wire/history.hpp"
+
+namespace duckduckgoose::node {
+
+/// The last tenures that this node saw, also in earlier runs. No decision depends on them. So if
+/// the file cannot be read, the history just begins anew.
+///
+/// The wall clock may be wrong, and somebody may set it at any time. So this measures with the
+/// clock of the loop, which nobody can set, and takes only the time of day from the wall clock. A
+/// node that was off or cut off does not know when a tenure began or ended. Then it gives the time
+/// for which it knows that there was a goose, or none, and marks that as a guess.
+class History {
+ public:
+  /// `folder`: the data directory.
+  History(net::Loop& loop, Log& log, std::string folder);
+  History(const History&) = delete;
+  History& operator=(const History&) = delete;
+
+  /// Reads what the earlier runs have seen.
+  void load();
+
+  /// This node has heard of a goose. `tenure` has no times yet: they come from here. `is_there`:
+  /// this node is that goose, or has voted for it, so the tenure begins now. Otherwise it may have
+  /// begun long ago. False if this node knew the tenure already.
+  bool began(ClusterId cluster, wire::PastTenure tenure, bool is_there);
+  /// This node knows no goose any more. `at`: when it was sure of the last one for the last time.
+  /// `is_over`: that goose has ended its tenure, or is dead. Otherwise this node may only have lost
+  /// its contact.
+  void ended(Instant at, bool is_over);
+  /// Another node knows more of the newest tenure than this one, which had just started when that
+  /// tenure began.
+  void learn(const wire::PastTenure& told);
+  /// The token of the last tenure that this node has seen before it was off or cut off for at least
+  /// `time`. None: it was not away before the newest tenure.
+  [[nodiscard]] std::optional<Token> away_after(Duration time) const;
+  /// Takes the tenures that this node has missed from the goose, and the true beginning of the
+  /// newest one. The times of `told` are by the clock of this node.
+  void catch_up(const std::vector<wire::PastTenure>& told);
+  /// The reason that an operator has given for the next tenure. None: no reason was given.
+  void explain(std::optional<std::string> because) { because_ = std::move(because); }
+
+  /// The cluster of this node is lost, and the next one takes its place: an operator has recovered
+  /// it, or this node joins the one that has come after it. So the tenures of both belong together.
+  void continue_in_next_cluster() { continues_ = true; }
+
+  /// Where the names of the cluster were. Call names_changed() if there is something new.
+  [[nodiscard]] NameHistory& names() { return names_; }
+  void names_changed() { save_later(); }
+  /// The one before the newest, and until when it led. None: that is not known.
+  [[nodiscard]] std::optional<NameHistory::LastGoose> last_goose() const;
+
+  /// The newest tenures of this cluster, at most so many.
+  [[nodiscard]] wire::History of(ClusterId cluster, std::size_t limit) const;
+
+  /// Why the file could not be written last. None: it was, or that is not known yet.
+  [[nodiscard]] std::error_code trouble() const { return file_.trouble(); }
+
+  /// To be called when the node ends. Writes at once what is not on the disk yet.
+  void finish();
+
+  static constexpr std::size_t tenures_max = 100;
+  /// How long the history waits after a change. In this time the disk is free for the election of
+  /// the next goose.
+  static constexpr Duration quiet_time = std::chrono::seconds{2};
+  /// How often the file is written again although nothing has changed. If this node dies together
+  /// with the goose, its next run can say when that was, to within this time. And this is how the
+  /// node notices that its disk has failed.
+  static constexpr Duration confirm_every = std::chrono::minutes{1};
+  /// A node that learns of a new goose so soon after it has lost the last one was not away. What it
+  /// measures is no guess, even if it did not vote.
+  static constexpr Duration soon = std::chrono::milliseconds{100};
+  /// If the wall clock was set by at least this much, the times of this run are corrected.
+  static constexpr Duration jump_min = std::chrono::seconds{1};
+
+ private:
+  /// One tenure. If an earlier run has seen it, `told` is all that is known.
+  struct Seen {
+    wire::PastTenure told;  ///< Without the times that follow from the next members.
+    std::optional<Instant> began{};
+    std::optional<Instant> ended{};
+    bool is_over = true;  ///< False: the tenure may have gone on after `ended`.
+  };
+
+  void enter(ClusterId cluster);
+  [[nodiscard]] bool has_goose() const;
+  void note_gap(wire::PastTenure& next, bool is_there) const;
+  [[nodiscard]] wire::PastTenure shown(const Seen& seen) const;
+  [[nodiscard]] std::vector<wire::PastTenure> newest(std::size_t limit) const;
+  void save_later();
+  void save();
+  void confirm();
+
+  net::Loop& loop_;
+  Log& log_;
+  HistoryFile file_;
+  ClusterId cluster_;
+  std::vector<Seen> seen_;  ///< The newest first.
+  bool continues_ = false;
+  NameHistory names_;
+  std::optional<std::string> because_;
+  net::Timer timer_;  ///< Until the next write. Not set: all is written.
+  net::Timer confirm_timer_;
+};
+
+}  // namespace duckduckgoose::node

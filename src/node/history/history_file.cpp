@@ -1,0 +1,108 @@
+#include "node/history/history_file.hpp"
+
+#include <sys/stat.h>
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "net/loop.hpp"
+#include "store/layout.hpp"
+#include "store/system_files.hpp"
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+store::Result<void> replace_history(const std::string& folder, std::string_view text) {
+  store::SystemFiles files;
+  const auto opened = files.open_directory(folder);
+  if (!opened) return std::unexpected{opened.error()};
+  const store::OpenFile directory{files, *opened};
+  const auto made = files.open(directory.handle(), store::history_new_name, store::Mode::replace);
+  if (!made) return std::unexpected{made.error()};
+  const store::OpenFile file{files, *made};
+  if (auto put = store::write_all(files, file.handle(), text); !put) return put;
+  // Without this sync the file could be empty after a power cut, although it has its new name.
+  if (auto synced = files.sync(file.handle()); !synced) return synced;
+  return files.rename(directory.handle(), store::history_new_name, store::history_name);
+}
+
+}  // namespace
+
+struct HistoryFile::Shared {
+  std::string folder;
+  std::mutex mutex;  ///< Guards the members below. It is never held while the disk works.
+  std::condition_variable is_done;
+  std::optional<std::string> due;  ///< The text that is to be written next.
+  bool has_thread = false;
+  std::error_code trouble;
+
+  [[nodiscard]] std::string path() const { return folder + "/" + store::history_name; }
+
+  void write_what_is_due() {
+    std::unique_lock lock{mutex};
+    while (const auto text = std::exchange(due, std::nullopt)) {
+      lock.unlock();
+      const auto done = replace_history(folder, *text);
+      lock.lock();
+      trouble = done ? std::error_code{} : done.error();
+    }
+    has_thread = false;
+    is_done.notify_all();
+  }
+};
+
+HistoryFile::HistoryFile(std::string folder) : shared_{std::make_shared<Shared>()} {
+  shared_->folder = std::move(folder);
+}
+
+HistoryFile::~HistoryFile() {
+  std::unique_lock lock{shared_->mutex};
+  shared_->is_done.wait_for(lock, final_write_time, [this] { return !shared_->has_thread; });
+}
+
+std::string HistoryFile::path() const { return shared_->path(); }
+
+std::optional<wire::WallTime> HistoryFile::time() const {
+  struct stat file{};
+  if (stat(path().c_str(), &file) != 0) return std::nullopt;
+  const auto since_1970 =
+      std::chrono::seconds{file.st_mtim.tv_sec} + std::chrono::nanoseconds{file.st_mtim.tv_nsec};
+  return wire::WallTime{std::chrono::floor<std::chrono::milliseconds>(since_1970)};
+}
+
+store::Result<std::optional<std::string>> HistoryFile::read() const {
+  store::SystemFiles files;
+  const auto opened = files.open_directory(shared_->folder);
+  if (!opened) return std::unexpected{opened.error()};
+  const store::OpenFile directory{files, *opened};
+  const auto found = files.open(directory.handle(), store::history_name, store::Mode::read);
+  if (!found && store::is_missing(found.error())) return std::nullopt;
+  if (!found) return std::unexpected{found.error()};
+  const store::OpenFile file{files, *found};
+  return store::read_all(files, file.handle(), wire::answer_bytes_max);
+}
+
+void HistoryFile::write(std::string text) {
+  std::unique_lock lock{shared_->mutex};
+  shared_->due = std::move(text);
+  begin_to_write(std::move(lock));
+}
+
+void HistoryFile::begin_to_write(std::unique_lock<std::mutex> lock) {
+  if (std::exchange(shared_->has_thread, true)) return;
+  // In the simulator there are no threads: run_beside() writes at once, and needs the lock itself.
+  lock.unlock();
+  if (net::Loop::run_beside([shared = shared_] { shared->write_what_is_due(); })) return;
+  lock.lock();
+  shared_->has_thread = false;
+}
+
+std::error_code HistoryFile::trouble() const {
+  const std::scoped_lock lock{shared_->mutex};
+  return shared_->trouble;
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <system_error>
+
+#include "base/types.hpp"
+#include "store/files.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::node {
+
+/// The file `history` of a data directory. A thread writes it, because a disk may be slow, and the
+/// loop must not wait for a file that decides nothing.
+class HistoryFile {
+ public:
+  /// `folder`: the data directory.
+  explicit HistoryFile(std::string folder);
+  /// Waits until the last text is written, for `final_write_time` at most.
+  ~HistoryFile();
+  HistoryFile(const HistoryFile&) = delete;
+  HistoryFile& operator=(const HistoryFile&) = delete;
+
+  [[nodiscard]] std::string path() const;
+
+  /// None: there is no such file yet. Waits for the disk.
+  [[nodiscard]] store::Result<std::optional<std::string>> read() const;
+
+  /// When it was written last. None: there is no such file. Waits for the disk.
+  [[nodiscard]] std::optional<wire::WallTime> time() const;
+
+  /// Replaces the file soon, all or nothing. Of the texts that wait only the last is written.
+  void write(std::string text);
+
+  /// Why the last text could not be written. None: it was, or that is not known yet.
+  [[nodiscard]] std::error_code trouble() const;
+
+  static constexpr Duration final_write_time = std::chrono::seconds{1};
+
+ private:
+  struct Shared;
+  void begin_to_write(std::unique_lock<std::mutex> lock);
+  std::shared_ptr<Shared> shared_;  ///< Shared with the thread, which may outlive this object.
+};
+
+}  // namespace duckduckgoose::node

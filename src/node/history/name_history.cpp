@@ -1,0 +1,216 @@
+#include "node/history/name_history.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+std::uint64_t length_of(wire::WallTime from, wire::WallTime until) {
+  const auto length = (until - from) / milliseconds{1};
+  return length > 0 ? static_cast<std::uint64_t>(length) : 0;
+}
+
+}  // namespace
+
+void NameHistory::load(std::vector<wire::NamedHistory> kept) {
+  for (wire::NamedHistory& it : kept) {
+    if (turns_.size() < names_max) turns_[it.name] = std::move(it.tenures);
+  }
+}
+
+bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, wire::WallTime now,
+                         const std::optional<LastGoose>& last_goose) {
+  last_goose_ = last_goose;
+  for (const wire::SharedName& it : names) {
+    Last& last = last_[it.name];
+    const auto token = it.goose ? it.token : std::nullopt;
+    if (token == last.token) {
+      if (it.goose) last.heard = now - milliseconds{it.goose->heard_ms.value_or(0)};
+      if (token) note_silence(it.name, last, it.free_in_ms.has_value());
+      continue;
+    }
+    if (last.token) end(it.name, last, now);
+    if (token) begin(it, last, term, now);
+  }
+  // A name that nobody has or wants any more is not in the list.
+  for (auto& [name, last] : last_) {
+    if (!last.token || std::ranges::binary_search(names, name, {}, &wire::SharedName::name)) {
+      continue;
+    }
+    end(name, last, now);
+  }
+  std::erase_if(last_, [&](const auto& it) {
+    return !it.second.token && !turns_.contains(it.first) &&
+           !std::ranges::binary_search(names, it.first, {}, &wire::SharedName::name);
+  });
+  return !news_.empty();
+}
+
+/// The next goose may have to tell since when the machine was silent.
+void NameHistory::note_silence(const std::string& name, Last& last, bool is_silent) {
+  if (std::exchange(last.is_silent, is_silent) == is_silent) return;
+  wire::PastTenure* const turn = noted(name, last);
+  if (turn == nullptr) return;
+  turn->until = is_silent ? std::optional{last.heard} : std::nullopt;
+  turn->mark_guess("until", is_silent);
+  news_.insert(name);
+}
+
+/// The note of the present turn. Null: with too many names it was forgotten.
+wire::PastTenure* NameHistory::noted(const std::string& name, const Last& last) {
+  const auto turns = turns_.find(name);
+  const bool is_noted =
+      turns != turns_.end() && !turns->second.empty() && turns->second.front().token == last.token;
+  return is_noted ? &turns->second.front() : nullptr;
+}
+
+std::vector<wire::PastTenure>& NameHistory::turns_of(const std::string& name) {
+  if (!turns_.contains(name) && turns_.size() >= names_max) make_room();
+  return turns_[name];
+}
+
+/// Forgets the name whose last turn began longest ago, if possible one that is on no machine now.
+void NameHistory::make_room() {
+  const auto age = [this](const auto& it) {
+    const auto last = last_.find(it.first);
+    return std::pair{last != last_.end() && last->second.token.has_value(),
+                     it.second.empty() ? wire::WallTime{} : it.second.front().from};
+  };
+  const auto oldest = std::ranges::min_element(turns_, {}, age);
+  admin_.erase(oldest->first);
+  news_.erase(oldest->first);
+  turns_.erase(oldest);
+}
+
+void NameHistory::moves(const std::string& name, std::optional<std::string> because) {
+  Last& last = last_[name];
+  last.is_moving = true;
+  last.because = std::move(because);
+}
+
+void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wire::WallTime now) {
+  std::vector<wire::PastTenure>& turns = turns_of(name.name);
+  news_.insert(name.name);
+  const bool longer = name.longer.value_or(false);
+  last.token = name.token;
+  last.machine = name.goose->address.value_or(wire::short_text(name.goose->id));
+  last.is_silent = last.is_moving = false;
+  if (!turns.empty() && turns.front().token == name.token) {
+    // This node was the goose before, or was told of the turn.
+    turns.front().until.reset();
+    turns.front().mark_guess("until", false);
+    turns.front().lasted_ms.reset();
+    return;
+  }
+  if (!longer && !last.ended && !turns.empty()) recall(name, turns.front(), last);
+  wire::PastTenure turn{
+      .goose = {.id = name.goose->id, .address = name.goose->address},
+      .term = term,
+      .token = *name.token,
+      .from = now - milliseconds{name.since_ms.value_or(0)},
+      .cause = longer ? "an earlier goose gave it the name" : last.why.second,
+      .cause_code = longer ? "earlier" : std::string{last.why.first},
+      .because = longer ? std::nullopt : std::exchange(last.because, std::nullopt)};
+  if (longer) {
+    turn.mark_guess("from");
+  } else {
+    const bool has_gap = last.ended && turn.from - *last.ended >= poll_interval;
+    if (has_gap) turn.gap_ms = length_of(*last.ended, turn.from);
+    turn.mark_guess("gap_ms", has_gap && last.is_guess);
+    ++admin_[name.name][last.why.first];
+  }
+  turns.insert(turns.begin(), std::move(turn));
+  if (turns.size() > turns_max) turns.resize(turns_max);
+}
+
+/// This goose has not seen any machine with the name, but knows the `turn` before. Its machine has
+/// died with the last goose, or there was no goose for so long that the command had to end.
+void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& turn,
+                         Last& last) const {
+  const NodeId id = turn.goose.id;
+  const std::string machine = turn.goose.address.value_or(wire::short_text(id));
+  const bool is_back =
+      name.goose->id == id ||
+      std::ranges::find(name.waiting, id, &wire::WaitingNode::id) != name.waiting.end();
+  last.ended = turn.until;
+  if (turn.until && !turn.is_guess("until")) {
+    last.why = {"free", "no machine had it since " + machine};
+    return;
+  }
+  last.why = {"silent", machine + " fell silent"};
+  if (is_back) last.why = {"ended", "there was no goose, so its command on " + machine + " ended"};
+  if (turn.until || !last_goose_) return;
+  const bool was_goose = last_goose_->id == id;
+  last.is_guess = last_goose_->is_guess || !was_goose;
+  last.ended = last_goose_->until;
+  if (!was_goose) *last.ended -= std::chrono::floor<milliseconds>(last_goose_->unnoticed);
+}
+
+void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
+  last.why = {"ended", "its command on " + last.machine + " had ended"};
+  if (last.is_silent) last.why = {"silent", last.machine + " fell silent"};
+  if (last.is_moving) last.why = {"moved", "an operator moved it away from " + last.machine};
+  // A machine that fell silent is dead since then, or has ended the command soon.
+  const wire::WallTime ended = last.is_silent ? last.heard : now;
+  last.ended = ended;
+  last.is_guess = false;
+  news_.insert(name);
+  if (wire::PastTenure* const turn = noted(name, last)) {
+    turn->until = ended;
+    turn->mark_guess("until", false);
+    turn->lasted_ms = length_of(turn->from, ended);
+    turn->mark_guess("lasted_ms", turn->is_guess("from"));
+  }
+  last.token.reset();
+}
+
+std::vector<wire::NamedHistory> NameHistory::news() {
+  std::vector<wire::NamedHistory> news = last_turns();
+  std::erase_if(news, [this](const wire::NamedHistory& it) { return !news_.contains(it.name); });
+  news_.clear();
+  return news;
+}
+
+std::vector<wire::NamedHistory> NameHistory::last_turns() const {
+  std::vector<wire::NamedHistory> all;
+  for (const auto& [name, turns] : turns_) {
+    if (!turns.empty()) all.push_back({.name = name, .tenures = {turns.front()}});
+  }
+  return all;
+}
+
+void NameHistory::learn(std::vector<wire::NamedHistory> news) {
+  for (wire::NamedHistory& it : news) {
+    std::vector<wire::PastTenure>& turns = turns_of(it.name);
+    for (wire::PastTenure& turn : it.tenures) {
+      const auto at = std::ranges::lower_bound(turns, turn.token, std::ranges::greater{},
+                                               &wire::PastTenure::token);
+      if (at == turns.end() || at->token != turn.token) {
+        turns.insert(at, std::move(turn));
+      } else if (at->is_guess("from") || !turn.is_guess("from")) {
+        *at = std::move(turn);
+      }
+    }
+    if (turns.size() > turns_max) turns.resize(turns_max);
+  }
+}
+
+std::vector<wire::PastTenure> NameHistory::of(const std::string& name) const {
+  const auto found = turns_.find(name);
+  return found == turns_.end() ? std::vector<wire::PastTenure>{} : found->second;
+}
+
+std::vector<wire::NamedHistory> NameHistory::all() const {
+  std::vector<wire::NamedHistory> all;
+  all.reserve(turns_.size());
+  for (const auto& [name, turns] : turns_) all.push_back({.name = name, .tenures = turns});
+  return all;
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,218 @@
+#include <algorithm>
+
+#include "node/http/api.hpp"
+#include "node/names/name_exchange.hpp"
+#include "node/status/names_view.hpp"
+#include "node/status/stalls.hpp"
+#include "os/open_files.hpp"
+#include "wire/ids.hpp"
+
+/// GET /metrics. docs/api.md lists the same names.
+namespace duckduckgoose::node {
+
+namespace {
+
+void show_state(wire::MetricsWriter& out, const wire::Status& status, Duration lease_left) {
+  out.gauge("duckduckgoose_build_info", "The version of the program; always 1.")
+      .add(1, {{"version", status.version}});
+  out.gauge("duckduckgoose_is_goose", "1: this node is the goose.")
+      .add(status.mode == wire::Mode::goose);
+  out.gauge("duckduckgoose_has_goose", "1: this node knows a goose.").add(status.goose.has_value());
+  out.gauge("duckduckgoose_lease_remaining_seconds",
+            "How long the lease of this node still lasts if it is not renewed.")
+      .add(lease_left);
+  out.gauge("duckduckgoose_healthy", "0: a command or hook of this node has failed.")
+      .add(status.healthy);
+  out.gauge("duckduckgoose_guarded", "1: a keeper watches this node.").add(status.guarded);
+  if (status.has_vip) {
+    out.gauge("duckduckgoose_has_vip", "1: this machine has the addresses of --vip.")
+        .add(*status.has_vip);
+    out.gauge("duckduckgoose_vip_trouble",
+              "1: clients may not reach the goose at an address of --vip.")
+        .add(status.vip_trouble.has_value());
+  }
+  if (status.goose) {
+    out.gauge("duckduckgoose_work_is_done",
+              "0: other nodes are there for work that the goose cannot do, so nobody does it.")
+        .add(!status.undone);
+  }
+  if (status.token) {
+    out.gauge("duckduckgoose_token", "The token of the goose.").add(status.token->value);
+  }
+}
+
+/// Only for a node that is in a cluster.
+void show_cluster(wire::MetricsWriter& out, const Configuration& config,
+                  const wire::Status& status) {
+  out.gauge("duckduckgoose_term", "The term of the goose.").add(status.term->value);
+  out.gauge("duckduckgoose_promise_seconds", "How long the cluster waits for a silent goose.")
+      .add(config.promise);
+  out.gauge("duckduckgoose_config_version", "Grows with each change of the membership.")
+      .add(config.stamp.version);
+  out.gauge("duckduckgoose_voters", "How many nodes vote.").add(*status.voters);
+  out.gauge("duckduckgoose_voters_connected", "The voters that this node reaches, and itself.")
+      .add(*status.voters_connected);
+  out.gauge("duckduckgoose_failures_tolerated",
+            "How many of the connected voters may fail before there is no majority.")
+      .add(*status.tolerates);
+  out.gauge("duckduckgoose_host_failures_tolerated",
+            "How many hosts may fail at the same time before there is no majority.")
+      .add(*status.tolerates_hosts);
+  out.gauge("duckduckgoose_observers", "The nodes without a vote that this node knows.")
+      .add(*status.observers);
+  out.gauge("duckduckgoose_link_up", "1: this voter is connected to this node.");
+  for (const wire::MemberStatus& it : status.members) {
+    if (it.voter && it.id != status.id) out.add(it.connected, {{"peer", wire::to_text(it.id)}});
+  }
+}
+
+void show_history(wire::MetricsWriter& out, const Metrics& metrics, const Configuration& config,
+                  Instant now) {
+  out.tally("duckduckgoose_elections_started_total", "The elections that this node has started.",
+            "kind", metrics.elections);
+  out.tally("duckduckgoose_goose_changes_total", "How often another goose came, and why.", "cause",
+            metrics.goose_changes);
+  out.tally("duckduckgoose_tenure_end_total", "How often this node stopped being the goose.",
+            "cause", metrics.tenure_ends);
+  out.counter("duckduckgoose_no_goose_seconds_total", "How long this node has known no goose.")
+      .add(metrics.time_without_goose(now));
+  out.histogram("duckduckgoose_goose_gap_seconds",
+                "How long this node knew no goose before another one came.", metrics.gaps);
+  out.histogram("duckduckgoose_lease_slack_seconds",
+                "What was left of the lease of this node at each renewal.", metrics.lease_slack);
+  out.gauge("duckduckgoose_heartbeat_round_trip_seconds",
+            "How long a voter took to acknowledge the last heartbeat of this node.");
+  for (const Metrics::RoundTrip& it : metrics.round_trips) {
+    if (it.took && config.has(it.voter)) out.add(*it.took, {{"peer", wire::to_text(it.voter)}});
+  }
+  out.counter("duckduckgoose_keeper_releases_total",
+              "How often a keeper has proven to this node that another node is dead.")
+      .add(metrics.keeper_releases);
+  out.counter("duckduckgoose_foreign_cluster_seen_total",
+              "How often this node met another cluster of the same name.")
+      .add(metrics.foreign_clusters);
+}
+
+void show_traffic(wire::MetricsWriter& out, const StatusInputs& facts) {
+  out.histogram("duckduckgoose_record_write_seconds", "How long this node took to save its record.",
+                facts.engine.record_writes());
+  const Counts& links = facts.peers.counts();
+  out.counter("duckduckgoose_messages_total", "Messages between this node and others.");
+  for (const auto& [type, count] : links.sent) {
+    out.add(count, {{"type", type}, {"direction", "sent"}});
+  }
+  for (const auto& [type, count] : links.received) {
+    out.add(count, {{"type", type}, {"direction", "received"}});
+  }
+  wire::Tally refused = facts.metrics.refusals;
+  refused["malformed"] = links.malformed_frames;
+  refused["unknown_type"] = links.unknown_frames;
+  out.tally("duckduckgoose_messages_refused_total", "Messages that this node has refused.",
+            "reason", refused);
+  out.counter("duckduckgoose_http_requests_total", "Requests that this node has answered.");
+  for (const auto& [answer, count] : facts.context.server.answers()) {
+    out.add(count, {{"path", answer.first}, {"code", std::to_string(answer.second)}});
+  }
+  const supervise::Supervisor::Commands& commands = facts.work.supervisor().commands();
+  out.counter("duckduckgoose_command_starts_total", "How often the command of the goose started.")
+      .add(commands.starts);
+  out.tally("duckduckgoose_command_exits_total", "How the command of the goose has ended.", "how",
+            commands.exits);
+}
+
+/// A node without runners, in a cluster without names, shows nothing here.
+void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
+                const NameHistory::MoveCounts& changes, Instant now) {
+  const names::NameAgent& agent = exchange.agent();
+  if (!changes.empty()) {
+    out.counter("duckduckgoose_name_changes_total",
+                "How often a machine got the name while this node was the goose, and why.");
+  }
+  for (const auto& [name, causes] : changes) {
+    for (const auto& [cause, count] : causes) out.add(count, {{"name", name}, {"cause", cause}});
+  }
+  if (agent.entries().empty()) return;
+  out.gauge("duckduckgoose_name_is_goose", "1: this machine has the name.");
+  for (const auto& [name, entry] : agent.entries()) {
+    if (entry.runners.empty()) continue;
+    out.add(turn_here(agent, name, now) != nullptr, {{"name", name}});
+  }
+  out.gauge("duckduckgoose_name_healthy", "0: this machine may not do the work of the name.");
+  for (const auto& [name, entry] : agent.entries()) {
+    if (entry.runners.empty()) continue;
+    out.add(exchange.report_on(name).trouble.empty(), {{"name", name}});
+  }
+}
+
+void show_process(wire::MetricsWriter& out, const Context& context, const os::Usage& usage) {
+  out.histogram("duckduckgoose_loop_stall_seconds", "How late this node was for its timers.",
+                context.loop.delays());
+  out.counter("process_cpu_seconds_total", "Processor time of this process.")
+      .add(usage.processor_time);
+  out.gauge("process_resident_memory_bytes", "Memory of this process.").add(usage.resident_bytes);
+  out.gauge("process_virtual_memory_bytes", "Address space of this process.")
+      .add(usage.virtual_bytes);
+  out.gauge("process_open_fds", "Open files and sockets.").add(usage.open_files);
+  out.gauge("process_max_fds", "How many files and sockets may be open.").add(os::open_files_max());
+  out.gauge("process_start_time_seconds", "When this process started, since 1970.")
+      .add(context.began_at.time_since_epoch());
+}
+
+}  // namespace
+
+wire::Figures Api::figures() const {
+  const StatusInputs facts = facts_();
+  const Configuration& config = facts.engine.config();
+  const auto slowness_in = [&config](const wire::Histogram& all) {
+    const auto& bounds = wire::Histogram::bounds;
+    const auto limit = std::ranges::lower_bound(bounds, config.promise / 10) - bounds.begin();
+    return wire::Slowness{.all = all.counts().front() + count_above(all, 0),
+                          .slow = count_above(all, static_cast<std::size_t>(limit))};
+  };
+  wire::Figures figures{.saves = slowness_in(facts.engine.record_writes()),
+                        .timers = slowness_in(facts.context.loop.delays())};
+  for (const Metrics::RoundTrip& it : facts.metrics.round_trips) {
+    if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
+  }
+  for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
+    if (entry.runners.empty()) continue;
+    figures.names.push_back(name);
+    const names::Report report = facts.name_exchange.report_on(name);
+    if (!report.trouble.empty()) figures.ill_names.push_back(name);
+    for (const std::string& it : report.notes) figures.notes.push_back({name, it});
+  }
+  if (const auto& job = facts.context.settings.job) {
+    for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});
+  }
+  return figures;
+}
+
+void Api::metrics(const net::Request& request, net::Responder responder) {
+  responder.answer(present_metrics(request.takes_openmetrics ? wire::MetricsFormat::openmetrics
+                                                             : wire::MetricsFormat::prometheus));
+}
+
+net::Response Api::present_metrics(wire::MetricsFormat format) {
+  const Instant now = net::Loop::now();
+  if (now >= usage_until_) {
+    usage_ = os::usage();
+    usage_until_ = now + usage_kept;
+  }
+  const StatusInputs facts = facts_();
+  const wire::Status status = status_of(facts, now);
+  const auto lease_end = claim_ends(facts.engine, now);
+  const Configuration& config = facts.engine.config();
+  wire::MetricsWriter out{format};
+  show_state(out, status, lease_end.value_or(now) - now);
+  if (status.config) show_cluster(out, config, status);
+  show_history(out, facts.metrics, config, now);
+  show_traffic(out, facts);
+  show_names(out, facts.name_exchange, facts.context.history.names().changes(), now);
+  show_process(out, facts.context, usage_);
+  net::Response answer{.body = std::move(out).finish(), .content_type = content_type_of(format)};
+  answer.valid_until = lease_end;
+  if (lease_end) answer.refresh = [this, format] { return present_metrics(format); };
+  return answer;
+}
+
+}  // namespace duckduckgoose::node

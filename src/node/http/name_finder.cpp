@@ -1,0 +1,134 @@
+#include "node/http/name_finder.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "node/names/name_exchange.hpp"
+#include "node/status/names_view.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+std::expected<wire::NamesPage, Result> page_in(Result result) {
+  if (result.status != 200) return std::unexpected{std::move(result)};
+  auto page = wire::parse_names(json_of(std::move(result)));
+  if (page) return *std::move(page);
+  return std::unexpected{
+      unavailable("no_goose", "The answer of the goose cannot be read: " + page.error().reason)};
+}
+
+}  // namespace
+
+NameFinder::NameFinder(GetStatusInputs facts, LeaderForwarder& forwarder)
+    : facts_{std::move(facts)}, forwarder_{forwarder} {}
+
+void NameFinder::ask_goose(OnNames on_names) {
+  const StatusInputs facts = facts_();
+  if (!facts.engine.raft().leadership().leader) {
+    return on_names(
+        std::unexpected{unavailable("no_goose", why_of(facts, net::Loop::now()).message + ".")});
+  }
+  if (waiting_.size() >= waiting_max) {
+    return on_names(
+        std::unexpected{unavailable("too_many", "Too many others ask for names; try again.")});
+  }
+  waiting_.push_back(std::move(on_names));
+  ask_when_due();
+}
+
+void NameFinder::ask_when_due() {
+  if (waiting_.empty() || !asking_.empty() || next_.was_set()) return;
+  const StatusInputs facts = facts_();
+  const Instant now = net::Loop::now();
+  const bool costs_a_message = !facts.engine.raft().leadership().mine;
+  const Instant due = costs_a_message ? std::max(now, asked_at_ + ask_every) : now;
+  next_ = facts.context.loop.timer_at(due, [this] { ask(); });
+}
+
+void NameFinder::ask() {
+  next_.cancel();
+  asking_ = std::exchange(waiting_, {});
+  so_far_ = {};
+  asked_at_ = net::Loop::now();
+  read_page();
+}
+
+/// Reads the page that comes after `so_far_`.
+void NameFinder::read_page() {
+  std::string target{wire::names_path};
+  if (so_far_.next) target += "?after=" + *so_far_.next;
+  forwarder_.run({.method = "GET", .target = std::move(target), .body = {}}, [this](Result result) {
+    const auto problem = problem_in(result);
+    const bool is_older = problem && problem->type == "older_goose";
+    why_none_ = is_older ? why_no_names(facts_()) : "";
+    if (is_older) {
+      return answered(names_here(facts_(), why_none_, net::Loop::now()));
+    }
+    auto page = page_in(std::move(result));
+    if (!page) return answered(std::unexpected{std::move(page.error())});
+    const bool goes_on = page->next && page->next > so_far_.next;
+    std::ranges::move(page->names, std::back_inserter(so_far_.names));
+    so_far_.next = page->next;
+    if (goes_on) return read_page();
+    answered(std::exchange(so_far_.names, {}));
+  });
+}
+
+void NameFinder::answered(const Names& names) {
+  for (OnNames& it : std::exchange(asking_, {})) it(names);
+  ask_when_due();
+}
+
+void NameFinder::find(const std::string& name, EventStream::OnStatus on_status) {
+  if (name.empty()) return on_status(wire::NameStatus{status_of(facts_(), net::Loop::now())});
+  if (auto here = status_here(facts_(), name, net::Loop::now())) return on_status(*std::move(here));
+  ask_goose([this, name, on_status = std::move(on_status)](const Names& names) mutable {
+    const StatusInputs facts = facts_();
+    const Instant now = net::Loop::now();
+    // This machine may have got the name meanwhile.
+    if (auto here = status_here(facts, name, now)) return on_status(*std::move(here));
+    if (!names) return on_status(std::unexpected{names.error()});
+    const auto told = std::ranges::find(*names, name, &wire::SharedName::name);
+    if (told == names->end() && !why_none_.empty()) {
+      return on_status(std::unexpected{
+          unavailable("older_goose", name + " is on no machine: " + why_none_ + ".")});
+    }
+    if (told == names->end()) {
+      const auto here = not_taken_here(facts, name);
+      if (here) return on_status(status_elsewhere(facts, *here, now));
+      return on_status(std::unexpected{unknown_name(name)});
+    }
+    on_status(status_elsewhere(facts, *told, now));
+  });
+}
+
+void NameFinder::find_or_say_why_not(const std::string& name, EventStream::OnStatus on_status) {
+  find(name, [this, name, on_status = std::move(on_status)](
+                 const std::expected<wire::NameStatus, Result>& status) mutable {
+    const auto problem = status ? std::nullopt : problem_in(status.error());
+    if (!problem || problem->type == "too_many") return on_status(status);
+    std::string why = problem->detail;
+    if (why.ends_with('.')) why.pop_back();
+    on_status(
+        status_elsewhere(facts_(), {.name = name, .cause = std::move(why)}, net::Loop::now()));
+  });
+}
+
+void NameFinder::tell_place(const std::string& name,
+                            std::function<void(names::RunnerResponse)> on_found) {
+  find_or_say_why_not(name, [name, on_found = std::move(on_found)](
+                                const std::expected<wire::NameStatus, Result>& status) {
+    if (!status) return;
+    names::RunnerResponse told{.why = status->cause};
+    if (status->goose) {
+      told.goose = status->goose->address.value_or("another machine");
+      told.why = told.goose + " has had " + name + " for " +
+                 wire::format_duration(std::chrono::milliseconds{status->since_ms.value_or(0)});
+    }
+    on_found(std::move(told));
+  });
+}
+
+}  // namespace duckduckgoose::node

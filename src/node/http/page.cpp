@@ -1,0 +1,103 @@
+#include "node/http/page.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/ensure.hpp"
+#include "trust/digest.hpp"
+
+namespace duckduckgoose::node {
+namespace {
+
+std::string in_base64(std::span<const std::uint8_t> bytes) {
+  constexpr std::string_view digits =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  std::string text;
+  for (std::size_t at = 0; at < bytes.size(); at += 3) {
+    const std::span<const std::uint8_t> part =
+        bytes.subspan(at, std::min<std::size_t>(3, bytes.size() - at));
+    std::uint32_t bits = 0;
+    for (std::size_t i = 0; i < 3; ++i) bits = bits << 8 | (i < part.size() ? part[i] : 0U);
+    for (std::size_t i = 0; i < 4; ++i) {
+      text += i <= part.size() ? digits[bits >> (18 - 6 * i) & 63] : '=';
+    }
+  }
+  return text;
+}
+
+/// The source expression of a content security policy for what stands in the element `name` of the
+/// page (CSP level 3, "hash-source"). The browser carries out no other script, and so nothing that
+/// somebody has put into a name or a reason.
+std::string hash_of(std::string_view name) {
+  const std::string_view page = page_text();
+  const std::string opening = "<" + std::string{name} + ">";
+  const std::size_t begin = page.find(opening);
+  const std::size_t end = page.find("</" + std::string{name} + ">");
+  ensure(begin < end && end != std::string_view::npos);
+  const std::string_view text = page.substr(begin + opening.size(), end - begin - opening.size());
+  const std::vector<std::uint8_t> bytes{text.begin(), text.end()};
+  return "'sha256-" + in_base64(trust::sha256(bytes)) + "'";
+}
+
+std::string policy_for(const wire::Status& status) {
+  static const std::string hashes =
+      "script-src " + hash_of("script") + "; style-src " + hash_of("style");
+  std::string policy = "default-src 'none'; " + hashes + "; img-src data:; connect-src 'self'";
+  std::size_t asked = 0;
+  for (const wire::MemberStatus& it : status.members) {  // the voters first
+    if (it.id == status.id) continue;
+    if (++asked > others_asked_max) break;
+    // A policy cannot name IPv6 addresses. The page shows links to those nodes.
+    if (!it.address.starts_with('[')) policy += " " + it.address;
+  }
+  return policy + "; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+}
+
+constexpr std::string_view paths =
+    R"(This is a node of DuckDuckGoose. In a browser / shows the cluster.
+
+/status          all that this node knows, in one JSON object
+/goose           200 on the goose, 503 on all other nodes
+/duck            200 on a duck that knows the goose
+/ping            pong!
+/healthz         200 while the node runs
+/readyz          200 when the next node may be stopped
+/metrics         numbers for Prometheus
+/members         all nodes; POST invites one
+/members/ID      DELETE removes a node
+/history         the last tenures that this node saw
+/events          a stream of all changes
+
+POST:
+/handover        makes another node the goose
+/cordon          keeps a node from being the goose
+/uncordon        ends that
+/leave           removes this node
+/hold            a time span without another goose
+/death           a keeper proves that its node is dead
+/settings        changes the settings of the cluster
+)";
+
+constexpr std::string_view paths_of_names = R"(
+/names           all names, and on which machines they are
+/names/NAME/...  status, goose, duck, hold and handover as above, for one name
+)";
+
+}  // namespace
+
+net::Response page_for(const wire::Status& status) {
+  return {.body = std::string{page_text()},
+          .content_type = "text/html; charset=utf-8",
+          .headers = {{"Content-Security-Policy", policy_for(status)},
+                      {"X-Content-Type-Options", "nosniff"},
+                      {"Referrer-Policy", "no-referrer"}}};
+}
+
+std::string list_of_paths(bool has_names) {
+  return std::string{paths}.append(has_names ? paths_of_names : "");
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "net/http.hpp"
+#include "wire/status.hpp"
+
+/// GET /: a page that shows the cluster in a browser. Its parts are in page/, and CMake joins them.
+namespace duckduckgoose::node {
+
+/// The page, as a node with this status shows it. If that node dies, the page finds out which of
+/// the first others_asked_max other nodes answers, and goes there.
+[[nodiscard]] net::Response page_for(const wire::Status& status);
+
+/// For programs, and people with curl: a text with all paths. `has_names`: also those for names.
+[[nodiscard]] std::string list_of_paths(bool has_names);
+
+/// With the 200 nodes of a big cluster the header would be too long for some proxies. page/watch.js
+/// has the same number.
+inline constexpr std::size_t others_asked_max = 32;
+
+[[nodiscard]] std::string_view page_text();
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,275 @@
+#include "node/names/name_exchange.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "names/grant_authority.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr std::string_view question_type = "names_request";
+
+void wake_by(std::optional<Instant>& wake_at, std::optional<Instant> at) {
+  if (at) wake_at = std::min(*at, wake_at.value_or(*at));
+}
+
+names::NameAgent::Options options_of(const Record& record) {
+  return {.starts = record.starts, .cluster = record.cluster.id, .promise = record.config.promise};
+}
+
+}  // namespace
+
+NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers, Others others)
+    : context_{context},
+      engine_{engine},
+      peers_{peers},
+      others_{std::move(others)},
+      agent_{options_of(engine.raft().record()), net::Loop::now()},
+      runners_{context,
+               engine.id(),
+               {.on_come = [this](names::RunnerId who,
+                                  const names::RunnerHello& hello) -> std::optional<std::string> {
+                  is_busy_ = true;
+                  if (agent_.come(net::Loop::now(), who, hello.name, hello.priority)) return {};
+                  return "this node has " + std::to_string(names::names_max) + " names already";
+                },
+                .on_ask = [this](names::RunnerId who,
+                                 const names::RunnerRequest& ask) { answer(who, ask); },
+                .on_leave =
+                    [this](names::RunnerId who) {
+                      agent_.leave(net::Loop::now(), who);
+                      update_soon();
+                    }}},
+      turns_{context.log} {
+  runners_.set_cluster(engine.raft().record().cluster.name);
+}
+
+/// The answer that counts is sent at once. To say where the name is, this node may have to ask the
+/// goose first.
+void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& ask) {
+  runners_.send(runner, agent_.ask(net::Loop::now(), runner, ask));
+  update_soon();
+  if (ask.is != names::ClaimState::waits) return;
+  const std::string name = runners_.name_of(runner);
+  others_.find(name, [this, runner, name, number = ask.number](names::RunnerResponse told) {
+    const auto entry = agent_.entries().find(name);
+    if (entry == agent_.entries().end() || entry->second.runners.empty()) return;
+    if (entry->second.runners.front().id != runner) {
+      told.why += ", and another program of this machine comes first";
+    }
+    told.number = number;
+    runners_.tell(runner, told);
+  });
+}
+
+std::optional<std::vector<names::NameAllocator::View>> NameExchange::view(Instant now) const {
+  if (!allocator_ || !engine_.leads(now)) return std::nullopt;
+  return allocator_->view(now);
+}
+
+names::Report NameExchange::report_on(const std::string& name) const {
+  const auto entry = agent_.entries().find(name);
+  const bool has_runner = entry != agent_.entries().end() && !entry->second.runners.empty();
+  return has_runner ? runners_.report_of(entry->second.runners.front().id) : names::Report{};
+}
+
+std::optional<Instant> NameExchange::hold(const std::string& name, Duration wanted) {
+  const auto until = agent_.hold(net::Loop::now(), name, wanted);
+  update();
+  return until;
+}
+
+std::optional<names::NameAllocator::Moved> NameExchange::move(const std::string& name,
+                                                              std::optional<NodeId> heir) {
+  const Instant now = net::Loop::now();
+  if (!allocator_ || !engine_.leads(now)) return std::nullopt;
+  const names::NameAllocator::Moved moved = allocator_->move(now, name, heir);
+  update();
+  return moved;
+}
+
+std::optional<Duration> NameExchange::next_promise(Duration wanted) {
+  if (!allocator_) return wanted;  // the core refuses the change
+  update();                        // the ledger has to know the present promise
+  return allocator_->next_promise(net::Loop::now(), wanted);
+}
+
+void NameExchange::joined() {
+  const Record& record = engine_.raft().record();
+  agent_.join(record.cluster.id);
+  runners_.set_cluster(record.cluster.name);
+}
+
+void NameExchange::goose_changed(const Leadership& leadership) {
+  if (!leadership.mine) return allocator_.reset();
+  if (allocator_ && tenure_ == leadership.mine) return;
+  tenure_ = leadership.mine;
+  changes_seen_ = 0;
+  const bool is_first = leadership.cause.code == CauseCode::founded && !leadership.cause.previous;
+  allocator_.emplace(*tenure_, engine_.config().promise, net::Loop::now(), is_first);
+}
+
+NameExchange::Surroundings NameExchange::surroundings() const {
+  const Raft& core = engine_.raft();
+  const Leadership known = core.leadership();
+  return {.goose = known.leader,
+          .is_linked = known.leader && peers_.has(known.leader->id),
+          .term = known.term,
+          .config = engine_.config().stamp,
+          .may_answer = names::authority_of(core).has_value(),
+          .is_cordoned = context_.directory.is_cordoned()};
+}
+
+/// The core makes many steps a second, and most of them change nothing here.
+void NameExchange::stepped() {
+  if (is_of_use() && surroundings() != seen_) update();
+}
+
+/// Many runners may speak in one turn of the loop. The goose hears of all of them in one frame.
+void NameExchange::update_soon() {
+  if (soon_.was_set()) return;
+  soon_ = context_.loop.timer_at(net::Loop::now(), [this] {
+    soon_.cancel();
+    update();
+  });
+}
+
+/// Each part may give the other one something to do, if this node is the goose itself. A few rounds
+/// are enough for all of it. If they were not, the next step would go on.
+void NameExchange::update() {
+  if (!is_of_use() || engine_.has_failed()) return;
+  constexpr int rounds_max = 8;
+  seen_ = surroundings();
+  agent_.cordon(seen_.is_cordoned);
+  std::optional<Instant> wake_at;
+  bool is_done = false;
+  for (int round = 0; round < rounds_max && !is_done; ++round) {
+    const Instant now = net::Loop::now();
+    wake_at.reset();
+    const bool is_agent_done = update_agent(now, wake_at);
+    is_done = update_allocator(now, wake_at) && is_agent_done;
+  }
+  turns_.update(agent_, engine_.config().promise, net::Loop::now());
+  const std::uint64_t changes = allocator_ ? allocator_->changes() : 0;
+  if (std::exchange(changes_seen_, changes) != changes) others_.on_turn();
+  timer_.cancel();
+  if (wake_at) timer_ = context_.loop.timer_at(*wake_at, [this] { update(); });
+}
+
+/// False: this node has asked itself.
+bool NameExchange::update_agent(Instant now, std::optional<Instant>& wake_at) {
+  const Leadership known = engine_.raft().leadership();
+  const auto term = known.leader ? std::optional{known.term} : std::nullopt;
+  const names::NameAgent::Effects effects = agent_.effects(now, term);
+  for (const names::RunnerId runner : effects.call) runners_.send(runner, names::RunnerWakeup{});
+  wake_by(wake_at, effects.wake_at);
+  is_busy_ = !term || effects.ask || effects.wake_at || !agent_.entries().empty();
+  if (!effects.ask) return true;
+  if (known.leader->id == engine_.id()) {
+    auto question = agent_.question(now, *term, names::Transport::own_frame);
+    if (!allocator_ || !question) return true;
+    allocator_->on_request(now, engine_.raft().self(), *question, names::Transport::own_frame);
+    return false;
+  }
+  // If there is no link, or the goose is of an older release, the question waits for a heartbeat.
+  const bool can_hear = peers_.has(known.leader->id) && deaf_ != known.leader;
+  if (!can_hear) return true;
+  if (auto question = agent_.question(now, *term, names::Transport::own_frame)) {
+    peers_.send(known.leader->id, wire::encode(*question));
+  }
+  return true;
+}
+
+/// False: this node has answered itself.
+bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at) {
+  if (!has_names()) return true;
+  const Duration promise = engine_.config().promise;
+  if (promise > names::promise_max_with_names) {
+    context_.log.repeat(LogLevel::warn, "names", "promise of names",
+                        "no machine gets a name, because that needs a promise of at most " +
+                            wire::to_text(names::promise_max_with_names) + ", and it is " +
+                            wire::to_text(promise) + ": see `duckduckgoose set promise`",
+                        now);
+  }
+  names::NameAllocator::Effects effects =
+      allocator_->effects(now, names::authority_of(engine_.raft()));
+  wake_by(wake_at, effects.wake_at);
+  bool is_done = true;
+  for (auto& [to, answer] : effects.answers) {
+    if (to == engine_.raft().self()) {
+      agent_.read(now, answer);
+      is_done = false;
+    } else {
+      peers_.send(to.id, wire::encode(answer));
+    }
+  }
+  if (effects.renew_version) renew_version();
+  return is_done;
+}
+
+/// The tokens of this version are used up (N7). The loop does this later, because the core may be
+/// at work. If the core refuses, the ledger asks again after the next step.
+void NameExchange::renew_version() {
+  if (std::exchange(is_renewing_, true)) return;
+  renewal_ = context_.loop.timer_at(net::Loop::now(), [this] {
+    engine_.change(RenewVersion{}, [this](const Answer& /*answer*/) { is_renewing_ = false; });
+  });
+}
+
+/// Rule N1 wants an answer to be formed with a valid lease, just before it is written. The core has
+/// saved its record already, because perform() sends last. After this only the queue of the link
+/// stands between the answer and the network. That delay does no harm, and neither would it if this
+/// process stood still here: the holder counts from its question (N2), which is older than this
+/// answer. And the next goose waits for two promises after the end of the lease that is checked
+/// here (N3).
+wire::AboutNames NameExchange::rider_of(const Message& message) {
+  if (!is_of_use()) return {};
+  const Instant now = net::Loop::now();
+  const Raft& core = engine_.raft();
+  if (std::holds_alternative<Heartbeat>(message.body)) {
+    if (!has_names()) return {};
+    const auto to =
+        std::ranges::find(core.links(), message.to, [](const auto& it) { return it.who.id; });
+    if (to == core.links().end()) return {};
+    if (auto answer = allocator_->answer(now, names::authority_of(core), to->who)) return *answer;
+  }
+  const auto* const reply = std::get_if<HeartbeatReply>(&message.body);
+  if (reply == nullptr || reply->refused) return {};
+  const Leadership known = core.leadership();
+  if (!known.leader || known.leader->id != message.to || known.term != message.term) return {};
+  if (auto question = agent_.question(now, known.term, names::Transport::heartbeat))
+    return *question;
+  return {};
+}
+
+/// `from` is the incarnation that has said hello on this link. A question names the term of the
+/// goose that it is for. An answer names its question, whose number no other start of this node has
+/// used. So late messages do not count (N6).
+void NameExchange::received(const Incarnation& from, const wire::AboutNames& about_names,
+                            names::Transport way) {
+  const Instant now = net::Loop::now();
+  if (const auto* const answer = std::get_if<names::RenewResponse>(&about_names)) {
+    agent_.read(now, *answer);
+  } else if (const auto* const question = std::get_if<names::RenewRequest>(&about_names)) {
+    if (allocator_) allocator_->on_request(now, from, *question, way);
+  } else {
+    return;
+  }
+  update();
+}
+
+void NameExchange::not_understood(NodeId who, const std::string& type) {
+  const auto leader = engine_.raft().leadership().leader;
+  if (type != question_type || !leader || leader->id != who) return;
+  deaf_ = leader;
+  context_.log.warn(
+      "names",
+      "the goose is of an older release that gives no names, so the commands of names "
+      "end here: update it, or hand over to another node");
+}
+
+}  // namespace duckduckgoose::node

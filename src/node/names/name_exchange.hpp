@@ -1,0 +1,115 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "names/name_agent.hpp"
+#include "names/name_allocator.hpp"
+#include "node/context/context.hpp"
+#include "node/engine/engine.hpp"
+#include "node/names/name_log.hpp"
+#include "node/names/runner_server.hpp"
+#include "node/peers/peers.hpp"
+
+namespace duckduckgoose::node {
+
+/// The names of the cluster, as far as they concern this node. It speaks to the runners of this
+/// machine and to the goose. While this node is the goose itself, it gives the names away.
+///
+/// names/messages.hpp says how the values work together, docs/protocol.md has the rules N1 to N9.
+/// In a cluster without names this does nothing, sends nothing and sets no timer.
+class NameExchange {
+ public:
+  /// The parts of this node that are made later.
+  struct Others {
+    /// This node is the goose, and a machine has got a name or given it back.
+    std::function<void()> on_turn;
+    /// Finds out where a name is, for a runner that waits for it: `goose` and `why` of a Told.
+    std::function<void(const std::string& name,
+                       std::function<void(names::RunnerResponse)> on_found)>
+        find;
+  };
+  NameExchange(const Context& context, Engine& engine, Peers& peers, Others others);
+  NameExchange(const NameExchange&) = delete;
+  NameExchange& operator=(const NameExchange&) = delete;
+
+  // ---- People and scripts.
+
+  /// All names of the cluster, as this goose knows them. None: this node is not the goose.
+  [[nodiscard]] std::optional<std::vector<names::NameAllocator::View>> view(Instant now) const;
+  /// The names of this machine.
+  [[nodiscard]] const names::NameAgent& agent() const { return agent_; }
+  /// The last report of the runner of a name on this machine. Empty: there is no runner.
+  [[nodiscard]] names::Report report_on(const std::string& name) const;
+  /// Until the returned time no other machine gets the name, and this one does not lose it. None:
+  /// this machine does not have it.
+  [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
+  /// Moves a name to `heir`, or else to the best of the others that wait. None: this node is not
+  /// the goose.
+  [[nodiscard]] std::optional<names::NameAllocator::Moved> move(const std::string& name,
+                                                                std::optional<NodeId> heir);
+  /// The promise that the configuration may get now, on the way to `wanted` (N8). None: not yet, so
+  /// ask again soon. If the change fails, ask for the present promise.
+  [[nodiscard]] std::optional<Duration> next_promise(Duration wanted);
+  /// A node of this cluster has wanted a name since this node became the goose.
+  [[nodiscard]] bool has_names() const { return allocator_ && allocator_->has_names(); }
+
+  // ---- The rest of the node.
+
+  /// This node has joined a cluster.
+  void joined();
+  /// This node has stopped being the goose.
+  void withdrawn() { allocator_.reset(); }
+  void goose_changed(const Leadership& leadership);
+  /// To be called after each step of the core.
+  void stepped();
+
+  /// The part about names of this message, which is written now.
+  [[nodiscard]] wire::AboutNames rider_of(const Message& message);
+  void received(const Incarnation& from, const wire::AboutNames& about_names, names::Transport way);
+  /// That node knows no frames of this type.
+  void not_understood(NodeId who, const std::string& type);
+
+ private:
+  /// The state of the rest of this node on which names depend.
+  struct Surroundings {
+    std::optional<Incarnation> goose{};
+    bool is_linked = false;  ///< To the goose.
+    Term term{};
+    ConfigVersion config{};
+    bool may_answer = false;  ///< This node is the goose, and has a lease.
+    bool is_cordoned = false;
+    bool operator==(const Surroundings&) const = default;
+  };
+  [[nodiscard]] Surroundings surroundings() const;
+  void update();
+  void update_soon();
+  [[nodiscard]] bool is_of_use() const { return is_busy_ || has_names(); }
+  [[nodiscard]] bool update_agent(Instant now, std::optional<Instant>& wake_at);
+  [[nodiscard]] bool update_allocator(Instant now, std::optional<Instant>& wake_at);
+  void renew_version();
+  void answer(names::RunnerId runner, const names::RunnerRequest& ask);
+
+  const Context& context_;
+  Engine& engine_;
+  Peers& peers_;
+  Others others_;
+  names::NameAgent agent_;
+  std::optional<names::NameAllocator> allocator_;  ///< Only while this node is the goose.
+  std::optional<Tenure> tenure_;                   ///< That of the last ledger.
+  RunnerServer runners_;
+  NameLog turns_;
+  Surroundings seen_;               ///< As update() has seen them last.
+  std::uint64_t changes_seen_ = 0;  ///< Of the ledger.
+  /// Runners have come, and the goose may still have to hear of them.
+  bool is_busy_ = false;
+  std::optional<Incarnation> deaf_;  ///< The last node that has not understood a question.
+  bool is_renewing_ = false;         ///< The version of the configuration.
+  net::Timer soon_;
+  net::Timer renewal_;
+  net::Timer timer_;
+};
+
+}  // namespace duckduckgoose::node

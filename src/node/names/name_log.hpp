@@ -1,0 +1,34 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "log/log.hpp"
+#include "names/name_agent.hpp"
+
+namespace duckduckgoose::node {
+
+/// Writes down for operators which names come to this machine, and why they go.
+class NameLog {
+ public:
+  explicit NameLog(Log& log) : log_{log} {}
+
+  /// To be called after anything has happened to the names of this machine. `promise`: that of the
+  /// cluster.
+  void update(const names::NameAgent& agent, Duration promise, Instant now);
+
+ private:
+  struct Turn {
+    Token token{};
+    bool must_end = false;
+    bool is_alone = false;
+    Instant until{};
+  };
+  void came(const std::string& name, const names::NameAgent::Entry& entry, Instant now);
+  void went(const std::string& name, const Turn& turn, bool was_late, Instant now);
+
+  Log& log_;
+  std::map<std::string, Turn> here_;  ///< The names that this machine has.
+};
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,381 @@
+#include "node/node_instance.hpp"
+
+#include <utility>
+
+#include "net/server.hpp"
+#include "node/context/preflight.hpp"
+#include "node/engine/death.hpp"
+#include "store/fresh.hpp"
+#include "wire/address.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+/// Three pods begin within some seconds, and Kubernetes publishes the name of each a second later.
+constexpr Duration pod_name_time = std::chrono::seconds{8};
+
+/// The number of links for which the process may open enough files. The clients that ask over HTTP,
+/// and the record, need files too.
+std::size_t links_that_fit() {
+  constexpr std::size_t fewest = 16;
+  return std::clamp(net::files_for_connections(), fewest, Peers::links_max);
+}
+
+}  // namespace
+
+NodeInstance::NodeInstance(Context& context, const Record& record,
+                           const membership::Decision& start, Listener listener)
+    : context_{context},
+      listener_{std::move(listener)},
+      address_book_{record, context.address, context.settings.join},
+      engine_{context, address_book_, *this, record},
+      identity_{context, engine_, address_book_},
+      lease_source_{engine_, address_book_},
+      work_{driver_context_of(context),
+            lease_source_,
+            {.environment = [this] { return reporter_.environment_of_work(); },
+             .on_done = [this](int exit_code,
+                               ReleaseReason why) { listener_.on_done(exit_code, why); },
+             .on_change = [this] { reporter_.report(); }}},
+      peers_{context.loop,    context.log, context.keyring,
+             identity_,       *this,       store::random_bits().value(),
+             links_that_fit()},
+      name_exchange_{
+          context,
+          engine_,
+          peers_,
+          {.on_turn = [this] { reporter_.update_names(); },
+           .find = [this](const std::string& name,
+                          auto on_found) { api_.tell_place(name, std::move(on_found)); }}},
+      reporter_{context,
+                engine_,
+                peers_,
+                address_book_,
+                {.facts = [this] { return facts(); }, .on_news = [this] { api_.forget_status(); }}},
+      admin_{context, engine_, peers_, address_book_, identity_, reporter_, name_exchange_},
+      forwarder_{context, engine_, peers_, address_book_, admin_, reporter_},
+      api_{context, [this] { return facts(); },
+           [this](Duration wanted) { return engine_.hold(wanted); },
+           [this](const wire::DeathRequest& request) { on_death(request); }, forwarder_},
+      connector_{context, engine_, peers_, address_book_, reporter_, admin_, forwarder_},
+      notices_{context.loop, engine_, peers_},
+      rejoining_{context, engine_, address_book_},
+      stopping_{context, engine_, work_, peers_, forwarder_, notices_, connector_} {
+  context_.slot = slot_of(record, context.settings);
+  context_.log.set_node(wire::short_text(record.node.id), context_.address);
+  context_.log.set_term(record.term);
+  identity_.certify();
+  identity_.note_profile();
+  begin(start);
+}
+
+void NodeInstance::begin(const membership::Decision& start) {
+  work_.start();
+  if (const auto* alone = std::get_if<membership::FoundAlone>(&start)) {
+    context_.log.info("founding", "founds cluster " + alone->cluster +
+                                      " alone; other nodes join it with --join " +
+                                      context_.address);
+    enrol(membership::found_alone(record(), alone->cluster, context_.address,
+                                  context_.settings.promise.value_or(promise_default)));
+  } else if (const auto* ask = std::get_if<membership::AskTargets>(&start)) {
+    join(*ask);
+  } else {
+    if (record().config.removed_by(engine_.id()) == RemovedBy::operator_) {
+      context_.log.warn("removed", reporter_.why());
+    }
+    const auto old_name = why_name_is_old(context_.settings, context_.address);
+    if (old_name) context_.log.info("address", *old_name);
+    connector_.reconnect();
+    engine_.step(Tick{});
+    connector_.wait_for_goose();
+  }
+}
+
+/// Asks the addresses of --join, until this node can join a cluster there or found one with them.
+void NodeInstance::join(const membership::AskTargets& ask) {
+  const Settings& settings = context_.settings;
+  const std::string unreachable =
+      context_.is_secluded ? "this node listens on " + settings.listen +
+                                 ", where other machines cannot reach it: add --listen ::"
+                           : std::string{};
+  identity_.founds(ask.bootstrap);
+  membership::Discovery search{record().node, ask, settings.advertise};
+  if (!is_reachable_at(settings) && !slot_of(record(), settings)) search.find_own_slot();
+  joining_ = std::make_unique<Joiner>(
+      context_.loop, context_.keyring, std::move(search), identity_.hello(), peers_.counts(),
+      unreachable,
+      Joiner::Listener{
+          .on_join =
+              [this](const membership::Join& join) {
+                const Configuration& config = join.enrolled.config;
+                if (auto why = why_not_alone(context_.settings, config, engine_.id())) {
+                  return end(*why);
+                }
+                identity_.joins(joining_->own_slot());
+                context_.log.info("join", join.message);
+                enrol(join.enrolled);
+              },
+          .on_wait = [this](const std::string& message) { reporter_.waits(message); },
+          .on_refuse = [this](const membership::Refuse& refuse) { end(failure_of(refuse)); }});
+  // Many name servers keep the answer "no such name" for 30 s. So a node that asks for a pod before
+  // Kubernetes has published its name would not find that pod for so long.
+  if (settings.joins_pods) joining_->wait_until(context_.began + pod_name_time);
+}
+
+void NodeInstance::enrol(const Enrolled& enrolled) {
+  if (!record().is_fresh()) return;
+  engine_.step(enrolled);
+  if (end_timer_.was_set()) return;
+  peers_.joined();
+  name_exchange_.joined();
+  connector_.reconnect();
+  engine_.step(Tick{});
+  connector_.wait_for_goose();
+}
+
+/// One turn of the loop: the core has made a step, its messages are sent, and each part looks at
+/// what is new. Upkeep may make several steps in one turn. If a part gives the core an event here,
+/// that waits until this step is done.
+void NodeInstance::stepped(const Effects& effects) {
+  // Also set when there is no goose any more.
+  const std::optional<Leadership>& goose_change = effects.announce;
+  const bool is_other_config = address_book_.config().stamp != engine_.config().stamp;
+  reporter_.stepped(effects);
+  if (is_other_config) {
+    const Configuration before = address_book_.set_configuration(engine_.config());
+    identity_.note_profile();
+    connector_.voters_changed(before);
+    reporter_.config_changed(before);
+    connector_.reconnect();
+  }
+  if (goose_change) {
+    api_.forget_status();
+    reporter_.goose_changed(*goose_change);
+    connector_.goose_changed(*goose_change);
+    rejoining_.goose_changed();
+    if (goose_change->leader) notices_.forget_waiting();
+    stopping_.goose_changed(*goose_change);
+    name_exchange_.goose_changed(*goose_change);
+  }
+  reporter_.note_present();
+  if (rejoining_.is_replaced()) {
+    end(NewId{.in_cluster = true, .why = "the cluster replaced this node after a long silence"});
+  }
+  lease_source_.on_core_step();
+  work_.reconcile();
+  admin_.answer_pending();
+  if (goose_change) forwarder_.retry_waiting();
+  if (goose_change || is_other_config) api_.tell_readers();
+  name_exchange_.stepped();
+  context_.keeper.keep_alive();
+}
+
+void NodeInstance::withdrawn() {
+  api_.forget_status();
+  name_exchange_.withdrawn();
+}
+
+void NodeInstance::send(const Effects& effects) {
+  for (const Message& message : effects.send) {
+    peers_.send(message.to, message, name_exchange_.rider_of(message));
+  }
+  if (effects.notice) notices_.send(*effects.notice);
+}
+
+void NodeInstance::disk_failed(const store::StoreError& error) {
+  reporter_.disk_failed(error.message);
+  end(failure_of(error));
+}
+
+/// The core has to note the copy, so that it stays refused.
+bool NodeInstance::is_old_copy(const wire::Hello& joiner) {
+  if (!engine_.raft().incarnations().judge(joiner.incarnation, joiner.saves)) return false;
+  engine_.step(LinkUp{.who = joiner.incarnation, .saves = joiner.saves, .address = {}});
+  return true;
+}
+
+std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_anew) {
+  const NodeId who = theirs.incarnation.id;
+  const LinkUp link{.who = theirs.incarnation,
+                    .saves = theirs.saves,
+                    .address = theirs.address,
+                    .may_lead = theirs.may_lead};
+  if (is_anew) {
+    if (const auto why = engine_.step(link).refusal_of(who)) return why;
+    address_book_.note(who, theirs.address);
+  } else {
+    const auto before = address_book_.greeted(who, theirs.address);
+    if (const auto why = engine_.step(link).refusal_of(who)) {
+      address_book_.refused(who, before);
+      return why;
+    }
+  }
+  engine_.meet(who, membership::profile_in(theirs.features, theirs.address, theirs.may_lead));
+  if (!is_anew) {
+    address_book_.save_address_of(who);
+    reporter_.linked(theirs);
+  }
+  // n2 has lost its data, and its host comes back with a new node, n4. If this node dials the
+  // address of n2 and meets n4, it knows that. But after a move the name of the host may lead
+  // nowhere for half a minute. n4 has dialled that address, too, and has met itself there, which
+  // proves the same. A node that was only told the address of n2 never meets itself there, so it
+  // displaces nobody.
+  if (says(theirs, found_feature)) {
+    std::vector<NodeId> reached;
+    for (const Member& voter : engine_.config().members) {
+      if (peers_.reaches(voter.id)) reached.push_back(voter.id);
+    }
+    address_book_.proved(who, theirs.address, reached);
+  }
+  connector_.linked(who);
+  return std::nullopt;
+}
+
+void NodeInstance::lost(NodeId who, const LostLink& link) {
+  reporter_.link_ended(who, link, stopping_.has_begun());
+  engine_.step(LinkDown{who});
+  connector_.link_lost();
+}
+
+/// An answer about names is read first, because the step acknowledges the heartbeat, and the next
+/// question goes with that. A question waits until the core has accepted its sender.
+void NodeInstance::received(Message message, const wire::AboutNames& about_names) {
+  if (!drop_false_proof(message)) return;
+  reporter_.received(message);
+  const bool is_goose_behind = rejoining_.is_from_goose_behind(message);
+  const ConfigVersion stamp = message.stamp;
+  const Incarnation from = message.from;
+  const auto* const notice = std::get_if<Notice>(&message.body);
+  const bool has_no_goose = notice != nullptr && !notice->leader;
+  const bool is_answer = std::holds_alternative<names::RenewResponse>(about_names);
+  if (is_answer) name_exchange_.received(from, about_names, names::Transport::heartbeat);
+  const auto why = engine_.step(Received{std::move(message)}).refusal_of(from.id);
+  if (why) peers_.refused(from, *why);
+  // It may be looking for the voters at addresses or names that lead nowhere now.
+  if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.linked(from.id);
+  if (!why && !is_answer) name_exchange_.received(from, about_names, names::Transport::heartbeat);
+  if (is_goose_behind && !end_timer_.was_set()) end(rejoining_.on_goose_behind(stamp));
+}
+
+/// A keeper proves the death of its node.
+void NodeInstance::on_death(const wire::DeathRequest& request) {
+  if (record().is_fresh() || request.id == engine_.id()) return;
+  const Release release = release_by(request);
+  Message message{.cluster = record().cluster.id,
+                  .from = release.incarnation,
+                  .to = engine_.id(),
+                  .saves = 0,
+                  .term = {},
+                  .stamp = {},
+                  .config = {},
+                  .body = release};
+  reporter_.received(message);
+  engine_.step(Received{std::move(message)});
+}
+
+/// Another node passes on a request, or asks what this one remembers. If that node has linked again
+/// before the answer is ready, it numbers its calls from 1 again. It would take this answer for
+/// that to another call, so the answer is dropped.
+void NodeInstance::called(NodeId who, const wire::Call& call) {
+  if (call.method == "GET" && call.target == Reporter::newest_tenure) {
+    return peers_.reply(who,
+                        {.id = call.id, .status = 200, .body = reporter_.newest_tenure_seen()});
+  }
+  if (call.method == "GET" && call.target.starts_with(Reporter::tenures_after)) {
+    const std::string token = call.target.substr(Reporter::tenures_after.size());
+    return peers_.reply(
+        who, {.id = call.id, .status = 200, .body = reporter_.tenures_seen_after(token)});
+  }
+  if (call.method == "POST" && call.target == Reporter::history_told) {
+    reporter_.learn_turns(call.body);
+    return peers_.reply(who, {.id = call.id, .status = 200, .body = {}});
+  }
+  const Instant linked = peers_.find(who)->since;
+  admin_.perform(
+      call.method, call.target, call.body, [this, who, linked, id = call.id](Result result) {
+        const auto peer = peers_.find(who);
+        if (!peer || peer->since != linked) return;
+        peers_.reply(who, {.id = id, .status = result.status, .body = json_of(std::move(result))});
+      });
+}
+
+void NodeInstance::met_at(NodeId who, const std::vector<std::string>& hosts) {
+  const auto address = wire::parse_address(address_book_.address_of(who));
+  if (!address) return;
+  std::vector<std::string> places;
+  places.reserve(hosts.size());
+  for (const std::string& it : hosts) {
+    places.push_back(wire::to_text(wire::Address{it, address->port}));
+  }
+  address_book_.met(who, std::move(places));
+  connector_.reconnect_soon();
+}
+
+void NodeInstance::introduced(const std::string& address) {
+  if (address_book_.introduced(address)) connector_.reconnect_soon();
+}
+
+void NodeInstance::answered(NodeId looked_for, const wire::Hello& theirs) {
+  const membership::AddressBook::Answer answer{.looked_for = looked_for,
+                                               .met = theirs.incarnation.id,
+                                               .cluster = theirs.cluster_id.value_or(ClusterId{})};
+  if (address_book_.answered(answer, record().cluster.id, peers_.reaches(looked_for))) {
+    connector_.reconnect_soon();
+  }
+  end(rejoining_.if_cluster_ended());
+}
+
+void NodeInstance::met_foreign(const std::string& who, const wire::Hello& theirs) {
+  reporter_.met_foreign(who, theirs);
+  end(rejoining_.met_foreign(who, theirs));
+}
+
+Joiner* NodeInstance::joining() { return record().is_fresh() ? joining_.get() : nullptr; }
+
+keeper::Beat NodeInstance::beat() const {
+  return {.promise = engine_.lease_promise(), .lease_end = engine_.raft().lease_end()};
+}
+
+void NodeInstance::on_keeper_lost(bool keeper_is_dead) {
+  if (!keeper_is_dead) {
+    context_.log.warn("keeper", "the keeper does not answer, so this node ends its work itself");
+  }
+  work_.take_over(keeper_is_dead ? ReleaseReason::keeper_dead : ReleaseReason::keeper_silent);
+  if (!keeper_is_dead && engine_.leads(net::Loop::now())) {
+    engine_.drain(ReleaseReason::keeper_silent);
+  }
+}
+
+void NodeInstance::secrets_changed() {
+  identity_.certify();
+  peers_.secrets_changed(address_book_);
+}
+
+/// Ends this NodeInstance, if there is a reason. Not at once, because its parts are still at work.
+void NodeInstance::end(const std::optional<InstanceEnd>& why) {
+  const bool is_over = end_timer_.was_set();
+  if (!why || is_over) return;
+  // A node that stops needs no new id.
+  if (std::holds_alternative<NewId>(*why) && stopping_.waits_for_next_goose()) return;
+  connector_.rest();
+  end_timer_ = context_.loop.timer_at(net::Loop::now(), [this, why] { listener_.on_end(*why); });
+}
+
+StatusInputs NodeInstance::facts() {
+  return {.context = context_,
+          .engine = engine_,
+          .peers = peers_,
+          .names = address_book_,
+          .observed = reporter_.observed(),
+          .work = work_,
+          .metrics = reporter_.metrics(),
+          .sequence = reporter_.sequence(),
+          .joining = joining(),
+          .name_exchange = name_exchange_,
+          .foreigner = reporter_.foreigner(),
+          .draining = stopping_.is_under_way()};
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,132 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "membership/address_book.hpp"
+#include "membership/bootstrap.hpp"
+#include "node/admin/admin_handler.hpp"
+#include "node/admin/leader_forwarder.hpp"
+#include "node/context/context.hpp"
+#include "node/engine/engine.hpp"
+#include "node/engine/leader_lease_source.hpp"
+#include "node/graceful_stop.hpp"
+#include "node/http/api.hpp"
+#include "node/identity.hpp"
+#include "node/names/name_exchange.hpp"
+#include "node/notices.hpp"
+#include "node/peer_connector.hpp"
+#include "node/peers/joiner.hpp"
+#include "node/peers/peers.hpp"
+#include "node/rejoining.hpp"
+#include "node/status/reporter.hpp"
+#include "supervise/driver/supervisor_driver.hpp"
+
+namespace duckduckgoose::node {
+
+/// One incarnation of a node, from its saved start to its end: the page on which all its parts are
+/// connected. A node that must take a new id ends its NodeInstance and begins another one.
+///
+/// Something happens: a message comes, a link ends, a client asks, or a timer is due. The part that
+/// hears of it gives the core an event by Engine::step(). The engine carries out what the core
+/// wants, and then calls stepped(), in which each part looks at what is new.
+class NodeInstance final : private EngineOwner, private PeersOwner {
+ public:
+  struct Listener {
+    /// Not called from the constructor.
+    std::function<void(const InstanceEnd& why)> on_end;
+    /// The command has ended, so the node is to stop.
+    std::function<void(int exit_code, ReleaseReason why)> on_done;
+  };
+
+  /// `record` must be on the disk. `start` says whether this node founds, joins or resumes a
+  /// cluster. It is never a Refuse, because the caller has handled that.
+  NodeInstance(Context& context, const Record& record, const membership::Decision& start,
+               Listener listener);
+
+  void accept(net::Link link) { peers_.accept(std::move(link)); }
+  void handle(const net::Request& request, net::Responder responder) {
+    api_.handle(request, std::move(responder));
+  }
+  [[nodiscard]] wire::Status status() const { return reporter_.status(); }
+  [[nodiscard]] const Record& record() const { return engine_.raft().record(); }
+
+  // The keeper.
+  [[nodiscard]] keeper::Beat beat() const;
+  void on_keeper_message(const keeper::FromKeeper& reply) { work_.on_keeper_message(reply); }
+  /// The keeper does not answer, or is dead: this node ends what the keeper had started, and hands
+  /// over if another node can be the goose.
+  void on_keeper_lost(bool keeper_is_dead);
+  void keeper_answers() { work_.reconcile(); }
+
+  // The secrets.
+  /// The keyring has other secrets.
+  void secrets_changed();
+  void renew_a_link() { peers_.renew_a_link(); }
+
+  // The end.
+  [[nodiscard]] GracefulStop& stopping() { return stopping_; }
+  /// How the on-duck hook failed last; empty: it has succeeded, or there is none.
+  [[nodiscard]] const supervise::HookFailure& hook_failure() const {
+    return work_.supervisor().hook_failure();
+  }
+  /// To be called before this object is destroyed.
+  void end_requests() { forwarder_.end(); }
+
+ private:
+  // EngineOwner
+  void withdrawn() override;
+  void saving() override { work_.follow_lease(); }
+  void send(const Effects& effects) override;
+  void stepped(const Effects& effects) override;
+  void disk_failed(const store::StoreError& error) override;
+
+  // PeersOwner
+  [[nodiscard]] bool is_old_copy(const wire::Hello& joiner) override;
+  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) override;
+  void lost(NodeId who, const LostLink& link) override;
+  void received(Message message, const wire::AboutNames& about_names) override;
+  void received(const Incarnation& from, const wire::AboutNames& about_names) override {
+    name_exchange_.received(from, about_names, names::Transport::own_frame);
+  }
+  void not_understood(NodeId who, const std::string& type) override {
+    name_exchange_.not_understood(who, type);
+  }
+  void called(NodeId who, const wire::Call& call) override;
+  void met_at(NodeId who, const std::vector<std::string>& hosts) override;
+  void introduced(const std::string& address) override;
+  void answered(NodeId looked_for, const wire::Hello& theirs) override;
+  void met_foreign(const std::string& who, const wire::Hello& theirs) override;
+  [[nodiscard]] Joiner* joining() override;
+
+  void begin(const membership::Decision& start);
+  void join(const membership::AskTargets& ask);
+  void enrol(const Enrolled& enrolled);
+  void on_death(const wire::DeathRequest& request);
+  void end(const std::optional<InstanceEnd>& why);
+  [[nodiscard]] StatusInputs facts();
+
+  Context& context_;
+  Listener listener_;
+  membership::AddressBook address_book_;
+  Engine engine_;
+  Identity identity_;
+  LeaderLeaseSource lease_source_;
+  supervise::SupervisorDriver work_;
+  Peers peers_;
+  NameExchange name_exchange_;
+  Reporter reporter_;
+  AdminHandler admin_;
+  LeaderForwarder forwarder_;
+  Api api_;
+  PeerConnector connector_;
+  Notices notices_;
+  Rejoining rejoining_;
+  GracefulStop stopping_;
+  std::unique_ptr<Joiner> joining_;
+  net::Timer end_timer_;  ///< Set as soon as this NodeInstance is over.
+};
+
+}  // namespace duckduckgoose::node

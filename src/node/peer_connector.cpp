@@ -1,0 +1,214 @@
+#include "node/peer_connector.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "net/address.hpp"
+#include "node/context/preflight.hpp"
+#include "wire/address.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr Duration goose_backoff_min = std::chrono::seconds{1};
+constexpr Duration goose_backoff_max = std::chrono::minutes{10};
+/// After the loss of a goose the voters wait for one promise, and then elect another.
+constexpr int promises_until_warning = 2;
+
+/// A node has found its name in --join. But the name may lead to another machine one day, or it has
+/// led to this one by mistake. So the node dials it so often, and tries for one promise.
+constexpr Duration name_dialled_every = std::chrono::seconds{30};
+Duration since_name_was_due(Instant now) { return now.time_since_epoch() % name_dialled_every; }
+
+}  // namespace
+
+PeerConnector::PeerConnector(const Context& context, Engine& engine, Peers& peers,
+                             membership::AddressBook& address_book, Reporter& reporter,
+                             AdminHandler& changes, LeaderForwarder& forwarder)
+    : context_{context},
+      engine_{engine},
+      peers_{peers},
+      address_book_{address_book},
+      reporter_{reporter},
+      admin_{changes},
+      forwarder_{forwarder} {}
+
+void PeerConnector::reconnect() {
+  if (engine_.raft().record().is_fresh()) return;
+  dial_others();
+  favour_voters();
+  engine_.arm_keeper();
+  if (!silence_timer_.was_set()) ask_silent_voters();
+}
+
+void PeerConnector::reconnect_soon() {
+  soon_timer_ = context_.loop.timer_at(net::Loop::now(), [this] {
+    for (const NodeId id : std::exchange(newly_linked_, {})) introduce(id);
+    reconnect();
+    admin_.answer_pending();
+    forwarder_.retry_waiting();
+  });
+}
+
+void PeerConnector::reconnect_after(Duration wait) {
+  if (later_timer_.was_set()) return;
+  later_timer_ = context_.loop.timer_at(net::Loop::now() + wait, [this] {
+    later_timer_.cancel();
+    reconnect();
+  });
+}
+
+void PeerConnector::linked(NodeId id) {
+  newly_linked_.push_back(id);
+  reconnect_soon();
+}
+
+/// An election may be under way, and dials would delay it. So this node waits before it dials.
+void PeerConnector::link_lost() {
+  if (!rests_) reconnect_after(Redialer::election_takes);
+}
+
+void PeerConnector::goose_changed(const Leadership& leadership) {
+  // The next goose mostly comes within milliseconds, and dials would delay its election.
+  if (engine_.raft().is_voter()) reconnect_after(Redialer::hurry_every);
+  if (!leadership.leader) return wait_for_goose();
+  goose_timer_.cancel();
+}
+
+void PeerConnector::wait_for_goose() {
+  goose_backoff_ = std::max(promises_until_warning * engine_.config().promise, goose_backoff_min);
+  goose_timer_ =
+      context_.loop.timer_at(net::Loop::now() + goose_backoff_, [this] { miss_goose(); });
+}
+
+void PeerConnector::miss_goose() {
+  const bool is_removed = engine_.config().removed_by(engine_.id()).has_value();
+  if (rests_ || is_removed || engine_.raft().leadership().leader) return;
+  const Instant now = net::Loop::now();
+  reporter_.tell_of_no_goose(now);
+  reconnect();  // other nodes may have said where the goose is
+  goose_backoff_ = std::min(2 * goose_backoff_, goose_backoff_max);
+  goose_timer_ = context_.loop.timer_at(now + goose_backoff_, [this] { miss_goose(); });
+}
+
+void PeerConnector::dial_others() {
+  membership::AddressBook::Situation now{
+      .is_lost = !engine_.raft().is_voter() && !engine_.raft().leadership().leader,
+      // n1 was recovered while n2 and n3 went on. Then there are two clusters of one name, which
+      // must notice each other.
+      .must_ask_join = is_lone_voter() || misses_slot(context_.settings, context_.address)};
+  for (const Member& voter : engine_.config().members) {
+    if (peers_.has(voter.id)) now.linked.push_back(voter.id);
+    if (peers_.reaches(voter.id)) now.reached.push_back(voter.id);
+  }
+  std::vector<membership::DialTarget> goals = address_book_.goals(now);
+  const bool is_due = since_name_was_due(net::Loop::now()) < engine_.config().promise;
+  if (is_due && context_.slot == context_.address) goals.push_back({.address = context_.address});
+  peers_.set_goals(std::move(goals), need());
+}
+
+bool PeerConnector::is_lone_voter() const {
+  return engine_.config().is_single() && engine_.raft().is_voter();
+}
+
+/// Tells the server to accept links from the voters first. A thousand observers may come back at
+/// once, and each handshake takes a millisecond or two. But without links between the voters there
+/// is no goose.
+void PeerConnector::favour_voters() {
+  std::vector<std::string> hosts;
+  const auto favour = [&hosts](const std::string& text) {
+    const auto address = wire::parse_address(text);
+    if (address && net::is_ip_literal(address->host)) hosts.push_back(address->host);
+  };
+  for (const Member& voter : engine_.config().members) {
+    favour(voter.address);
+    favour(address_book_.place_of(voter.id));
+  }
+  // After a restart only the record knows where the voters with names were.
+  for (const std::string& address : address_book_.to_save()) favour(address);
+  context_.server.set_first(hosts);
+}
+
+Need PeerConnector::need() const {
+  const Configuration& config = engine_.config();
+  const bool has_goose = engine_.raft().leadership().leader.has_value();
+  if (is_lone_voter()) return {.delay_min = ForeignPeer::kept / 2};
+  if (!engine_.raft().is_voter()) {
+    // A thousand observers may lose their goose at the same time. They wait before they dial, so
+    // that the voters can elect the next goose first. But they wait less than two promises, after
+    // which they would believe that there is no goose.
+    return {.timeout = std::min(timeout_max, config.promise / 2),
+            .dead_after = has_goose ? Duration{0} : config.promise / 2};
+  }
+  const auto is_there = [this](const Member& it) {
+    return it.id == engine_.id() || peers_.has(it.id);
+  };
+  const auto there = static_cast<std::size_t>(std::ranges::count_if(config.members, is_there));
+  const bool has_majority = there >= majority_of(config.members.size());
+  return {.is_urgent = !has_majority || !has_goose,
+          .acknowledgement_time =
+              std::clamp(config.promise, acknowledgement_time_min, acknowledgement_time_max)};
+}
+
+/// Asks voters that were silent for half a promise for a sign of life. A link on which no data are
+/// sent looks healthy, even if the network is gone.
+void PeerConnector::ask_silent_voters() {
+  const Duration promise = engine_.config().promise;
+  const Instant now = net::Loop::now();
+  if (silence_timer_.was_set() && now - silence_due_ >= standstill_logged_min) {
+    context_.log.repeat(
+        LogLevel::warn, "stood_still", "stood still",
+        "this node did nothing for " + wire::format_duration(now - silence_due_) +
+            ": it or its machine was stopped, or it waited for the disk or for a core",
+        now);
+  }
+  reporter_.warn_of_lasting_trouble(now);
+  if (context_.slot && since_name_was_due(now) < 2 * promise) reconnect_soon();
+  Instant next = now + promise / 2;
+  // An observer hears only the goose, once a promise. There may be a thousand observers, so they
+  // ask only when even the goose is silent, or when they have neither a goose nor a link to a
+  // voter.
+  const bool has_goose = engine_.raft().leadership().leader.has_value();
+  const Instant heard = peers_.voters_heard().value_or(has_goose ? now : now - 2 * promise);
+  const Instant wait_deadline = heard + promise + promise / 2;
+  if (engine_.raft().is_voter() || now >= wait_deadline) {
+    peers_.ask_silent_voters(promise / 2);
+    if (!engine_.raft().is_voter()) reconnect_soon();  // the link to the goose may be dead
+  } else {
+    next = wait_deadline;
+  }
+  silence_due_ = next;
+  silence_timer_ = context_.loop.timer_at(next, [this] { ask_silent_voters(); });
+}
+
+void PeerConnector::introduce(NodeId id) {
+  const auto peer = peers_.find(id);
+  if (!peer) return;
+  // Only a voter is introduced to the others, and there may be thousands of them.
+  const auto others = engine_.config().has(id) ? peers_.ids() : std::vector<NodeId>{};
+  for (const auto& [to, address] : address_book_.introductions(id, peer->hello.address, others)) {
+    peers_.introduce(to, address);
+  }
+}
+
+/// n2 and n3 have moved, and their names still lead to their old addresses. So they have found the
+/// goose n1, but not each other. If n1 stopped now, neither of them would get a majority. n1 knows
+/// where both are, and tells them as soon as both vote.
+void PeerConnector::voters_changed(const Configuration& before) {
+  if (engine_.raft().leader() == nullptr) return;
+  const std::vector<Member>& voters = engine_.config().members;
+  for (const Member& voter : voters) {
+    if (before.has(voter.id) || !peers_.has(voter.id)) continue;
+    linked(voter.id);
+    const std::string place = address_book_.place_of(voter);
+    if (place.empty()) continue;
+    for (const Member& other : voters) {
+      if (other.id != voter.id) peers_.introduce(other.id, place);
+    }
+  }
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,62 @@
+#include "node/peers/frame_link.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace duckduckgoose::node {
+
+FrameLink::FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, Counts& counts,
+                     Listener listener)
+    : loop_{loop}, link_{std::move(link)}, counts_{counts}, listener_{std::move(listener)} {
+  link_.start([this](std::string_view text) { on_text(text); },
+              [this](net::LinkEnd why, std::string_view text) { end(why, text); });
+  link_.send(wire::encode(mine));
+  timer_ = loop_.timer_at(net::Loop::now() + hello_time,
+                          [this] { close(Close::protocol_error, "no hello within 5 s"); });
+}
+
+void FrameLink::close(Close why, std::string_view reason) {
+  if (!closed_) closed_.emplace(why, reason);
+  timer_.cancel();
+  link_.close(static_cast<std::uint16_t>(why), reason);
+}
+
+void FrameLink::on_text(std::string_view text) {
+  auto frame = wire::decode_frame(text);
+  if (!frame) {
+    ++counts_.malformed_frames;
+    return close(Close::bad_frame, frame.error().reason);
+  }
+  if (!theirs_) return take_hello(*frame);
+  if (std::holds_alternative<wire::Hello>(*frame)) {
+    return close(Close::protocol_error, "a second hello");
+  }
+  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {
+    ++counts_.unknown_frames;
+    link_.send(wire::encode(wire::Unsupported{unknown->type}));
+    return;
+  }
+  listener_.on_frame(std::move(*frame));
+}
+
+void FrameLink::take_hello(const wire::Frame& frame) {
+  const auto* hello = std::get_if<wire::Hello>(&frame);
+  if (hello == nullptr) {
+    ++counts_.malformed_frames;
+    return close(Close::protocol_error, "the first frame must be a hello");
+  }
+  timer_.cancel();
+  theirs_ = *hello;
+  listener_.on_hello(*hello);
+}
+
+void FrameLink::end(net::LinkEnd why, std::string_view text) {
+  timer_.cancel();
+  listener_.on_end(why, closed_ ? std::string_view{closed_->second} : text);
+}
+
+bool FrameLink::was_closed_with(Close code) const {
+  return closed_ ? closed_->first == code : link_.close_code() == std::to_underlying(code);
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,116 @@
+#include "node/peers/greeting.hpp"
+
+#include <fmt/format.h>
+
+#include <string>
+#include <string_view>
+
+#include "wire/address.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr std::string_view no_common = "no common protocol version: ";
+
+std::string named(const wire::Hello& hello) {
+  return hello.cluster + " (" + wire::to_text(*hello.cluster_id) + ")";
+}
+
+/// "2 to 3"
+std::string range_of(const wire::Hello& hello) {
+  const auto [min, max] = hello.protocol;
+  return min == max ? fmt::format("{}", min) : fmt::format("{} to {}", min, max);
+}
+
+std::string program_of(const wire::Hello& hello) {
+  return hello.version.empty() ? "" : " (" + hello.version + ")";
+}
+
+/// A release understands the one before and the one after it. So the older node is upgraded first,
+/// one release at a time, until the two understand each other.
+RefusePeer no_common_version(const wire::Hello& mine, const wire::Hello& theirs) {
+  const bool mine_is_older = mine.protocol.max < theirs.protocol.min;
+  const std::uint64_t last = (mine_is_older ? mine : theirs).protocol.max;
+  const std::string bridge = fmt::format("that speaks {} and {}", last, last + 1);
+  const std::string my_range = range_of(mine);
+  const std::string their_range = range_of(theirs);
+  return {.code = Close::protocol_error,
+          .to_peer = fmt::format("{}this node speaks {}, you {}; upgrade {} node first, to one {}",
+                                 no_common, my_range, their_range, mine_is_older ? "this" : "your",
+                                 bridge),
+          .here = fmt::format("{}it{} speaks {}, this node{} {}; upgrade {} first, to a release {}",
+                              no_common, program_of(theirs), their_range, program_of(mine),
+                              my_range, mine_is_older ? "this node" : "it", bridge),
+          .is_foreign = false,
+          .is_other_protocol = true};
+}
+
+RefusePeer other_cluster(const wire::Hello& mine, const wire::Hello& theirs) {
+  return {.code = Close::refused,
+          .to_peer = "it is in cluster " + named(mine) + ", this node is in " + named(theirs),
+          .here = "it is in cluster " + named(theirs) + ", this node is in " + named(mine),
+          .is_foreign = mine.cluster == theirs.cluster};
+}
+
+/// n2 wants to join n1 from another machine, and one of the two has the address localhost:4001.
+/// There the other machine would only reach itself.
+RefusePeer leads_nowhere(const std::string& mine, const std::string& theirs) {
+  constexpr std::string_view message =
+      "{} address is {}, which leads nowhere from {}: add --advertise HOST:PORT";
+  if (is_loopback_address(mine)) {
+    return {.to_peer = fmt::format(message, "this node's", mine, "yours"),
+            .here = fmt::format(message, "this node's", mine, "there")};
+  }
+  return {.to_peer = fmt::format(message, "your", theirs, "here"),
+          .here = fmt::format(message, "its", theirs, "here")};
+}
+
+}  // namespace
+
+RefusePeer old_copy() {
+  return {.to_peer = "this node's data are an old copy: `duckduckgoose reset` makes it a new node",
+          .here = "its data are an old copy"};
+}
+
+Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart) {
+  if (!wire::agree(mine.protocol, theirs.protocol)) return no_common_version(mine, theirs);
+  const NodeId id = mine.incarnation.id;
+  if (theirs.incarnation.id == id) {
+    if (theirs.incarnation == mine.incarnation) return SelfDial{};
+    constexpr const char* clone =
+        "it has this node's id: two processes run on copies of one data directory";
+    return RefusePeer{.code = Close::refused, .to_peer = clone, .here = clone};
+  }
+  if (theirs.to && *theirs.to != id) {
+    return RefusePeer{.code = Close::refused,
+                      .to_peer = "another node is at this address now: " + wire::to_text(id),
+                      .here = "it waits for this host's old node, until a goose replaces that one",
+                      .is_passing = true};
+  }
+  const bool joins = mine.cluster_id.has_value() != theirs.cluster_id.has_value();
+  if (is_apart && joins &&
+      (is_loopback_address(mine.address) || is_loopback_address(theirs.address))) {
+    return leads_nowhere(mine.address, theirs.address);
+  }
+  if (!mine.cluster_id) return AwaitWelcome{};
+  if (!theirs.cluster_id) return WelcomePeer{};
+  if (*mine.cluster_id != *theirs.cluster_id) return other_cluster(mine, theirs);
+  return BindLink{};
+}
+
+bool is_preferred(const LinkOrigin& link, const LinkOrigin& other, bool is_lower) {
+  const bool is_newer_here = link.mine > other.mine;
+  const bool is_newer_there = link.theirs > other.theirs;
+  const bool there_is_known = link.theirs != other.theirs;
+  // Both nodes count this link as the newer one. So one of them dialled it after it had lost the
+  // other link, although the other node may not have noticed the loss yet.
+  if (there_is_known && is_newer_here == is_newer_there) return is_newer_here;
+  // Each node counts another link as the newer one. So they dialled each other at the same time,
+  // and the link that the lower id dialled is used.
+  if (link.dialled != other.dialled) return link.dialled == is_lower;
+  return link.dialled || !there_is_known ? is_newer_here : is_newer_there;
+}
+
+}  // namespace duckduckgoose::node

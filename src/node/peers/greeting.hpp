@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "node/context/hosts.hpp"
+#include "node/peers/frame_link.hpp"
+#include "wire/frame.hpp"
+
+/// Decides what a link is used for, by the hellos of its two nodes.
+namespace duckduckgoose::node {
+
+/// Both nodes are in the same cluster. The link is used for its messages.
+struct BindLink {};
+/// The other node is fresh, and this one is in a cluster. This node sends what the other one needs
+/// to join.
+struct WelcomePeer {};
+/// This node is fresh. The other node may invite it, or answer its question.
+struct AwaitWelcome {};
+/// The process has dialled itself.
+struct SelfDial {};
+/// The link is refused. In both texts "this node" is the node that reads them, and "it" the other
+/// one.
+struct RefusePeer {
+  Close code = Close::refused;
+  std::string to_peer;             ///< For the log of the other side.
+  std::string here;                ///< For this side's log.
+  bool is_foreign = false;         ///< Another cluster of the same name.
+  bool is_other_protocol = false;  ///< No version in common.
+  /// A host has come back with a new node, and others still look for the old one. That ends when
+  /// the goose has replaced it.
+  bool is_passing = false;
+};
+using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, RefusePeer>;
+
+/// `is_apart`: the other side is on another machine. Then neither may join the other's cluster
+/// under a loopback address, which would lead each machine to itself.
+[[nodiscard]] Greeting greet(const wire::Hello& mine, const wire::Hello& theirs,
+                             bool is_apart = false);
+
+/// The answer to a node that wants to join with data from before the cluster was founded.
+[[nodiscard]] RefusePeer old_copy();
+
+/// The number of a link at each of its two nodes. Each node counts its links, so a newer link has a
+/// higher number.
+struct LinkOrigin {
+  std::uint64_t mine = 0;  ///< `link` of this node's hello.
+  /// `link` of the other node's hello. 0: that node does not count its links.
+  std::uint64_t theirs = 0;
+  bool dialled = false;  ///< By this node.
+};
+
+/// True if `link` is to be used rather than `other`, of two links between the same nodes. Both
+/// nodes come to the same answer, because both know all four hellos. `is_lower`: this node has the
+/// lower id.
+[[nodiscard]] bool is_preferred(const LinkOrigin& link, const LinkOrigin& other, bool is_lower);
+
+}  // namespace duckduckgoose::node

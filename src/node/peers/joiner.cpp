@@ -1,0 +1,182 @@
+#include "node/peers/joiner.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/peers/greeting.hpp"
+#include "trust/tls.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+using membership::TargetAnswer;
+using membership::TargetSilent;
+
+/// The node may send the slots as its settings have them, so perhaps in capital letters. Two nodes
+/// found a cluster together only if their slots are the same.
+std::optional<membership::BootstrapConfig> bootstrap_config_of(const wire::Hello& theirs) {
+  if (!theirs.founding) return std::nullopt;
+  std::vector<std::string> slots = theirs.founding->slots;
+  for (std::string& it : slots) it = wire::to_lower(it);
+  std::ranges::sort(slots);
+  return membership::BootstrapConfig{.cluster = theirs.cluster,
+                                     .slots = std::move(slots),
+                                     .promise = theirs.founding->promise,
+                                     .limits = theirs.founding->limits};
+}
+
+TargetAnswer answer_of(const std::string& target, const wire::Hello& theirs) {
+  return {.target = target,
+          .node = {.id = theirs.incarnation.id,
+                   .born = theirs.founding ? theirs.founding->born : 0,
+                   .may_lead = theirs.may_lead},
+          .cluster = {.name = theirs.cluster, .id = theirs.cluster_id.value_or(ClusterId{})},
+          .config = {},
+          .knows_leader = false,
+          .bootstrap = bootstrap_config_of(theirs)};
+}
+
+}  // namespace
+
+Joiner::Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery search,
+               wire::Hello hello, Counts& counts, std::string unreachable, Listener listener)
+    : loop_{loop},
+      keyring_{keyring},
+      search_{std::move(search)},
+      hello_{std::move(hello)},
+      counts_{counts},
+      unreachable_{std::move(unreachable)},
+      listener_{std::move(listener)} {
+  ask_all_after(Duration{0});
+}
+
+void Joiner::wait_until(Instant when) {
+  begins_ = when;
+  ask_all_after(Duration{0});
+}
+
+void Joiner::invite(const std::string& target) {
+  static_cast<void>(search_.add_target(target));
+  hurry();
+}
+
+/// A node that founds a cluster together with others waits for them. So it asks all of them again
+/// as soon as one more has started. All other fresh nodes cannot help each other: they would only
+/// make each other ask again and again.
+void Joiner::met(NodeId who) {
+  const bool is_new = std::ranges::find(known_, who) == known_.end();
+  if (search_.bootstrap() && is_new) hurry();
+}
+
+void Joiner::sought_by_member(const std::string& address) {
+  if (search_.bootstrap() && !address.empty() && search_.add_seeker(address)) hurry();
+}
+
+void Joiner::hurry() {
+  rounds_ = 0;
+  must_ask_soon_ = true;
+  if (!over_ && !is_asking_) ask_all_after(delay_min);
+}
+
+void Joiner::ask_all_after(Duration delay) {
+  timer_ = loop_.timer_at(std::max(net::Loop::now() + delay, begins_), [this] { ask_all(); });
+}
+
+void Joiner::ask_all() {
+  timer_.cancel();
+  is_asking_ = true;
+  must_ask_soon_ = false;
+  temporary_links_.clear();
+  search_.begin_round();
+  const std::vector<std::string> targets = search_.targets();
+  for (const std::string& target : targets) ask(target);
+}
+
+void Joiner::ask(const std::string& target) {
+  const auto answer = std::make_shared<TargetAnswer>();
+  temporary_links_.emplace_back(
+      loop_, target, keyring_.dial_options(), hello_, counts_, answer_time,
+      TemporaryLink::Listener{
+          .on_hello =
+              [this, target, answer](TemporaryLink& link, const wire::Hello& theirs) {
+                *answer = answer_of(target, theirs);
+                const Greeting greeting = greet(hello_, theirs, link.is_apart());
+                if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
+                  link.finish();
+                  return on_answer(TargetSilent{target, refused->here, refused->is_other_protocol});
+                }
+                if (link.is_apart() && !unreachable_.empty()) {
+                  link.finish();
+                  return on_answer(TargetSilent{target, "it cannot reach this node"});
+                }
+                const bool tells =
+                    std::holds_alternative<AwaitWelcome>(greeting) && theirs.cluster_id;
+                if (tells) return;  // the other node sends its welcome next
+                link.finish();
+                on_answer(*answer);
+              },
+          .on_frame =
+              [this, answer](TemporaryLink& link, wire::Frame frame) {
+                const auto* welcome = std::get_if<wire::Welcome>(&frame);
+                if (welcome == nullptr) return;
+                if (!welcome->enrolment)
+                  return link.fail("it is in a cluster, but does not say which");
+                answer->cluster = {.name = welcome->cluster, .id = welcome->enrolment->cluster_id};
+                answer->config = welcome->enrolment->config;
+                answer->knows_leader = welcome->goose.has_value();
+                link.finish();
+                on_answer(*answer);
+              },
+          .on_failed = [this,
+                        target](const std::string& why) { on_answer(TargetSilent{target, why}); }});
+}
+
+void Joiner::on_answer(membership::Heard heard) {
+  if (over_) return;
+  search_.on_answer(std::move(heard));
+  // Decide later, from the loop. The link that has just answered is still on the stack, and the
+  // next round destroys all links.
+  if (!search_.is_complete()) return;
+  timer_ = loop_.timer_at(net::Loop::now(), [this] { decide(); });
+}
+
+/// If each of three nodes listens on localhost, each finds that the two others refuse it. The
+/// reason lies on the other machines, and this machine has the same fault.
+std::string Joiner::why_unreachable() const {
+  const auto is_elsewhere = [](const membership::Heard& heard) {
+    const auto* const silent = std::get_if<TargetSilent>(&heard);
+    return silent != nullptr && !is_loopback_address(silent->target);
+  };
+  const bool matters = !unreachable_.empty() && std::ranges::any_of(search_.heard(), is_elsewhere);
+  return matters ? "; " + unreachable_ : std::string{};
+}
+
+void Joiner::decide() {
+  is_asking_ = false;
+  known_.clear();
+  for (const membership::Heard& heard : search_.heard()) {
+    const auto* answer = std::get_if<TargetAnswer>(&heard);
+    if (answer != nullptr) known_.push_back(answer->node.id);
+  }
+  membership::Choice choice = search_.decide();
+  if (auto* again = std::get_if<membership::AskAgain>(&choice)) {
+    if (again->at_once) {
+      ask_all_after(Duration{0});
+    } else {
+      ask_all_after(must_ask_soon_ ? delay_min : membership::ask_again_after(rounds_++));
+    }
+    waits_for_ = std::move(again->message) + why_unreachable();
+    waits_for_ += trust::advice_about_secret(waits_for_);
+    return listener_.on_wait(waits_for_);
+  }
+  over_ = true;
+  if (auto* join = std::get_if<membership::Join>(&choice)) {
+    listener_.on_join(std::move(*join));
+  } else {
+    listener_.on_refuse(std::get<membership::Refuse>(std::move(choice)));
+  }
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <functional>
+#include <list>
+#include <string>
+#include <vector>
+
+#include "membership/discovery.hpp"
+#include "node/peers/keyring.hpp"
+#include "node/peers/temporary_link.hpp"
+#include "wire/cause.hpp"
+
+namespace duckduckgoose::node {
+
+/// A fresh node asks its targets, round after round, until one of them is in the cluster that it
+/// wants, or all of them found one with it.
+class Joiner {
+ public:
+  struct Listener {
+    std::function<void(membership::Join)> on_join;  ///< The search is over.
+    /// Called after each round that was in vain.
+    std::function<void(const std::string& message)> on_wait;
+    /// The search is over, and the node must end.
+    std::function<void(membership::Refuse)> on_refuse;
+  };
+
+  /// `hello` is what the fresh node sends. `unreachable` says why no other machine can reach this
+  /// node: then it neither joins nor founds a cluster with nodes on other machines. Empty: they can
+  /// reach it. No callback may destroy this object.
+  Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery search, wire::Hello hello,
+         Counts& counts, std::string unreachable, Listener listener);
+  Joiner(const Joiner&) = delete;
+  Joiner& operator=(const Joiner&) = delete;
+
+  void wait_until(Instant when);
+  /// Adds a target, and asks all targets soon.
+  void invite(const std::string& target);
+  /// Another fresh node has dialled this one. If it is needed to found a cluster, and was not known
+  /// yet, all targets are asked soon.
+  void met(NodeId who);
+  /// A member of a cluster of this name looks for a voter at this node's address. So the cluster
+  /// lives, although it may have no member in --join any more, and no other one must be founded.
+  void sought_by_member(const std::string& address);
+
+  /// The target that is this node itself, if it has met itself there.
+  [[nodiscard]] const std::optional<std::string>& own_slot() const { return search_.own_slot(); }
+
+  /// One sentence that names the nodes that have answered, and those that have not, with the
+  /// reason. Empty before the first round is over.
+  [[nodiscard]] const std::string& waits_for() const { return waits_for_; }
+
+  static constexpr Duration answer_time = std::chrono::seconds{2};      ///< For each target.
+  static constexpr Duration delay_min = std::chrono::milliseconds{10};  ///< Between two rounds.
+
+ private:
+  void hurry();
+  void ask_all();
+  void ask(const std::string& target);
+  void ask_all_after(Duration delay);
+  void on_answer(membership::Heard heard);
+  void decide();
+  [[nodiscard]] std::string why_unreachable() const;
+
+  net::Loop& loop_;
+  const Keyring& keyring_;
+  membership::Discovery search_;
+  wire::Hello hello_;
+  Counts& counts_;
+  std::string unreachable_;
+  Listener listener_;
+  std::list<TemporaryLink> temporary_links_;
+  std::string waits_for_;
+  std::vector<NodeId> known_;  ///< The nodes that answered in the last round.
+  unsigned rounds_ = 0;        ///< Rounds in vain since hurry() was called.
+  Instant begins_{};           ///< No target is asked before.
+  bool is_asking_ = false;
+  bool must_ask_soon_ = false;  ///< hurry() was called since this round began.
+  net::Timer timer_;
+  bool over_ = false;
+};
+
+}  // namespace duckduckgoose::node

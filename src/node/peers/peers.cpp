@@ -1,0 +1,474 @@
+#include "node/peers/peers.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/address.hpp"
+#include "node/peers/joiner.hpp"
+#include "raft/text.hpp"
+#include "wire/address.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+/// n2 is on another machine and says that its address is localhost:4001. But that address leads
+/// each machine to itself, so no node may be sent there. So n2 counts as a node without an address:
+/// it follows the goose, and never becomes a voter.
+wire::Hello without_loopback(wire::Hello hello) {
+  if (is_loopback_address(hello.address)) hello.address.clear();
+  return hello;
+}
+
+/// The numeric hosts of the node at the other end, the likeliest first. If that node has dialled,
+/// it speaks from an address on which it may not listen, because its machine may have several.
+std::vector<std::string> hosts_of(const FrameLink& link, const wire::Hello& theirs) {
+  const auto remote = wire::parse_address(link.remote());
+  if (!remote) return {};
+  std::vector<std::string> hosts{remote->host};
+  const auto said = std::ranges::find_if(
+      theirs.features, [](const std::string& it) { return it.starts_with(listens_feature); });
+  if (link.dialled() || said == theirs.features.end()) return hosts;
+  const std::string host = said->substr(listens_feature.size());
+  const bool is_of_use = host != remote->host && net::is_ip_literal(host) &&
+                         net::is_loopback(host) == net::is_loopback(remote->host);
+  if (is_of_use) hosts.insert(hosts.begin(), host);
+  return hosts;
+}
+
+}  // namespace
+
+Peers::Peers(net::Loop& loop, Log& log, const Keyring& keyring, ThisNode& me, PeersOwner& owner,
+             std::uint64_t seed, std::size_t links)
+    : loop_{loop},
+      log_{log},
+      keyring_{keyring},
+      me_{me},
+      owner_{owner},
+      links_{links},
+      routes_{loop, keyring, seed,
+              [this](net::Link link, const DialTarget& goal) { open(std::move(link), goal); }} {}
+
+void Peers::accept(net::Link link) {
+  if (closing_) return;  // the link is destroyed, and so cut without a close frame
+  open(std::move(link), std::nullopt);
+}
+
+void Peers::open(net::Link link, std::optional<DialTarget> goal) {
+  // The secret behind the other node's certificate may have been removed while it was dialled.
+  if (!is_trusted(link.caller())) {
+    if (goal) routes_.failed(*goal, std::string{certificate_is_void});
+    return link.close(std::to_underlying(Close::refused), certificate_is_void);
+  }
+  if (!goal && strangers() >= strangers_max) cut_oldest_stranger();
+  if (connections_.size() >= lines_max) {
+    ++counts_.refused_links;
+    warn(goal ? goal->address : "a stranger",
+         "this node has too many links already, so it refused one more");
+    if (goal) routes_.failed(*goal, "too many links here");
+    return link.close(std::to_underlying(Close::try_later), "it has too many links already");
+  }
+  me_.reached_at(link.local());
+  const Serial serial = ++last_serial_;
+  wire::Hello mine = me_.hello();
+  mine.link = serial;
+  if (goal) mine.to = goal->id;
+  auto& connection = *connections_.emplace(serial, std::make_unique<Connection>()).first->second;
+  connection.serial = serial;
+  connection.was_fresh = !mine.cluster_id;
+  connection.goal = std::move(goal);
+  connection.shown = keyring_.shown();
+  connection.edition = edition_;
+  connection.link = std::make_unique<FrameLink>(
+      loop_, std::move(link), mine, counts_,
+      FrameLink::Listener{
+          .on_hello = [this,
+                       &connection](const wire::Hello& theirs) { greeted(connection, theirs); },
+          .on_frame = [this,
+                       &connection](wire::Frame frame) { on_frame(connection, std::move(frame)); },
+          .on_end = [this, &connection](net::LinkEnd why,
+                                        std::string_view text) { ended(connection, why, text); }});
+  end_after(connection, stranger_time, Close::normal,
+            connection.goal ? "it has not joined this cluster yet" : "no part of this cluster");
+}
+
+void Peers::joined() {
+  for (const auto& [serial, connection] : connections_) {
+    if (connection->was_fresh)
+      connection->link->close(Close::normal, "it has joined a cluster meanwhile");
+  }
+}
+
+/// Cuts the link without a close frame. A silent node would not answer that frame, and its link
+/// would take up a place until then. If the newest stranger were refused instead, a few hundred
+/// silent links would keep new voters out.
+void Peers::cut_oldest_stranger() {
+  const auto oldest = std::ranges::find_if(
+      connections_, [](const auto& it) { return !it.second->bound && !it.second->goal; });
+  if (oldest == connections_.end()) return;
+  ++counts_.refused_links;
+  warn(who(*oldest->second), "this node has too many links to strangers, so it cut the oldest one");
+  oldest->second->timer.cancel();
+  connections_.erase(oldest);
+}
+
+void Peers::greeted(Connection& connection, const wire::Hello& theirs) {
+  if (connection.goal && connection.goal->id) owner_.answered(*connection.goal->id, theirs);
+  const bool is_apart = !is_loopback_address(connection.link->remote());
+  const wire::Hello mine = me_.hello();
+  const bool is_mine = connection.goal && connection.goal->address == mine.address;
+  if (is_mine && me_.met_at_own_address(theirs.incarnation.id, connection.link->local()))
+    greet_anew();
+  const bool is_sought = !connection.goal && !mine.cluster_id && theirs.cluster_id &&
+                         theirs.cluster == mine.cluster &&
+                         !(is_apart && is_loopback_address(theirs.address));
+  Joiner* const joining = owner_.joining();
+  if (is_sought && joining != nullptr) joining->sought_by_member(theirs.address);
+  const Greeting greeting = greet(mine, theirs, is_apart);
+  if (std::holds_alternative<BindLink>(greeting)) {
+    const NodeId there = theirs.incarnation.id;
+    const bool is_goal = !connection.goal || !connection.goal->id || *connection.goal->id == there;
+    return is_goal ? bind(connection, is_apart ? without_loopback(theirs) : theirs)
+                   : refuse(connection,
+                            {.to_peer = "it looked for another node at this address",
+                             .here = "another node is at this address now: " + wire::to_text(there),
+                             .is_passing = true});
+  }
+  if (std::holds_alternative<WelcomePeer>(greeting)) {
+    if (owner_.is_old_copy(theirs)) return refuse(connection, old_copy());
+    connection.link->send(wire::encode(me_.welcome()));
+  } else if (std::holds_alternative<AwaitWelcome>(greeting)) {
+    if (!theirs.cluster_id) {
+      connection.link->send(wire::encode(me_.welcome()));
+      if (joining != nullptr) joining->met(theirs.incarnation.id);
+    }
+  } else if (std::holds_alternative<SelfDial>(greeting)) {
+    // The address is dialled again later, because a name may have more addresses, or lead to
+    // another machine by then.
+    if (connection.goal) routes_.failed(*connection.goal, "this node is at that address now");
+    if (connection.goal && is_apart && me_.found_itself(std::string{connection.goal->address}))
+      greet_anew();
+    connection.link->close(Close::normal, "this is the same node");
+  } else {
+    const auto& why = std::get<RefusePeer>(greeting);
+    if (why.is_foreign) owner_.met_foreign(who(connection), theirs);
+    refuse(connection, why);
+  }
+}
+
+void Peers::refuse(Connection& connection, const RefusePeer& why) {
+  ++counts_.refused_links;
+  warn(who(connection), why.here, why.is_passing ? LogLevel::info : LogLevel::warn);
+  if (connection.goal) routes_.failed(*connection.goal, why.here);
+  connection.link->close(why.code, why.to_peer);
+}
+
+void Peers::refused(Incarnation who, Refusal why) {
+  const bool is_for_good =
+      why == Refusal::clone || why == Refusal::old_copy || why == Refusal::old_incarnation;
+  const auto known = peers_.find(who.id);
+  const bool is_linked = known != peers_.end() && known->second.hello.incarnation == who;
+  if (!is_for_good || !is_linked) return;
+  const std::vector<Connection*> lines = known->second.lines;
+  for (Connection* const it : lines) reject(*it, why);
+}
+
+void Peers::reject(Connection& connection, Refusal why) {
+  ++counts_.refused_links;
+  const NodeId id = connection.link->theirs()->incarnation.id;
+  connection.link->send(wire::encode(me_.rejection(id, why)));
+  const std::string text{to_text(why)};
+  if (connection.goal) routes_.failed(*connection.goal, "this node refused it: " + text);
+  connection.link->close(Close::refused, "refused: " + text);
+}
+
+void Peers::bind(Connection& connection, const wire::Hello& theirs) {
+  const NodeId id = theirs.incarnation.id;
+  const auto known = peers_.find(id);
+  const bool is_second =
+      known != peers_.end() && known->second.hello.incarnation == theirs.incarnation;
+  if (is_second) {
+    bound(connection, id);
+    const bool is_successor = add(known->second, connection);
+    if (is_successor) known->second.hello = theirs;
+    if (is_successor || connection.link->dialled())
+      owner_.met_at(id, hosts_of(*connection.link, theirs));
+    const auto why = is_successor ? owner_.linked(theirs, true) : std::nullopt;
+    if (why) refused(theirs.incarnation, *why);
+    return;
+  }
+  if (!has_room_for(id)) {
+    return refuse(connection,
+                  {.code = Close::try_later,
+                   .to_peer = "it has too many links already",
+                   .here = "this node has too many links already, so it refused one more"});
+  }
+  // This comes before linked(), because a goose sends the new node a message at once.
+  auto before = peers_.extract(id);
+  peers_.emplace(
+      id, Known{.hello = theirs, .since = net::Loop::now(), .lines = {&connection}, .asked = {}});
+  if (const auto why = owner_.linked(theirs, false)) {
+    peers_.erase(id);
+    if (before) peers_.insert(std::move(before));
+    return reject(connection, *why);
+  }
+  bound(connection, id);
+  owner_.met_at(id, hosts_of(*connection.link, theirs));
+  if (before) {  // the node has restarted, so its older links are dead
+    for (Connection* const old : before.mapped().lines) {
+      old->bound.reset();
+      old->link->close(Close::normal, "a newer start of this node is linked");
+    }
+    end_calls([id](const PendingCall& it) { return it.to == id; });
+  }
+  redial();
+}
+
+bool Peers::has_room_for(NodeId id) const {
+  return peers_.size() < links_ || has(id) || is_voter(id);
+}
+
+void Peers::bound(Connection& connection, NodeId id) {
+  connection.timer.cancel();
+  connection.bound = id;
+  if (connection.goal) routes_.bound(*connection.goal, id);
+  if (is_voter(id)) connection.link->limit_acknowledgement(need_.acknowledgement_time);
+}
+
+bool Peers::is_voter(NodeId id) const {
+  return std::ranges::any_of(goals_, [id](const DialTarget& goal) { return goal.id == id; });
+}
+
+void Peers::on_frame(Connection& connection, wire::Frame frame) {
+  if (connection.bound) return take_bound(connection, std::move(frame));
+  if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
+    Joiner* const joining = owner_.joining();
+    if (joining == nullptr) return;
+    log_.info("invited", invite->address + " invited this node to its cluster");
+    joining->invite(invite->address);
+  } else if (std::holds_alternative<wire::Welcome>(frame) ||
+             std::holds_alternative<wire::Unsupported>(frame)) {
+    // Nothing to do. Fresh nodes send a welcome to each other, which matters only to a node that
+    // has dialled to ask. And a node of an older release says what it has not understood.
+  } else {
+    ++counts_.refused_links;
+    connection.link->close(Close::protocol_error, "this link is bound to no node of a cluster");
+  }
+}
+
+void Peers::take_bound(Connection& connection, wire::Frame frame) {
+  const NodeId from = *connection.bound;
+  if (auto* unbound = std::get_if<wire::Unbound>(&frame)) {
+    const wire::Hello& theirs = *connection.link->theirs();
+    ++counts_.received[wire::type_of(unbound->body)];
+    const wire::AboutNames about_names = std::move(unbound->about_names);
+    owner_.received(
+        wire::bound(std::move(*unbound),
+                    {.cluster = *theirs.cluster_id, .from = theirs.incarnation, .to = me_.id()}),
+        about_names);
+  } else if (const auto* call = std::get_if<wire::Call>(&frame)) {
+    owner_.called(from, *call);
+  } else if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
+    owner_.introduced(invite->address);
+  } else if (auto* reply = std::get_if<wire::Reply>(&frame)) {
+    auto asked = calls_.find(reply->id);
+    if (asked == calls_.end() || asked->second.to != from) return;
+    OnReply on_reply = std::move(asked->second.on_reply);
+    calls_.erase(asked);
+    on_reply(std::move(*reply));
+  } else if (const auto* question = std::get_if<names::RenewRequest>(&frame)) {
+    owner_.received(connection.link->theirs()->incarnation, wire::AboutNames{*question});
+  } else if (const auto* answer = std::get_if<names::RenewResponse>(&frame)) {
+    owner_.received(connection.link->theirs()->incarnation, wire::AboutNames{*answer});
+  } else if (const auto* unsupported = std::get_if<wire::Unsupported>(&frame)) {
+    // A node of an older release. A call that it does not know ends by its time limit.
+    owner_.not_understood(from, unsupported->type);
+  }
+  // All other frames are ignored. Welcome is only for fresh nodes.
+}
+
+void Peers::ended(Connection& connection, net::LinkEnd why, std::string_view text) {
+  // Only a refusal is worth a line in the log. A fresh node also ends its link, as soon as it has
+  // its answer.
+  const auto& theirs = connection.link->theirs();
+  const bool is_refusal =
+      why != net::LinkEnd::closed_here && !connection.bound && theirs && theirs->cluster_id &&
+      !connection.link->was_closed_with(Close::going_away) && me_.hello().cluster_id;
+  if (is_refusal) warn(who(connection), std::string{text});
+  const bool was_closed = why == net::LinkEnd::closed_here || why == net::LinkEnd::closed_by_peer;
+  LinkLoss loss{.why = std::string{text}, .was_closed = was_closed};
+  if (was_closed && connection.link->was_closed_with(Close::refused)) {
+    loss.refused = why == net::LinkEnd::closed_here ? Refuser::this_node : Refuser::other_node;
+  }
+  if (connection.goal) routes_.failed(*connection.goal, loss.why);
+  unbind(connection, loss);
+  take_out(connection);
+  if (closing_) {
+    if (connections_.empty()) finish_closing();
+    return;
+  }
+  redial();
+}
+
+void Peers::unbind(Connection& connection, const LinkLoss& loss) {
+  if (!connection.bound) return;
+  const NodeId id = *std::exchange(connection.bound, std::nullopt);
+  Known& known = peers_.at(id);
+  const bool was_used = known.lines.back() == &connection;
+  std::erase(known.lines, &connection);
+  if (known.lines.empty()) {
+    const LinkLoss reason =
+        connection.link->was_closed_with(Close::replaced) ? known.newer_lost : loss;
+    lost(id, connection.link->heard(), reason);
+  } else {
+    if (was_used) known.newer_lost = loss;
+    Connection& next = *known.lines.back();
+    next.timer.cancel();
+    // Before a link is replaced, all that was asked on it is answered. On a dead one nothing is.
+    if (!connection.link->was_closed_with(Close::replaced)) {
+      end_calls(
+          [&connection](const PendingCall& it) { return it.connection == connection.serial; });
+    }
+  }
+}
+
+void Peers::lost(NodeId id, Instant heard, const LinkLoss& loss) {
+  const Duration lasted = net::Loop::now() - peers_.at(id).since;
+  peers_.erase(id);
+  routes_.lost(id, lasted, loss);
+  owner_.lost(id, {.lasted = lasted, .heard = heard, .why = loss.why, .refused = loss.refused});
+  end_calls([id](const PendingCall& it) { return it.to == id; });
+}
+
+/// Ends the calls that nobody will answer any more.
+void Peers::end_calls(const std::function<bool(const PendingCall&)>& are_lost) {
+  std::vector<OnReply> ended;
+  for (auto call = calls_.begin(); call != calls_.end();) {
+    const auto it = call++;
+    if (are_lost(it->second)) ended.push_back(std::move(calls_.extract(it).mapped().on_reply));
+  }
+  for (OnReply& on_reply : ended) on_reply(std::nullopt);
+}
+
+void Peers::end_after(Connection& connection, Duration time, Close why, std::string reason) {
+  connection.timer = loop_.timer_at(
+      net::Loop::now() + time,
+      [&connection, why, reason = std::move(reason)] { connection.link->close(why, reason); });
+}
+
+void Peers::take_out(Connection& connection) {
+  connection.timer.cancel();
+  const auto place = connections_.find(connection.serial);
+  ended_.push_back(std::move(place->second));
+  connections_.erase(place);
+  ended_timer_ = loop_.timer_at(net::Loop::now(), [this] { ended_.clear(); });
+}
+
+void Peers::set_goals(std::vector<DialTarget> goals, const Need& need) {
+  limit_acknowledgements(Duration{0});
+  goals_ = std::move(goals);
+  need_ = need;
+  limit_acknowledgements(need_.acknowledgement_time);
+  // An observer that has lost its goose also dials other observers. If those links were not ended
+  // after the search, each search would leave more of them.
+  if (need_.is_of_observer()) drop_links_of_search();
+  redial();
+  renew_greetings();
+}
+
+void Peers::drop_links_of_search() {
+  for (const auto& [serial, connection] : connections_) {
+    const bool was_found = connection->bound && connection->goal && !connection->goal->id;
+    const bool is_of_use = was_found && std::ranges::any_of(goals_, [&](const DialTarget& goal) {
+                             return goal == connection->goal || goal.id == connection->bound;
+                           });
+    const bool ends_already = connection->timer.was_set();
+    if (was_found && !is_of_use && !ends_already) {
+      end_after(*connection, retire_time, Close::normal,
+                "it was needed only in the search for a goose");
+    }
+  }
+}
+
+void Peers::redial() {
+  if (closing_) return;
+  routes_.set(goals_, [this](NodeId id) { return reaches(id); }, need_);
+}
+
+void Peers::send(NodeId to, const Message& message, const wire::AboutNames& about_names) {
+  const auto known = peers_.find(to);
+  if (known == peers_.end()) return;
+  ++counts_.sent[wire::type_of(message.body)];
+  known->second.lines.back()->link->send(encoded(message, about_names));
+}
+
+void Peers::send(NodeId to, std::string frame) {
+  const auto known = peers_.find(to);
+  if (known != peers_.end()) known->second.lines.back()->link->send(std::move(frame));
+}
+
+void Peers::send_to_others(const Message& notice, const std::vector<NodeId>& except) {
+  net::Text text;
+  for (const auto& [id, known] : peers_) {
+    if (std::ranges::find(except, id) != except.end()) continue;
+    if (!text) text = encoded(notice);
+    ++counts_.sent[wire::type_of(notice.body)];
+    known.lines.back()->link->send(text);
+  }
+}
+
+net::Text Peers::encoded(const Message& message, const wire::AboutNames& about_names) {
+  ++counts_.encoded_messages;
+  return std::make_shared<const std::string>(wire::encode(message, about_names));
+}
+
+std::optional<Peers::CallId> Peers::call(NodeId to, std::string method, std::string target,
+                                         std::string body, OnReply on_reply) {
+  const auto known = peers_.find(to);
+  if (known == peers_.end() || calls_.size() >= calls_max) return std::nullopt;
+  const CallId id = ++last_call_;
+  const Connection& connection = *known->second.lines.back();
+  calls_.emplace(id, PendingCall{to, connection.serial, std::move(on_reply)});
+  connection.link->send(
+      wire::encode(wire::Call{id, std::move(method), std::move(target), std::move(body)}));
+  return id;
+}
+
+void Peers::close_all(std::string_view reason, Duration limit, std::function<void()> done) {
+  closing_ = true;
+  routes_.stop();
+  on_closed_ = std::move(done);
+  for (const auto& [serial, connection] : connections_)
+    connection->link->close(Close::going_away, reason);
+  const Instant until = connections_.empty() ? net::Loop::now() : net::Loop::now() + limit;
+  closing_timer_ = loop_.timer_at(until, [this] { finish_closing(); });
+}
+
+void Peers::finish_closing() {
+  if (auto done = std::exchange(on_closed_, {})) done();
+}
+
+std::vector<NodeId> Peers::ids() const {
+  std::vector<NodeId> found;
+  found.reserve(peers_.size());
+  for (const auto& [id, known] : peers_) found.push_back(id);
+  return found;
+}
+
+std::string Peers::who(const Connection& connection) const {
+  if (connection.link && connection.link->theirs()) {
+    const std::string& address = connection.link->theirs()->address;
+    const bool is_apart = !is_loopback_address(connection.link->remote());
+    if (!address.empty() && !(is_apart && is_loopback_address(address))) return address;
+  }
+  if (connection.goal) return connection.goal->address;
+  return connection.link ? connection.link->remote() : std::string{"a stranger"};
+}
+
+std::size_t Peers::strangers() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(connections_, [](const auto& it) { return !it.second->bound; }));
+}
+
+}  // namespace duckduckgoose::node

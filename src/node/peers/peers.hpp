@@ -1,0 +1,293 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/log.hpp"
+#include "node/peers/frame_link.hpp"
+#include "node/peers/greeting.hpp"
+#include "node/peers/redialer.hpp"
+#include "raft/message.hpp"
+#include "wire/frame.hpp"
+
+/// The links to the other nodes of the cluster, and what they tell the rest of this node.
+namespace duckduckgoose::node {
+
+class Joiner;
+
+/// The end of the last link to a node.
+struct LostLink {
+  Duration lasted{0};
+  Instant heard{};  ///< When the node said something last.
+  std::string why{};
+  std::optional<Refuser> refused{};  ///< Set if one of the two nodes has refused the other.
+};
+
+/// What links say of this node itself, and what they find out about it.
+class ThisNode {
+ public:
+  virtual ~ThisNode() = default;
+
+  [[nodiscard]] virtual NodeId id() const = 0;
+  [[nodiscard]] virtual wire::Hello hello() const = 0;
+  [[nodiscard]] virtual wire::Welcome welcome() const = 0;
+  /// The message that tells a node why it was refused.
+  [[nodiscard]] virtual Message rejection(NodeId to, Refusal why) const = 0;
+
+  /// A new link ends at this numeric address of this machine. Called before this node sends its
+  /// hello, which names its address.
+  virtual void reached_at(const std::string& local) = 0;
+  /// This node has dialled `address`, which is not a loopback one, and has met itself there. True:
+  /// its hello says more now.
+  [[nodiscard]] virtual bool found_itself(const std::string& address) = 0;
+  /// This node has dialled its own address, and has met `who` there, perhaps itself. The link ends
+  /// at the numeric address `local` of this machine. True: its hello says another address now.
+  [[nodiscard]] virtual bool met_at_own_address(NodeId /*who*/, const std::string& /*local*/) {
+    return false;
+  }
+};
+
+/// Begins the name in `features` by which a node says at which numeric address alone it listens.
+inline constexpr std::string_view listens_feature = "listens=";
+
+/// What links need of the rest of the node.
+class PeersOwner {
+ public:
+  virtual ~PeersOwner() = default;
+
+  /// A node wants to join, but was in this cluster before: it has lost what it knew since then.
+  [[nodiscard]] virtual bool is_old_copy(const wire::Hello& joiner) = 0;
+  /// A node of this cluster is linked, and messages can be sent to it. Returns why the core refuses
+  /// the node (rule 9), or none. `is_anew`: it was linked already, and a newer link is used now. It
+  /// may have lost the older one some time ago, and with it the messages that this node has sent.
+  [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) = 0;
+  virtual void lost(NodeId who, const LostLink& link) = 0;
+  /// `about_names` came with it.
+  virtual void received(Message message, const wire::AboutNames& about_names) = 0;
+  /// A question or an answer about names, in a frame of its own.
+  virtual void received(const Incarnation& from, const wire::AboutNames& about_names) = 0;
+  /// A node has answered that it knows no frames of this type.
+  virtual void not_understood(NodeId who, const std::string& type) = 0;
+  /// A duck passes on a request; the answer goes out by Peers::reply().
+  virtual void called(NodeId who, const wire::Call& call) = 0;
+
+  /// The numeric hosts of a linked node, the likeliest first. If this node has dialled it, or the
+  /// other node has said so, it listens there. Else it may only speak from there. As long as there
+  /// is a link, a host from which a node only speaks never replaces one at which it listens.
+  virtual void met_at(NodeId who, const std::vector<std::string>& hosts) = 0;
+  /// A node of this cluster names the address of another one.
+  virtual void introduced(const std::string& address) = 0;
+  /// A node has answered at the address of `looked_for`. It may be another one.
+  virtual void answered(NodeId looked_for, const wire::Hello& theirs) = 0;
+  /// The node at the address `who` is in another cluster of the same name.
+  virtual void met_foreign(const std::string& who, const wire::Hello& theirs) = 0;
+
+  /// The search for a cluster. Null if this node is in one.
+  [[nodiscard]] virtual Joiner* joining() = 0;
+};
+
+/// The links to the other nodes of the cluster. Two nodes use one link, whichever of them has
+/// dialled it.
+///
+/// Two nodes may have two links for a moment, because they dialled each other at the same time, or
+/// because one of them has lost a link and the other has not noticed that yet. Both nodes choose
+/// the same link. The other link is read for `retire_time` more, so that nothing that was sent on
+/// it is lost, and then closed.
+class Peers {
+ public:
+  /// `links`: how many nodes may be linked. If there are so many already, only voters are accepted.
+  Peers(net::Loop& loop, Log& log, const Keyring& keyring, ThisNode& me, PeersOwner& owner,
+        std::uint64_t seed, std::size_t links = links_max);
+  Peers(const Peers&) = delete;
+  Peers& operator=(const Peers&) = delete;
+
+  void accept(net::Link link);
+
+  /// The nodes to dial. Links from all others are taken as well. Goals with an id are voters.
+  void set_goals(std::vector<DialTarget> goals, const Need& need);
+
+  /// Asks each linked voter that was silent for at least `silence` for a sign of life. An observer
+  /// without a goose asks all nodes.
+  void ask_silent_voters(Duration silence);
+  /// When a linked voter was heard last. None if no voter is linked.
+  [[nodiscard]] std::optional<Instant> voters_heard() const;
+
+  void send(NodeId to, const Message& message, const wire::AboutNames& about_names = {});
+  /// Sends a frame that is no message of the core.
+  void send(NodeId to, std::string frame);
+  void send_to_others(const Message& notice, const std::vector<NodeId>& except);
+
+  /// The core has refused a linked node. If that is for good, the node is told why, and its links
+  /// are closed. As long as there was one, the node would seem to be present. (If two processes run
+  /// on copies of one data directory, no node can tell which of them is the right one.)
+  void refused(Incarnation who, Refusal why);
+
+  /// Tells a linked node where another one of the cluster is.
+  void introduce(NodeId to, const std::string& address) {
+    send(to, wire::encode(wire::Invite{address}));
+  }
+
+  /// Passes a request on to a linked node. `on_reply` is called once: with the answer, or with none
+  /// if the link ends before the answer has come. Returns none if the request cannot be sent; then
+  /// `on_reply` is not called.
+  using OnReply = std::move_only_function<void(std::optional<wire::Reply>)>;
+  using CallId = std::uint64_t;
+  [[nodiscard]] std::optional<CallId> call(NodeId to, std::string method, std::string target,
+                                           std::string body, OnReply on_reply);
+  void forget_call(CallId id) { calls_.erase(id); }
+  void reply(NodeId to, const wire::Reply& reply) { send(to, wire::encode(reply)); }
+
+  /// Closes every link, after the messages that are queued. Calls `done` when all links have ended,
+  /// or `limit` is over.
+  void close_all(std::string_view reason, Duration limit, std::function<void()> done);
+
+  /// This node has joined a cluster. Ends the links on which it has said that it is fresh, because
+  /// the other nodes would never use them for messages of the cluster. They dial it again.
+  void joined();
+
+  /// The keyring has other secrets. Ends the links to nodes whose certificates are void now, and
+  /// warns if one of them is a voter.
+  void secrets_changed(const Names& names);
+  /// Replaces one link that began with a certificate of an old secret: dials its node again. It is
+  /// only one link, because otherwise all links would be new at the same time. To be called again
+  /// and again.
+  void renew_a_link();
+  /// This node says more in its hello now. Each voter that has heard an older hello is dialled
+  /// anew.
+  void greet_anew();
+
+  struct Peer {
+    wire::Hello hello;
+    Instant heard;
+    Instant since;
+    /// When it was asked for a sign of life, if none has come since.
+    std::optional<Instant> asked;
+    trust::Caller caller;  ///< The node, by its certificate.
+
+    /// False: it has given no sign of life for half a promise after it was asked.
+    [[nodiscard]] bool answers(Duration promise, Instant now) const {
+      return !asked || now - *asked < promise / 2;
+    }
+  };
+  [[nodiscard]] std::optional<Peer> find(NodeId id) const;
+  [[nodiscard]] bool has(NodeId id) const { return peers_.contains(id); }
+  /// The node is linked, and the link does not seem to be dead.
+  [[nodiscard]] bool reaches(NodeId id) const;
+  [[nodiscard]] std::vector<NodeId> ids() const;  ///< Of all linked nodes, ascending.
+  [[nodiscard]] std::size_t size() const { return peers_.size(); }
+
+  /// Why there is no link to the node: "refused", "no answer". Empty: not known yet.
+  [[nodiscard]] std::string why_not(NodeId id) const { return routes_.why_not(id); }
+
+  [[nodiscard]] const Counts& counts() const { return counts_; }
+  [[nodiscard]] Counts& counts() { return counts_; }
+
+  static constexpr std::size_t links_max = 4096;  ///< One for each peer.
+  /// Links to nodes that are fresh or have not said hello yet. If there is one more, the oldest one
+  /// is cut.
+  static constexpr std::size_t strangers_max = 256;
+  static constexpr std::size_t lines_max = links_max + strangers_max;
+  /// How long such a link may last.
+  static constexpr Duration stranger_time = std::chrono::seconds{20};
+  static constexpr Duration retire_time = std::chrono::seconds{2};
+  static constexpr Duration renew_after = std::chrono::seconds{5};
+  static constexpr std::size_t calls_max = 1024;
+
+ private:
+  static constexpr std::string_view certificate_is_void =
+      "its certificate was made from a secret that is not trusted any more";
+
+  using Serial = std::uint64_t;
+  /// One connection. It is bound as soon as this node knows which node of the cluster is at the
+  /// other end.
+  struct Connection {
+    Serial serial = 0;
+    std::optional<DialTarget> goal;  ///< None: the other node has dialled.
+    std::unique_ptr<FrameLink> link;
+    std::optional<NodeId> bound;
+    trust::KeyName shown;       ///< The secret behind our certificate.
+    std::uint64_t edition = 0;  ///< Of the hello that this node has said.
+    Instant since = net::Loop::now();
+    /// This node has said on this link that it is fresh.
+    bool was_fresh = false;
+    net::Timer timer;  ///< Ends the link to a stranger, or a link that is not used any more.
+  };
+  struct Known {
+    wire::Hello hello;
+    Instant since;
+    std::vector<Connection*> lines;  ///< Messages are sent on the last one.
+    /// When it was first asked for a sign of life since it was heard last.
+    std::optional<Instant> asked;
+    /// How the newer one of two links ended, if it ended first. The other node may close the older
+    /// link only because it believes in the newer one. Then this is the real reason.
+    LinkLoss newer_lost{.why = "a newer link to it has failed"};
+    [[nodiscard]] Instant heard() const;
+    [[nodiscard]] std::optional<Instant> asked_in_vain() const;
+  };
+  struct PendingCall {
+    NodeId to;
+    Serial connection;  ///< On which it was sent.
+    OnReply on_reply;
+  };
+
+  void open(net::Link link, std::optional<DialTarget> goal);
+  void cut_oldest_stranger();
+  void greeted(Connection& connection, const wire::Hello& theirs);
+  void bind(Connection& connection, const wire::Hello& theirs);
+  void bound(Connection& connection, NodeId id);
+  [[nodiscard]] bool add(Known& known, Connection& connection);
+  void limit_acknowledgements(Duration time);
+  void on_frame(Connection& connection, wire::Frame frame);
+  void take_bound(Connection& connection, wire::Frame frame);
+  void ended(Connection& connection, net::LinkEnd why, std::string_view text);
+  void unbind(Connection& connection, const LinkLoss& loss);
+  void lost(NodeId id, Instant heard, const LinkLoss& loss);
+  void end_calls(const std::function<bool(const PendingCall&)>& are_lost);
+  void refuse(Connection& connection, const RefusePeer& why);
+  void reject(Connection& connection, Refusal why);
+  void end_after(Connection& connection, Duration time, Close why, std::string reason);
+  void take_out(Connection& connection);
+  void redial();
+  void drop_links_of_search();
+  void finish_closing();
+  [[nodiscard]] net::Text encoded(const Message& message, const wire::AboutNames& about_names = {});
+  [[nodiscard]] std::string who(const Connection& connection) const;
+  void warn(const std::string& who, const std::string& what, LogLevel level = LogLevel::warn);
+  [[nodiscard]] bool has_room_for(NodeId id) const;
+  [[nodiscard]] bool is_trusted(const trust::Caller& caller) const;
+  [[nodiscard]] bool is_outdated(const Connection& connection) const;
+  [[nodiscard]] bool seems_dead(NodeId id) const;
+  void renew_greetings();
+  [[nodiscard]] static LinkOrigin origin_of(const Connection& connection);
+  [[nodiscard]] bool is_voter(NodeId id) const;
+  [[nodiscard]] std::size_t strangers() const;
+
+  net::Loop& loop_;
+  Log& log_;
+  const Keyring& keyring_;
+  ThisNode& me_;
+  PeersOwner& owner_;
+  std::size_t links_;
+  Counts counts_;
+  std::map<Serial, std::unique_ptr<Connection>> connections_;
+  /// Lines that have ended. One of their callbacks may still run, so the loop destroys them later.
+  std::vector<std::unique_ptr<Connection>> ended_;
+  std::map<NodeId, Known> peers_;
+  std::map<CallId, PendingCall> calls_;
+  Redialer routes_;
+  std::vector<DialTarget> goals_;
+  Need need_;
+  Serial last_serial_ = 0;
+  std::uint64_t edition_ = 0;  ///< Of this node's hello: how often it has changed.
+  CallId last_call_ = 0;
+  net::Timer closing_timer_;
+  std::function<void()> on_closed_;
+  bool closing_ = false;
+  net::Timer ended_timer_;
+};
+
+}  // namespace duckduckgoose::node

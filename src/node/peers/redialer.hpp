@@ -1,0 +1,128 @@
+#pragma once
+
+#include <functional>
+#include <list>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/types.hpp"
+#include "membership/address_book.hpp"
+#include "net/dial_backoff.hpp"
+#include "net/dialer.hpp"
+#include "net/loop.hpp"
+#include "node/peers/keyring.hpp"
+
+/// Which addresses this node dials, when, and how often.
+namespace duckduckgoose::node {
+
+using membership::DialTarget;
+
+/// How urgently this node needs links to its goals.
+struct Need {
+  /// For an observer: how long it waits before it dials again after it has lost a link.
+  Duration timeout{0};
+  [[nodiscard]] bool is_of_observer() const { return timeout > Duration{0}; }
+  /// For an observer without a goose: a link counts as dead if it has given no sign of life for so
+  /// long after it was asked for one. Then the other node is dialled again.
+  Duration dead_after{0};
+  /// For a voter without a goose or without a majority: it dials the other voters every
+  /// `hurry_every`.
+  bool is_urgent = false;
+  /// For links to voters: see Link::limit_acknowledgement().
+  Duration acknowledgement_time{0};
+  /// For the only voter of a cluster, which only looks for other clusters of the same name: the
+  /// shortest wait after a failure.
+  Duration delay_min{0};
+};
+
+/// The node that has refused the other one.
+enum class Refuser : std::uint8_t { this_node, other_node };
+
+/// How a link ended.
+struct LinkLoss {
+  std::string why;
+  bool was_closed = false;           ///< By one of the nodes, which may refuse the other.
+  std::optional<Refuser> refused{};  ///< Set if it was closed for that reason.
+};
+
+/// Dials the goals, again and again with growing waits, until they are linked.
+class Redialer {
+ public:
+  /// `reached` is called from the loop with each link that was dialled.
+  using Reached = std::function<void(net::Link, const DialTarget&)>;
+  Redialer(net::Loop& loop, const Keyring& keyring, std::uint64_t seed, Reached reached);
+  ~Redialer();
+  Redialer(const Redialer&) = delete;
+  Redialer& operator=(const Redialer&) = delete;
+
+  /// Dials all goals that are not linked, and gives up all other dials. It does not matter which of
+  /// the two nodes has dialled a link. A new goal without an id waits first, for the patience of
+  /// `need` less a random part of up to a half.
+  void set(const std::vector<DialTarget>& goals, const std::function<bool(NodeId)>& is_linked,
+           const Need& need);
+
+  /// To be called for each link that was dialled. bound(): the link leads to the node `who`, and is
+  /// used. failed(): the link is not used.
+  void bound(const DialTarget& goal, NodeId who);
+  void failed(const DialTarget& goal, const std::string& why);
+
+  /// The link to this node has ended, after it had lasted for `lasted`. A short one counts as a
+  /// failure, so the next dial waits. After a longer one the node is dialled after
+  /// `election_takes`, or, by an observer, after its patience less a random part of up to a half.
+  /// If links are urgent, a short link that the network has ended is no failure.
+  void lost(NodeId id, Duration lasted, const LinkLoss& loss);
+
+  /// Dials a goal again although it is linked, so that the new link replaces the old one. False:
+  /// the goal is being dialled already, or is no goal any more.
+  bool renew(const DialTarget& goal);
+  /// Begins all dials that are under way anew, because this node has another certificate now.
+  void dial_anew();
+
+  /// Gives up all dials, and forgets the growing waits.
+  void stop();
+
+  /// Why this node is not reached: "refused", "no answer". Empty: not known yet.
+  [[nodiscard]] std::string why_not(NodeId id) const;
+
+  static constexpr Duration settled_after = std::chrono::seconds{2};
+  static constexpr Duration hurry_every = std::chrono::milliseconds{100};
+  /// If the other node was the goose and has died, the voters elect the next one in less time than
+  /// this. Dials would delay that.
+  static constexpr Duration election_takes = std::chrono::milliseconds{10};
+
+ private:
+  enum class Phase { idle, dialling, reached, waiting, linked };
+  struct Route {
+    DialTarget goal;
+    net::DialBackoff redial;
+    Phase phase = Phase::idle;
+    net::Dial dial;
+    net::Timer timer;
+    std::optional<NodeId> leads_to;  ///< The node that was reached last.
+    /// The node was reached at this address, and one of the two nodes has closed the link.
+    bool is_refused = false;
+    std::string why;
+    bool is_renewed = false;  ///< It is dialled although its node is linked.
+  };
+
+  void dial(Route& route);
+  void not_reached(Route& route, const std::string& why, Duration delay);
+  void wait(Route& route, const std::string& why, Duration delay);
+  void wait_with_timeout(Route& route);
+  void rest(Route& route, Phase phase);
+  [[nodiscard]] Duration delay_after(Route& failed) const;
+  [[nodiscard]] bool is_urgent(const Route& route) const;
+  [[nodiscard]] bool is_spare(const Route& route) const;
+  [[nodiscard]] Route* find(const DialTarget& goal);
+  [[nodiscard]] static bool is_same(const DialTarget& a, const DialTarget& b);
+
+  net::Loop& loop_;
+  const Keyring& keyring_;
+  Prng seeds_;
+  Reached reached_;
+  std::list<Route> routes_;
+  Need need_;
+};
+
+}  // namespace duckduckgoose::node

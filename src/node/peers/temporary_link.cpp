@@ -1,0 +1,71 @@
+#include "node/peers/temporary_link.hpp"
+
+#include <utility>
+
+namespace duckduckgoose::node {
+
+std::string short_text(const net::DialError& error) {
+  using Kind = net::DialError::Kind;
+  switch (error.kind) {
+    case Kind::refused:
+      return "refused";
+    case Kind::unreachable:
+      return "cannot be reached";
+    case Kind::no_answer:
+      return "no answer";
+    case Kind::not_resolved:
+      return "name not found";
+    case Kind::name_unanswered:
+      return "no answer about the name";
+    case Kind::bad_address:
+    case Kind::not_a_peer:
+    case Kind::timeout:
+    case Kind::cut_off:
+      return error.text();
+  }
+  std::unreachable();
+}
+
+TemporaryLink::TemporaryLink(net::Loop& loop, const std::string& address, net::DialOptions options,
+                             wire::Hello hello, Counts& counts, Duration limit, Listener listener)
+    : loop_{loop}, counts_{counts}, hello_{std::move(hello)}, listener_{std::move(listener)} {
+  // ends before `limit`, so that a silent name server always gives the same reason
+  options.lookup_time = limit * 3 / 4;
+  options.connect_time = limit;
+  dial_ = net::Dial{loop_, address, std::move(options),
+                    [this](std::expected<net::Link, net::DialError> done) {
+                      if (over_) return;
+                      if (!done) return fail(short_text(done.error()));
+                      reached(std::move(*done));
+                    }};
+  timer_ = loop_.timer_at(net::Loop::now() + limit, [this] { fail("no answer"); });
+}
+
+void TemporaryLink::reached(net::Link link) {
+  link_ = std::make_unique<FrameLink>(
+      loop_, std::move(link), hello_, counts_,
+      FrameLink::Listener{
+          .on_hello =
+              [this](const wire::Hello& theirs) {
+                if (!over_) listener_.on_hello(*this, theirs);
+              },
+          .on_frame =
+              [this](wire::Frame frame) {
+                if (!over_) listener_.on_frame(*this, std::move(frame));
+              },
+          .on_end = [this](net::LinkEnd, std::string_view text) { fail(std::string{text}); }});
+}
+
+void TemporaryLink::finish() {
+  if (std::exchange(over_, true)) return;
+  timer_.cancel();
+  if (link_) link_->close(Close::normal, "that was all");
+}
+
+void TemporaryLink::fail(const std::string& why) {
+  if (over_) return;
+  finish();
+  listener_.on_failed(why);
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "net/dialer.hpp"
+#include "node/peers/frame_link.hpp"
+#include "node/peers/greeting.hpp"
+
+/// A link for a single question to a node.
+namespace duckduckgoose::node {
+
+/// Says in a few words why a dial has failed, for a list of nodes: "refused", "no answer".
+[[nodiscard]] std::string short_text(const net::DialError& error);
+
+/// Dials an address once, to ask the node there something or to invite it. The link is never used
+/// for messages of the cluster.
+class TemporaryLink {
+ public:
+  struct Listener {
+    std::function<void(TemporaryLink&, const wire::Hello&)> on_hello;
+    std::function<void(TemporaryLink&, wire::Frame)> on_frame;
+    /// Called once, as the last one, but not after finish(). `why` is "refused", "no answer", or a
+    /// sentence.
+    std::function<void(const std::string& why)> on_failed;
+  };
+
+  /// No callback may destroy this object. `hello` is what this node sends. The link ends after
+  /// `limit` at the latest, even if `options` allow more.
+  TemporaryLink(net::Loop& loop, const std::string& address, net::DialOptions options,
+                wire::Hello hello, Counts& counts, Duration limit, Listener listener);
+  TemporaryLink(const TemporaryLink&) = delete;
+  TemporaryLink& operator=(const TemporaryLink&) = delete;
+
+  bool send(std::string frame) { return link_ && link_->send(std::move(frame)); }
+
+  /// Closes the link. No callback is called after this.
+  void finish();
+  /// Closes the link, and calls on_failed().
+  void fail(const std::string& why);
+
+  [[nodiscard]] bool is_over() const { return over_; }
+  /// The node that was reached is on another machine.
+  [[nodiscard]] bool is_apart() const { return link_ && !is_loopback_address(link_->remote()); }
+
+ private:
+  void reached(net::Link link);
+
+  net::Loop& loop_;
+  Counts& counts_;
+  wire::Hello hello_;
+  Listener listener_;
+  net::Dial dial_;
+  std::unique_ptr<FrameLink> link_;
+  net::Timer timer_;
+  bool over_ = false;
+};
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,112 @@
+#include "node/status/metrics.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "wire/cause.hpp"
+#include "wire/frame.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+std::int64_t minute_of(Instant now) {
+  return std::chrono::floor<std::chrono::minutes>(now.time_since_epoch()).count();
+}
+
+/// Why the tenure of this node has ended. The announced cause is no answer if this node follows
+/// another goose at once: then it says why that one became the goose.
+std::string_view why_ended(const Effects& effects) {
+  for (const Trace& trace : effects.trace) {
+    if (trace.turn == TraceKind::lapsed)
+      return wire::code_of(Cause{.code = CauseCode::lost_majority});
+    if (trace.turn == TraceKind::deposed)
+      return wire::code_of(Cause{.code = CauseCode::newer_term});
+  }
+  return wire::code_of(effects.announce->cause);
+}
+
+}  // namespace
+
+void LeastInHour::see(Duration value, Instant now) {
+  const std::int64_t number = minute_of(now);
+  Minute& minute = minutes_.at(static_cast<std::size_t>(number) % minutes_.size());
+  minute = {.number = number,
+            .least = minute.number == number ? std::min(minute.least, value) : value};
+}
+
+std::optional<Duration> LeastInHour::get(Instant now) const {
+  std::optional<Duration> least;
+  const std::int64_t hour_ago = minute_of(now) - static_cast<std::int64_t>(minutes_.size());
+  for (const Minute& it : minutes_) {
+    if (it.number > hour_ago) least = std::min(least.value_or(it.least), it.least);
+  }
+  return least;
+}
+
+void Metrics::stepped(const Effects& effects, const Raft& raft, Instant now) {
+  for (const Trace& trace : effects.trace) count(trace, now);
+  if (effects.withdraw) ++tenure_ends[why_ended(effects)];
+  if (effects.announce) change(*effects.announce, now);
+  if (const Leader* const leader = raft.leader()) {
+    const Instant end = *raft.lease_end();
+    if (end != lease_end) renewed(end, raft.record().config.promise, now);
+    acknowledged(*leader, now);
+  } else {
+    lease_end.reset();
+    round_trips.clear();
+  }
+}
+
+void Metrics::count(const Trace& trace, Instant now) {
+  if (trace.turn == TraceKind::asks) ++elections["pre_vote"];
+  if (trace.turn == TraceKind::campaigns) ++elections["vote"];
+  if (trace.turn == TraceKind::lapsed) see_slack(Duration{0}, now);
+  if (trace.turn == TraceKind::refused) ++refusals[wire::word_of(*trace.refusal)];
+  if (trace.turn == TraceKind::heard_release && hears_proof) ++keeper_releases;
+}
+
+/// Counts a change of the goose. The first goose that this node hears of is no change. Neither is
+/// the same goose in the same term, if this node has only lost it for a while.
+void Metrics::change(const Leadership& leadership, Instant now) {
+  if (!leadership.leader) {
+    if (!no_goose_since) no_goose_since = now;
+    return;
+  }
+  const Duration gap = no_goose_since ? now - *no_goose_since : Duration{0};
+  no_goose_since.reset();
+  no_goose_before += gap;
+  const auto before = std::exchange(goose_term, leadership.term);
+  if (!before || before == leadership.term) return;
+  ++goose_changes[wire::code_of(leadership.cause)];
+  gaps.add(gap);
+}
+
+/// After a change of the promise the leases have another length, so what was left of the earlier
+/// ones would look like trouble.
+void Metrics::renewed(Instant end, Duration promise, Instant now) {
+  const auto before = std::exchange(lease_end, end);
+  if (std::exchange(lease_promise, promise) != promise) {
+    least_slack = {};
+  } else if (before && end > *before) {
+    see_slack(std::max(*before - now, Duration{0}), now);
+  }
+}
+
+void Metrics::acknowledged(const Leader& leader, Instant now) {
+  for (const Leader::Progress& it : leader.progress) {
+    const auto known = std::ranges::find(round_trips, it.id, &RoundTrip::voter);
+    if (known == round_trips.end()) {
+      round_trips.push_back({.voter = it.id, .sent = it.heard});
+    } else if (it.heard > known->sent) {
+      *known = {.voter = it.id, .sent = it.heard, .took = now - it.heard};
+    }
+  }
+}
+
+void Metrics::see_slack(Duration slack, Instant now) {
+  lease_slack.add(slack);
+  least_slack.see(slack, now);
+}
+
+}  // namespace duckduckgoose::node

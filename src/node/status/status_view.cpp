@@ -1,0 +1,395 @@
+#include "node/status/status_view.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <ranges>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "membership/profile.hpp"
+#include "membership/spread.hpp"
+#include "net/address.hpp"
+#include "wire/address.hpp"
+
+namespace duckduckgoose::node {
+
+std::uint64_t ms_of(Duration duration) {
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
+  return ms > 0 ? static_cast<std::uint64_t>(ms) : 0;
+}
+
+namespace {
+
+/// Only voters are asked for signs of life. An observer that gets rounds answers them. If it has
+/// not done so for this many promises, it counts as not connected.
+constexpr int promises_of_silence = 2;
+
+const Record& record_of(const StatusInputs& facts) { return facts.engine.raft().record(); }
+
+/// The goose that this node knows now. If it is this node itself: only as long as its lease lasts.
+std::optional<Incarnation> goose_of(const StatusInputs& facts, Instant now) {
+  const Raft& raft = facts.engine.raft();
+  if (raft.leader() != nullptr) {
+    return facts.engine.leads(now) ? std::optional{raft.self()} : std::nullopt;
+  }
+  return raft.leadership().leader;
+}
+
+/// How long a node has been silent that should speak regularly: the goose, or, if this node is the
+/// goose, each node that gets its rounds. None for all others.
+std::optional<Duration> silence_of(const StatusInputs& facts, const Peers::Peer& peer,
+                                   Instant now) {
+  const Raft& raft = facts.engine.raft();
+  const NodeId id = peer.hello.incarnation.id;
+  const bool leads = raft.leader() != nullptr;
+  const auto leader = raft.leadership().leader;
+  if (!leads && !(leader && leader->id == id)) return std::nullopt;
+  if (leads && !std::ranges::binary_search(raft.rounds_to(), id)) return std::nullopt;
+  // A node with --observer answers no rounds as long as it has no vote.
+  const auto known = facts.engine.profiles().find(id);
+  const bool only_watches = known != facts.engine.profiles().end() && known->second.only_watches;
+  if (only_watches && !record_of(facts).config.has(id)) return std::nullopt;
+  return now - peer.heard;
+}
+
+wire::MemberStatus myself(const StatusInputs& facts, bool is_voter, bool is_goose) {
+  return {.id = facts.engine.id(),
+          .address = shown_address(facts),
+          .voter = is_voter,
+          .mode = is_goose ? wire::Mode::goose : wire::Mode::duck,
+          .connected = true,
+          .heard_ms = 0,
+          .version = std::string{program_version},
+          .key = facts.context.keyring.has_secret() ? std::optional{wire::KeyStanding::current}
+                                                    : std::nullopt};
+}
+
+wire::MemberStatus other(const StatusInputs& facts, NodeId id, const std::string& address,
+                         bool is_voter, std::optional<Incarnation> goose, Instant now) {
+  wire::MemberStatus it{.id = id, .address = address, .voter = is_voter};
+  const bool is_goose = goose && goose->id == id;
+  if (is_goose) it.mode = wire::Mode::goose;
+  const auto peer = facts.peers.find(id);
+  if (!peer) {
+    const auto heard = facts.observed.heard.find(id);
+    if (heard != facts.observed.heard.end()) it.heard_ms = ms_of(now - heard->second);
+    if (std::string why = facts.peers.why_not(id); !why.empty()) it.trouble = std::move(why);
+    return it;
+  }
+  const auto silence = silence_of(facts, *peer, now);
+  // A link may look healthy although the node at its other end is frozen, or the network loses all
+  // packets.
+  const Duration promise = record_of(facts).config.promise;
+  it.connected =
+      peer->answers(promise, now) && !(silence && *silence >= promises_of_silence * promise);
+  if (!is_goose) it.mode = wire::Mode::duck;
+  if (!peer->hello.address.empty()) it.address = peer->hello.address;
+  if (silence || !it.connected) it.heard_ms = ms_of(silence.value_or(now - peer->heard));
+  if (!peer->hello.version.empty()) it.version = peer->hello.version;
+  it.key = facts.context.keyring.standing_of(peer->caller);
+  return it;
+}
+
+wire::GooseStatus shown_goose(const StatusInputs& facts, Incarnation goose, Instant now) {
+  wire::GooseStatus shown{.id = goose.id};
+  const bool is_me = goose.id == facts.engine.id();
+  const std::string address = is_me ? shown_address(facts) : facts.names.address_of(goose.id);
+  if (!address.empty()) shown.address = address;
+  shown.since = facts.observed.since_at;
+  if (is_me) {
+    shown.heard_ms = 0;
+  } else if (const auto* follower = std::get_if<Follower>(&facts.engine.raft().role())) {
+    shown.heard_ms = ms_of(now - follower->heard);
+  }
+  return shown;
+}
+
+/// The nodes without a vote that this one knows of, ascending. There may be thousands, so only
+/// their ids are read here.
+std::vector<NodeId> observers_of(const StatusInputs& facts) {
+  const Configuration& config = record_of(facts).config;
+  const auto is_observer = [&](NodeId id) { return !config.has(id) && !config.removed_by(id); };
+  std::vector<NodeId> observers = facts.peers.ids();
+  std::erase_if(observers, [&](NodeId id) { return !is_observer(id); });
+  const NodeId me = facts.engine.id();
+  if (is_observer(me)) observers.insert(std::ranges::lower_bound(observers, me), me);
+  return observers;
+}
+
+/// The part of `work` that the node would not do if it was the goose.
+std::optional<std::vector<std::string>> undone_of(const membership::Profiles& profiles, NodeId node,
+                                                  const std::vector<std::string>& work) {
+  const auto known = profiles.find(node);
+  if (known == profiles.end()) return std::nullopt;
+  std::vector<std::string> undone = work;
+  std::erase_if(undone,
+                [&](const std::string& it) { return membership::can_do(known->second, {it}); });
+  return undone.empty() ? std::nullopt : std::optional{std::move(undone)};
+}
+
+/// `work`: all that any node of the cluster would do as the goose.
+wire::MemberStatus member_of(const StatusInputs& facts, NodeId id, std::optional<Incarnation> goose,
+                             const std::vector<std::string>& work, Instant now) {
+  const Member* const voter = record_of(facts).config.find(id);
+  const std::string address = voter != nullptr ? voter->address : std::string{};
+  wire::MemberStatus it = id == facts.engine.id()
+                              ? myself(facts, voter != nullptr, goose && goose->id == id)
+                              : other(facts, id, address, voter != nullptr, goose, now);
+  const membership::Profiles& profiles = facts.engine.profiles();
+  const auto known = profiles.find(id);
+  if (known == profiles.end()) return it;
+  const bool is_cordoned =
+      id == facts.engine.id() ? facts.context.directory.is_cordoned() : known->second.is_cordoned;
+  if (is_cordoned) it.cordoned = true;
+  it.lacks = undone_of(profiles, id, work);
+  return it;
+}
+
+/// What happens to the cluster if whole hosts fail.
+void show_hosts(const StatusInputs& facts, wire::Status& status) {
+  const membership::Profiles& profiles = facts.engine.profiles();
+  const Configuration& config = record_of(facts).config;
+  std::vector<membership::Vote> votes;
+  for (const Member& voter : config.members) {
+    const auto known = profiles.find(voter.id);
+    votes.push_back({.host = known == profiles.end() ? membership::host_of(voter.address)
+                                                     : std::string_view{known->second.host},
+                     .answers = status.find(voter.id)->connected});
+  }
+  const bool others_watch = std::ranges::any_of(profiles, [&](const auto& it) {
+    return std::ranges::find(votes, it.second.host, &membership::Vote::host) == votes.end();
+  });
+  status.tolerates_hosts = membership::tolerated_hosts(votes);
+  if (auto fatal = membership::fatal_host(votes, others_watch)) {
+    status.fatal_host = wire::FatalHost{.host = std::move(fatal->host), .votes = fatal->votes};
+    if (fatal->better != 0) status.fatal_host->better_voters = fatal->better;
+  }
+}
+
+/// The addresses of --vip that a node has while it is the goose, as "vip=10.0.0.5". None for a node
+/// that never is.
+std::vector<std::string> addresses_of(const membership::Profile& profile) {
+  if (profile.is_witness || profile.only_watches) return {};
+  std::vector<std::string> addresses = profile.work;
+  std::erase_if(addresses, [](const std::string& it) { return !it.starts_with("vip="); });
+  return addresses;
+}
+
+/// Two nodes have different addresses in --vip, perhaps because one still has old settings. Then
+/// clients lose one of the addresses when the goose changes. Empty: all that have --vip have the
+/// same.
+std::string different_addresses(const StatusInputs& facts) {
+  const auto text_of = [](const membership::Profile& profile) {
+    std::string text = profile.address + " has --vip ";
+    for (const std::string& it : addresses_of(profile)) {
+      text += (text.ends_with(' ') ? "" : ",") + it.substr(it.find('=') + 1);
+    }
+    return text;
+  };
+  const membership::Profile* first = nullptr;
+  for (const auto& [id, profile] : facts.engine.profiles()) {
+    if (addresses_of(profile).empty()) continue;
+    if (first == nullptr) first = &profile;
+    if (addresses_of(profile) == addresses_of(*first)) continue;
+    return text_of(*first) + ", but " + text_of(profile) +
+           ": give all nodes the same DUCK_VIP, and start them again";
+  }
+  return {};
+}
+
+/// "command=3f2a": a name, and 16 bits of the hash FNV-1a of the words. They show that two nodes
+/// have different commands, and tell a stranger next to nothing about a command.
+std::string mark_of(std::string_view name, const std::vector<std::string>& words) {
+  constexpr std::uint32_t basis = 2166136261;
+  constexpr std::uint32_t prime = 16777619;
+  std::uint32_t hash = basis;
+  const auto add = [&hash](char byte) { hash = (hash ^ static_cast<unsigned char>(byte)) * prime; };
+  for (const std::string& word : words) {
+    for (const char byte : word) add(byte);
+    add('\0');
+  }
+  return fmt::format("{}={:04x}", name, (hash >> 16U) ^ (hash & 0xffffU));
+}
+
+/// All that this node does while it is the goose.
+std::optional<std::vector<std::string>> job_of(const Settings& settings) {
+  if (!settings.job) return std::nullopt;
+  const os::Job& job = settings.job->job;
+  std::vector<std::string> marks;
+  if (!job.command.empty()) marks.push_back(mark_of("command", job.command));
+  const auto hook = [&](std::string_view name, const std::string& command) {
+    if (!command.empty()) marks.push_back(mark_of(name, {command}));
+  };
+  hook("health", job.health);
+  hook("on_duck", job.on_duck);
+  hook("on_goose", job.on_goose);
+  for (const os::VirtualAddress& it : job.addresses) marks.push_back("vip=" + it.text);
+  std::ranges::sort(marks);
+  return marks;
+}
+
+/// Voters first, then as many observers as there is room for; ascending by id within each.
+void show_members(const StatusInputs& facts, wire::Status& status, Instant now) {
+  const auto goose = goose_of(facts, now);
+  const std::vector<std::string> work = membership::work_of_all(facts.engine.profiles());
+  const auto show = [&](NodeId id) {
+    wire::MemberStatus it = member_of(facts, id, goose, work, now);
+    if (id != status.id) status.peers.push_back(it.address);
+    status.members.push_back(std::move(it));
+  };
+  for (const Member& voter : record_of(facts).config.members) show(voter.id);
+  const auto connected = static_cast<std::uint64_t>(
+      std::ranges::count(status.members, true, &wire::MemberStatus::connected));
+  const std::uint64_t voters = status.members.size();
+  const std::vector<NodeId> observers = observers_of(facts);
+  for (const NodeId id : observers | std::views::take(wire::Status::observers_shown_max)) show(id);
+  std::ranges::sort(status.peers);
+  const std::size_t majority = majority_of(voters);
+  status.voters = voters;
+  status.voters_connected = connected;
+  status.tolerates = connected > majority ? connected - majority : 0;
+  status.observers = observers.size();
+}
+
+/// Two of five voters are silent, for example after `kubectl scale`, so the other three are all
+/// needed. If no other node can take a vote, the goose drops two voters that have been silent for
+/// `shrink_after`. Then one of the three may fail.
+std::string scarcity_text(const wire::Status& status, Duration shrink_after) {
+  std::vector<std::uint64_t> silences;
+  for (const wire::MemberStatus& it : status.members) {
+    const std::uint64_t tenure = status.since_ms.value_or(0);
+    if (!it.connected) silences.push_back(std::min(it.heard_ms.value_or(tenure), tenure));
+  }
+  const bool is_scarce = status.goose && status.tolerates == 0U && status.observers == 0U;
+  if (!is_scarce || silences.size() < 2) return {};
+  std::ranges::sort(silences, std::greater{});
+  const Duration left = shrink_after - std::chrono::milliseconds{silences[1]};
+  if (left <= Duration{0}) return {};
+  return "; in " + wire::format_duration(left) +
+         " the goose drops the silent voters, and then one may fail again";
+}
+
+}  // namespace
+
+std::string shown_address(const StatusInputs& facts) {
+  const auto address = wire::parse_address(facts.context.address);
+  if (!address || !net::is_everywhere(address->host)) return facts.context.address;
+  return wire::to_text(wire::Address{"localhost", address->port});
+}
+
+std::optional<std::vector<std::string>> undone_by(const membership::Profiles& profiles,
+                                                  NodeId node) {
+  return undone_of(profiles, node, membership::work_of_all(profiles));
+}
+
+std::optional<Instant> claim_ends(const Engine& engine, Instant now) {
+  return engine.leads(now) ? engine.raft().lease_end() : std::nullopt;
+}
+
+wire::ShownRole role_of(const StatusInputs& facts, Instant now) {
+  using wire::ShownRole;
+  const Raft& raft = facts.engine.raft();
+  const Record& record = raft.record();
+  if (record.is_fresh()) return ShownRole::waiting;
+  if (const auto by = record.config.removed_by(record.node.id)) {
+    // Upkeep has replaced this node, so it joins again in a moment, under a new id.
+    return *by == RemovedBy::upkeep ? ShownRole::joining : ShownRole::removed;
+  }
+  if (!raft.is_voter()) {
+    return facts.observed.knew_goose || record.starts > 1 ? ShownRole::observer
+                                                          : ShownRole::joining;
+  }
+  if (facts.engine.leads(now)) return ShownRole::leader;
+  if (now < raft.may_vote_at()) return ShownRole::restarting;
+  if (!record.node.may_lead) return ShownRole::witness;
+  if (std::holds_alternative<PreCandidate>(raft.role())) return ShownRole::pre_candidate;
+  if (std::holds_alternative<Candidate>(raft.role())) return ShownRole::candidate;
+  return ShownRole::follower;
+}
+
+wire::MembersPage members_of(const StatusInputs& facts, NodeId after, std::size_t limit,
+                             Instant now) {
+  wire::MembersPage page;
+  const Record& record = record_of(facts);
+  if (record.is_fresh()) return page;
+  std::vector<NodeId> ids = observers_of(facts);
+  for (const Member& voter : record.config.members) ids.push_back(voter.id);
+  std::ranges::sort(ids);
+  const auto goose = goose_of(facts, now);
+  const std::vector<std::string> work = membership::work_of_all(facts.engine.profiles());
+  for (auto id = std::ranges::upper_bound(ids, after); id != ids.end(); ++id) {
+    if (page.members.size() == limit) {
+      page.next = page.members.back().id;
+      break;
+    }
+    page.members.push_back(member_of(facts, *id, goose, work, now));
+  }
+  return page;
+}
+
+wire::Status about_this_node(const StatusInputs& facts) {
+  const Record& record = record_of(facts);
+  return {.id = record.node.id,
+          .cluster = record.cluster.name,
+          .address = shown_address(facts),
+          .insecure = facts.context.settings.insecure,
+          .secure = facts.context.keyring.has_secret(),
+          .version = std::string{program_version}};
+}
+
+wire::Status status_of(const StatusInputs& facts, Instant now) {
+  const Raft& raft = facts.engine.raft();
+  const Record& record = raft.record();
+  const auto goose = goose_of(facts, now);
+  wire::Status status = about_this_node(facts);
+  status.role = role_of(facts, now);
+  if (!record.is_fresh()) {
+    const Term term = goose ? raft.leadership().term : record.term;
+    status.cluster_id = record.cluster.id;
+    status.term = term;
+    status.config = record.config.stamp;
+    status.promise_ms = ms_of(record.config.promise);
+    if (goose) status.token = record.config.token(term);
+    show_members(facts, status, now);
+    show_hosts(facts, status);
+  }
+  if (goose && goose->id == status.id) {
+    status.mode = wire::Mode::goose;
+    status.lease_ms = ms_of(*raft.lease_end() - now);
+  }
+  if (const auto slack = facts.metrics.least_slack.get(now)) status.lease_slack_ms = ms_of(*slack);
+  if (goose) {
+    status.goose = shown_goose(facts, *goose, now);
+    status.undone = undone_by(facts.engine.profiles(), goose->id);
+  }
+  Why why = why_of(facts, now);
+  status.cause = std::move(why.message);
+  status.cause_code = std::move(why.code);
+  status.since = facts.observed.since_at;
+  status.since_ms = ms_of(now - facts.observed.since);
+  status.cause += scarcity_text(status, record.config.limits.shrink_after);
+  const auto was_goose = facts.observed.was_goose_until;
+  if (was_goose && status.mode == wire::Mode::duck) status.was_goose_ms = ms_of(now - *was_goose);
+  status.draining = facts.draining;
+  status.healthy = facts.work.is_healthy();
+  if (!status.healthy || !status.goose) status.cause_parts = std::move(why.parts);
+  status.on_duck_failure = facts.work.supervisor().hook_failure();
+  const auto& job = facts.context.settings.job;
+  status.containment = job ? os::to_text(job->job.containment.level()) : "none";
+  status.job = job_of(facts.context.settings);
+  status.has_vip = facts.work.has_addresses();
+  if (status.has_vip) status.frees_vip = os::frees_addresses(job->job);
+  std::string trouble = facts.work.address_trouble();
+  if (trouble.empty()) trouble = different_addresses(facts);
+  if (!trouble.empty()) status.vip_trouble = std::move(trouble);
+  status.guarded = facts.context.keeper.guards();
+  status.started = facts.context.began_at;
+  status.starts = record.starts;
+  status.sequence = facts.sequence.number_of(status);
+  return status;
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,108 @@
+#include "os/async_writer.hpp"
+
+#include <poll.h>
+
+#include <cerrno>
+#include <climits>
+#include <condition_variable>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "os/thread.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+/// The next whole lines that a pipe takes in one piece. So lines of other processes that write to
+/// the same pipe do not get between them. Source: pipe(7), PIPE_BUF.
+std::string_view next_part(std::string_view lines) {
+  const std::size_t end = lines.substr(0, PIPE_BUF).rfind('\n');
+  return lines.substr(0, end == std::string_view::npos ? lines.find('\n') : end + 1);
+}
+
+/// Writes all lines, and blocks as long as that takes. A line that the file refuses is lost.
+void write_all(int file, std::string_view lines) {
+  while (!lines.empty()) {
+    std::string_view part = next_part(lines);
+    lines.remove_prefix(part.size());
+    while (!part.empty()) {
+      const ssize_t written = ::write(file, part.data(), part.size());
+      if (written > 0) part.remove_prefix(static_cast<std::size_t>(written));
+      if (written > 0 || (written < 0 && errno == EINTR)) continue;
+      if (written == 0 || errno != EAGAIN) break;
+      // The file is non-blocking, because another process that shares it has set that.
+      pollfd room{.fd = file, .events = POLLOUT, .revents = 0};
+      poll(&room, 1, -1);
+    }
+  }
+}
+
+}  // namespace
+
+struct AsyncWriter::Queue {
+  std::mutex mutex;  ///< For all members. Held only briefly, and never during write(2).
+  std::condition_variable has_news;
+  std::condition_variable is_done;
+  std::string lines;  ///< Not written yet.
+  /// Where the last line begins, if that line reports lost ones.
+  std::optional<std::size_t> loss_at;
+  std::uint64_t lost = 0;  ///< The number in that line.
+  bool is_writing = false;
+  bool is_closed = false;  ///< No more lines will come.
+
+  void write_to(int file) {
+    // `taken` and `lines` swap their memory, so this thread allocates nothing. If it did, a process
+    // forked at that moment could find the allocator locked for ever.
+    std::string taken;
+    std::unique_lock lock{mutex};
+    for (;;) {
+      has_news.wait(lock, [this] { return !lines.empty() || is_closed; });
+      if (lines.empty()) return;
+      std::swap(taken, lines);
+      loss_at.reset();
+      lost = 0;
+      is_writing = true;
+      lock.unlock();
+      write_all(file, taken);
+      taken.clear();
+      lock.lock();
+      is_writing = false;
+      if (lines.empty()) is_done.notify_all();
+    }
+  }
+};
+
+AsyncWriter::AsyncWriter(int file) : file_{file}, queue_{std::make_shared<Queue>()} {}
+
+AsyncWriter::~AsyncWriter() {
+  if (!has_thread_) return;
+  std::unique_lock lock{queue_->mutex};
+  queue_->is_closed = true;
+  queue_->has_news.notify_one();
+  queue_->is_done.wait_for(lock, last_words_time,
+                           [this] { return queue_->lines.empty() && !queue_->is_writing; });
+}
+
+void AsyncWriter::write(std::string_view line, const TellLoss& tell_loss) {
+  if (!has_thread_) start_thread();
+  if (!has_thread_) return write_all(file_, line);
+  const std::scoped_lock lock{queue_->mutex};
+  Queue& queue = *queue_;
+  if (queue.lines.size() + line.size() <= bytes_max) {
+    queue.loss_at.reset();
+    queue.lost = 0;
+    queue.lines += line;
+  } else {
+    if (!queue.loss_at) queue.loss_at = queue.lines.size();
+    queue.lines.resize(*queue.loss_at);
+    queue.lines += tell_loss(++queue.lost);
+  }
+  queue.has_news.notify_one();
+}
+
+void AsyncWriter::start_thread() {
+  has_thread_ = os::start_thread([queue = queue_, file = file_] { queue->write_to(file); });
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <unistd.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/types.hpp"
+
+namespace duckduckgoose::os {
+
+/// Writes lines to a file in a thread of its own. The thread starts with the first line.
+///
+/// The caller never waits, but write(2) may: for the reader of a pipe, for a terminal after Ctrl-S,
+/// or for a busy disk. If the system gives no more threads, the caller writes itself and may wait.
+class AsyncWriter {
+ public:
+  /// How many bytes can wait. Lines beyond that are lost.
+  static constexpr std::size_t bytes_max = 256U * 1024U;
+  /// How long the last lines have to be written before the process exits.
+  static constexpr Duration last_words_time = std::chrono::seconds{1};
+
+  explicit AsyncWriter(int file = STDERR_FILENO);
+  /// Waits until all lines are written, for `last_words_time` at most. If the process lives on, the
+  /// thread still writes the rest.
+  ~AsyncWriter();
+  AsyncWriter(const AsyncWriter&) = delete;
+  AsyncWriter& operator=(const AsyncWriter&) = delete;
+
+  /// Makes the line that stands for `count` lost ones.
+  using TellLoss = std::function<std::string(std::uint64_t count)>;
+
+  /// `line` ends with its '\n'. If there is no room for it, it is lost, and `tell_loss` is called
+  /// before this returns.
+  void write(std::string_view line, const TellLoss& tell_loss);
+
+ private:
+  struct Queue;
+  void start_thread();
+
+  int file_;
+  std::shared_ptr<Queue> queue_;  ///< Shared with the thread, which may outlive this object.
+  bool has_thread_ = false;
+};
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,181 @@
+#include "os/process/cgroup.hpp"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <linux/sched.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <memory>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+#include "os/descriptor.hpp"
+#include "os/process/processes.hpp"
+#include "os/process/program.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+constexpr std::string_view prefix = "duckduckgoose-";
+
+/// The mount point of cgroup version 2, from the first line of mountinfo with " - cgroup2 ". Empty:
+/// it is not mounted.
+std::string mount_point() {
+  std::istringstream lines{contents_of("/proc/self/mountinfo")};
+  for (std::string line; std::getline(lines, line);) {
+    if (line.find(" - cgroup2 ") == std::string::npos) continue;
+    std::istringstream fields{line};
+    std::string field;
+    for (int i = 0; i < 5; ++i) fields >> field;
+    return field;
+  }
+  return {};
+}
+
+/// The path in the line "0::/path" of /proc/PID/cgroup.
+std::string path_of(const std::string& process) {
+  constexpr std::string_view mark = "0::";
+  std::istringstream lines{contents_of("/proc/" + process + "/cgroup")};
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(mark)) return line.substr(mark.size());
+  }
+  return {};
+}
+
+/// Removes the groups of keepers that were killed. The kernel removes only empty ones.
+void remove_stale(const std::string& parent) {
+  const std::unique_ptr<DIR, int (*)(DIR*)> folder{opendir(parent.c_str()), closedir};
+  if (!folder) return;
+  while (const dirent* const entry = readdir(folder.get())) {  // NOLINT(concurrency-mt-unsafe)
+    const std::string_view name{entry->d_name};
+    if (!name.starts_with(prefix)) continue;
+    const std::string_view rest = name.substr(prefix.size());
+    const std::string process{rest.substr(0, rest.find('-'))};
+    if (access(("/proc/" + process).c_str(), F_OK) != 0)
+      rmdir((parent + "/" + entry->d_name).c_str());
+  }
+}
+
+}  // namespace
+
+std::expected<Cgroup, std::string> Cgroup::make(const std::string& run_id) {
+  const std::string mounted = mount_point();
+  const std::string own = path_of("self");
+  if (mounted.empty() || own.empty()) {
+    return std::unexpected("control groups of version 2 are not mounted here");
+  }
+  const std::string parent = mounted + (own == "/" ? "" : own);
+  remove_stale(parent);
+  const std::string path =
+      parent + "/" + std::string{prefix} + std::to_string(getpid()) + "-" + run_id;
+  if (mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST)
+    return std::unexpected(last_error("mkdir " + path));
+  Cgroup cgroup{path};
+  if (access((path + "/cgroup.kill").c_str(), W_OK) != 0 ||
+      access((path + "/cgroup.procs").c_str(), W_OK) != 0) {
+    std::string why = last_error("access to " + path + "/cgroup.kill");
+    cgroup.remove();
+    return std::unexpected(std::move(why));
+  }
+  return cgroup;
+}
+
+std::optional<Cgroup> Cgroup::of_run(const std::string& path, const std::string& run_id) {
+  const std::string_view name = std::string_view{path}.substr(path.rfind('/') + 1);
+  const bool is_its = name.starts_with(prefix) && name.ends_with("-" + run_id);
+  if (!is_its || access((path + "/cgroup.kill").c_str(), W_OK) != 0) return std::nullopt;
+  return Cgroup{path};
+}
+
+/// systemd itself is in init.scope, below the group in which it has all others. The group of
+/// "a-b.slice" is a.slice/a-b.slice.
+Cgroup Cgroup::of_unit(std::string_view slice, const std::string& unit) {
+  const std::string first = path_of("1");
+  std::string path = mount_point() + first.substr(0, first.rfind('/')) + "/";
+  const std::string_view words = slice.substr(0, slice.rfind('.'));
+  for (std::size_t end = 0; !words.starts_with('-') && end < words.size();) {
+    end = std::min(words.find('-', end + 1), words.size());
+    path += std::string{words.substr(0, end)} + ".slice/";
+  }
+  return Cgroup{path + unit};
+}
+
+/// The C library does not know of this fork. In a process with more threads the child might wait
+/// for ever for a lock that another thread had.
+std::optional<pid_t> Cgroup::fork_into() const {
+  struct stat threads{};
+  constexpr nlink_t links_of_one = 3;  // a folder has two links, and one for each folder in it
+  if (stat("/proc/self/task", &threads) != 0 || threads.st_nlink != links_of_one) return {};
+  const Descriptor group{open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (!group.is_open()) return {};
+  clone_args how{};
+  how.flags = CLONE_INTO_CGROUP;
+  how.exit_signal = SIGCHLD;
+  how.cgroup = static_cast<__u64>(group.get());
+  const long child = syscall(SYS_clone3, &how, sizeof how);
+  if (child < 0) return {};
+  return static_cast<pid_t>(child);
+}
+
+/// Makes the group again if it was removed. Another process may do that if it does not see ours,
+/// and so takes the group for a stale one.
+bool Cgroup::enter() const {
+  mkdir(path_.c_str(), S_IRWXU);
+  return write_to(path_ + "/cgroup.procs", "0");
+}
+
+std::vector<pid_t> Cgroup::processes() const {
+  std::vector<pid_t> found;
+  std::istringstream ids{contents_of(path_ + "/cgroup.procs")};
+  for (pid_t id = 0; ids >> id;) {
+    if (id != 0) found.push_back(id);
+  }
+  return found;
+}
+
+void Cgroup::kill() const { static_cast<void>(write_to(path_ + "/cgroup.kill", "1")); }
+
+/// systemd may stand still between two steps of a start, and go on when another machine has the
+/// service. Up to version 254 it forks a process and moves it here, where it freezes. Later ones
+/// fork into the group, and would wait for a frozen process for ever, so that fork has to fail.
+bool Cgroup::freeze_and_kill() const {
+  static_cast<void>(write_to(path_ + "/pids.max", "0"));
+  static_cast<void>(write_to(path_ + "/cgroup.freeze", "1"));
+  const bool is_any = !is_empty();
+  if (is_any) kill();
+  return is_any;
+}
+
+void Cgroup::thaw() const {
+  static_cast<void>(write_to(path_ + "/pids.max", "max"));
+  static_cast<void>(write_to(path_ + "/cgroup.freeze", "0"));
+}
+
+void Cgroup::await_end(Duration limit) const {
+  const Descriptor events{open((path_ + "/cgroup.events").c_str(), O_RDONLY | O_CLOEXEC)};
+  std::array<char, 64> text{};  // the kernel reports changes since this was read
+  if (!events.is_open() || read(events.get(), text.data(), text.size()) <= 0) return;
+  if (std::string_view{text.data(), text.size()}.contains("populated 0")) return;
+  pollfd change{.fd = events.get(), .events = POLLPRI, .revents = 0};
+  poll(&change, 1, static_cast<int>(limit / std::chrono::milliseconds{1}));
+}
+
+/// A group that does not exist any more was empty when it was removed.
+bool Cgroup::is_empty() const {
+  const std::string events = path_ + "/cgroup.events";
+  const bool is_gone = access(events.c_str(), F_OK) != 0 && errno == ENOENT;
+  return is_gone || contents_of(events).find("populated 0") != std::string::npos;
+}
+
+void Cgroup::remove() const { rmdir(path_.c_str()); }
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/types.hpp"
+
+namespace duckduckgoose::os {
+
+/// A control group of our own, inside the one of this process. All processes in it can be killed
+/// with one call, and all that they start stay in it. Source: cgroups(7), version 2; kernel
+/// documentation, admin-guide/cgroup-v2, cgroup.kill (Linux 5.14).
+class Cgroup {
+ public:
+  /// Makes a group that is named after this process and its run, and removes those of dead
+  /// processes. Error: why there can be no group here.
+  [[nodiscard]] static std::expected<Cgroup, std::string> make(const std::string& run_id);
+
+  /// The group that an earlier run made at `path`. None: it does not exist any more, or belongs to
+  /// another run.
+  [[nodiscard]] static std::optional<Cgroup> of_run(const std::string& path,
+                                                    const std::string& run_id);
+
+  /// The group in which systemd starts this unit. It need not exist yet.
+  [[nodiscard]] static Cgroup of_unit(std::string_view slice, const std::string& unit);
+  [[nodiscard]] static Cgroup at(std::string path) { return Cgroup{std::move(path)}; }
+
+  [[nodiscard]] const std::string& path() const { return path_; }
+
+  /// As fork(2), but the child is in the group from its first moment. To move it there takes 10 ms
+  /// and more, because the kernel waits for all cores. None: this is not possible here, and there
+  /// is no child. Source: clone(2), CLONE_INTO_CGROUP (Linux 5.7).
+  [[nodiscard]] std::optional<pid_t> fork_into() const;
+  /// Moves the calling process into the group. False: the kernel refused.
+  [[nodiscard]] bool enter() const;
+  /// The processes in the group that this process can see.
+  [[nodiscard]] std::vector<pid_t> processes() const;
+  /// Sends SIGKILL to all processes in the group.
+  void kill() const;
+  /// No living process is in the group.
+  [[nodiscard]] bool is_empty() const;
+  /// Like kill(), and a process that another program puts into the group later can do nothing,
+  /// until thaw(). True: there was a process to kill.
+  [[nodiscard]] bool freeze_and_kill() const;
+  void thaw() const;
+  /// Returns when the last process has ended, a signal has come, or `limit` is over.
+  void await_end(Duration limit) const;
+  /// Removes the group if it is empty.
+  void remove() const;
+
+ private:
+  explicit Cgroup(std::string path) : path_{std::move(path)} {}
+
+  std::string path_;
+};
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,39 @@
+#include "os/process/change_hook.hpp"
+
+#include <sys/socket.h>
+
+#include <cerrno>
+
+#include "os/process/side_process.hpp"
+
+namespace duckduckgoose::os {
+
+std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook) {
+  const auto say = [&hook](const ProgramReport& report) {
+    if (report.exit_code == "late") {
+      hook.say("the on-change hook took too long and was killed");
+    } else if (!report.error.empty()) {
+      hook.say("the on-change hook cannot be run: " + report.error);
+    } else if (report.exit_code != "0") {
+      hook.say("the on-change hook failed: " + how_ended(std::stoi(report.exit_code)));
+    }
+  };
+  return start({.name = "ddg-on-change",
+                .run_id = hook.run_id,
+                .main_words = hook.main_words,
+                .limit = hook.limit,
+                .program =
+                    [&hook](const std::vector<std::string>& environment) {
+                      return Program{.words = by_shell(hook.command),
+                                     .environment = environment_with(environment)};
+                    },
+                .on_report = say});
+}
+
+bool tell_change(int line, const std::vector<std::string>& environment) {
+  const std::string packet = request_of({}, environment);
+  const ssize_t sent = send(line, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  return sent >= 0 || errno == EAGAIN;
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,255 @@
+#include "os/process/containment.hpp"
+
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <thread>
+#include <utility>
+
+#include "os/process/memory_holder.hpp"
+#include "os/process/pid_namespace.hpp"
+#include "os/shared_memory.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+/// How long killed processes get to disappear. Short, because a process that starts another one and
+/// ends must not be missed.
+constexpr std::chrono::microseconds delay{100};
+
+constexpr const char* mark_name = "DUCK_RUN_ID";
+
+static_assert(std::atomic<pid_t>::is_always_lock_free);
+
+bool is_first_process() { return getpid() == 1; }
+
+/// The number that stands for `run_id` where there is no room for text (FNV-1a).
+rlim_t number_of(std::string_view run_id) {
+  std::uint64_t number = 0xcbf29ce484222325U;
+  for (const char it : run_id) number = (number ^ static_cast<unsigned char>(it)) * 0x100000001b3U;
+  return number >> 1U;  // the highest number means "no limit"
+}
+
+/// Marks this process and its descendants. Many programs write over their environment, for example
+/// to show a title in `ps`, and only root may read that of other users. So the mark is also the
+/// limit of file locks, which Linux has not used since version 2.4.25.
+void mark_this_process(std::string_view run_id) {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_LOCKS, &limit) != 0) return;
+  limit.rlim_cur = number_of(run_id);
+  setrlimit(RLIMIT_LOCKS, &limit);  // it is not sure that this is permitted
+}
+
+}  // namespace
+
+/// To read the environment of a process takes for ever if the kernel holds its memory. So one that
+/// is older than the run is not asked.
+bool may_be_of_run(pid_t process, std::uint64_t began) {
+  const auto it = find_process(process);
+  return it && it->started >= began;
+}
+
+bool is_hidden(pid_t process) { return !find_process(process) && ::kill(process, 0) == 0; }
+
+bool is_of_run(pid_t process, const std::string& run_id) {
+  if (limit_of_locks(process) == number_of(run_id)) return true;
+  return has_in_environment(process, std::string{mark_name} + "=" + run_id);
+}
+
+Containment::Containment(Level level, std::string run_id)
+    : level_{level},
+      run_id_{std::move(run_id)},
+      chooser_{getpid()},
+      began_{find_process(chooser_).value_or(Process{}).started} {
+  for (const pid_t id : children_of(chooser_)) {
+    if (const auto child = find_process(id)) spared_.push_back(*child);
+  }
+  pthread_sigmask(SIG_SETMASK, nullptr, &mask_);
+}
+
+std::expected<Containment, std::string> Containment::choose(std::optional<Level> wanted,
+                                                            std::string run_id) {
+  Containment chosen{wanted.value_or(is_first_process() ? Level::pid1 : Level::sweep),
+                     std::move(run_id)};
+  chosen.shared_ = make_shared_memory<Shared>();
+  if (!chosen.shared_) return std::unexpected(last_error("mmap"));
+  if (wanted == Level::pid1 && !is_first_process()) {
+    return std::unexpected("this is not the first process here, but process " +
+                           std::to_string(getpid()));
+  }
+  if (wanted == Level::pidns) {
+    if (auto can = try_pid_namespace(); !can) return std::unexpected(std::move(can.error()));
+  }
+  if (!proc_shows_us()) {
+    return std::unexpected(
+        "/proc is not mounted, or is that of another PID namespace, so the processes cannot be "
+        "found: mount it");
+  }
+  if (wanted.value_or(Level::cgroup) == Level::cgroup) {
+    auto group = Cgroup::make(chosen.run_id_);
+    if (group) {
+      chosen.level_ = Level::cgroup;
+      chosen.cgroup_ = *std::move(group);
+    } else if (wanted) {
+      return std::unexpected(std::move(group.error()));
+    }
+  }
+  return chosen;
+}
+
+/// A process that is ending is still the parent of its children for a while, but adopts no more
+/// orphans. So it counts as dead.
+pid_t Containment::living_chooser() const {
+  if (getppid() != chooser_) return 0;
+  const auto chooser = find_process(chooser_);
+  return chooser && !chooser->is_ending ? chooser_ : 0;
+}
+
+std::expected<pid_t, std::string> Containment::start(const Program& program) const {
+  Program marked = program;
+  set_variable(marked.environment, mark_name, run_id_);
+  const pid_t starter = getpid();
+  const auto may_start = [this, starter] { return !forbids(starter); };
+  if (level_ == Level::pidns) {
+    // If the starter dies, its child must see when the kernel has killed all. The first process in
+    // the namespace is the last one to end, and the program may write over its environment.
+    const auto prepare = [&] {
+      mark_this_process(run_id_);
+      return may_start();
+    };
+    return start_in_pid_namespace(marked, mask_, prepare,
+                                  [this](pid_t first) { shared_->left_others = first; });
+  }
+  const auto in_group = cgroup_ ? cgroup_->fork_into() : std::nullopt;
+  const pid_t child = in_group ? *in_group : fork();
+  if (child < 0) return std::unexpected(last_error("fork"));
+  if (child > 0) {
+    setpgid(child, child);  // also set here, so that the group exists when this returns
+    return child;
+  }
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != starter || !may_start()) _exit(exit_code::not_executable);
+  if (cgroup_ && !in_group && !cgroup_->enter()) {
+    say(last_error("to enter the control group"));
+    _exit(exit_code::not_executable);
+  }
+  mark_this_process(run_id_);
+  become(marked, mask_);
+}
+
+void Containment::signal(pid_t program, int number) {
+  if (::kill(-program, number) != 0 || number == SIGKILL) ::kill(program, number);
+}
+
+bool Containment::has_group(pid_t program) { return ::kill(-program, 0) == 0; }
+
+std::optional<int> Containment::reap(pid_t program) {
+  int status = 0;
+  const pid_t ended = waitpid(program, &status, WNOHANG);
+  if (ended == 0) return std::nullopt;
+  return ended > 0 ? exit_code_of(status) : exit_code::signalled + SIGKILL;
+}
+
+bool Containment::has_others(const std::vector<pid_t>& known) const {
+  return std::ranges::any_of(children_of(getpid()), [&](pid_t child) {
+    if (std::ranges::find(known, child) != known.end() || is_spared(child)) return false;
+    return is_alive(child);
+  });
+}
+
+/// Forgets the program, because the kernel may use its id again.
+bool Containment::left_others(pid_t program) const {
+  return program != 0 && shared_->left_others.compare_exchange_strong(program, 0);
+}
+
+void Containment::forbid(pid_t starter) const { shared_->forbidden = starter; }
+
+void Containment::permit_all() const { shared_->forbidden = 0; }
+
+bool Containment::forbids(pid_t starter) const { return shared_->forbidden == starter; }
+
+bool Containment::is_spared(pid_t child) const {
+  const auto spared = std::ranges::find(spared_, child, &Process::id);
+  return spared != spared_.end() && is_still(*spared);
+}
+
+/// Kills by id without checking each process, so that among hundreds none gets time to do anything.
+/// This is safe because the kernel reuses the id of a child only after this process has reaped it.
+bool Containment::kill_own(pid_t except) const {
+  auto seen = try_children_of(getpid());
+  if (!seen) return true;  // nobody knows whether there are any
+  std::vector<pid_t> found = *std::move(seen);
+  std::erase_if(found, [&](pid_t it) { return it == except || holds_memory(it) || is_spared(it); });
+  for (const pid_t it : found) ::kill(it, SIGKILL);
+  return !found.empty();
+}
+
+bool Containment::kill(pid_t starter, pid_t except) const {
+  const bool is_in_group = cgroup_ && !cgroup_->is_empty();
+  if (is_in_group) cgroup_->kill();
+  const bool is_in_service = service_ && service_->freeze_and_kill();
+  if (starter == getpid()) return kill_own(except) || is_in_group || is_in_service;
+  const auto seen = starter != 0 ? try_children_of(starter) : try_all_processes();
+  if (!seen) return true;
+  bool is_any = is_in_group || is_in_service;
+  for (const pid_t it : *seen) {
+    if (it != except && kill_if_ours(it, starter)) is_any = true;
+  }
+  return is_any;
+}
+
+/// Holds the process by a descriptor before it checks it: with thousands of processes, an id could
+/// be reused in between. Dead children of `starter` do not count, because only `starter` can reap
+/// them.
+bool Containment::kill_if_ours(pid_t id, pid_t starter) const {
+  const Descriptor held = descriptor_of(id);
+  if ((!held.is_open() && errno == ESRCH) || is_spared(id)) return false;
+  if (starter != 0) {
+    const auto child = find_process(id);
+    if (!child || child->has_ended || child->parent != starter) return false;
+  } else if (is_hidden(id)) {
+    return true;  // look again
+  } else if (!may_be_of_run(id, began_) || !is_of_run(id, run_id_)) {
+    return false;
+  }
+  kill_process(held);
+  return true;
+}
+
+bool Containment::kill_all(pid_t starter, pid_t except, Duration limit) const {
+  using Clock = std::chrono::steady_clock;
+  const auto end = Clock::now() + limit;
+  // One look can miss a process. A newborn one may not be on the list of all processes yet, and one
+  // that just becomes another program has no environment for a moment. So this looks several times.
+  const int looks = starter == 0 ? 4 : 2;
+  for (int in_vain = 0; in_vain < looks;) {
+    in_vain = kill(starter, except) ? 0 : in_vain + 1;
+    while (starter == getpid() && waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
+    if (in_vain == 0 && Clock::now() >= end) return false;
+    if (in_vain < looks) std::this_thread::sleep_for(starter == 0 ? 10 * delay : delay);
+  }
+  return true;
+}
+
+/// If the chooser dies meanwhile, its processes get another parent, whose children must not be
+/// killed. So this begins again, and then finds them by their environment.
+bool Containment::kill_all_as_child(Duration limit) const {
+  const pid_t chooser = living_chooser();
+  if (chooser != 0) forbid(chooser);  // it may be about to fork
+  if (!kill_all(chooser, getpid(), limit)) return false;
+  const bool died_since = chooser != 0 && living_chooser() == 0;
+  return !died_since || kill_all_as_child(limit);
+}
+
+void Containment::end() const {
+  if (cgroup_) cgroup_->remove();
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,81 @@
+#include "os/process/inspector.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+#include <chrono>
+#include <string_view>
+
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+ProcessSample::State meaning_of(char state) {
+  using State = ProcessSample::State;
+  switch (state) {
+    case 'R':
+      return State::ready;
+    case 'D':
+      return State::blocked;
+    case 'T':
+    case 't':
+      return State::stopped;
+    default:
+      return State::asleep;
+  }
+}
+
+std::string_view words_for(char state) {
+  using State = ProcessSample::State;
+  switch (meaning_of(state)) {
+    case State::ready:
+      return "it ran, or waited for a core";
+    case State::asleep:
+      return "it slept";
+    case State::blocked:
+      return "it waited for a disk";
+    case State::stopped:
+      return "it was stopped";
+  }
+  return {};
+}
+
+}  // namespace
+
+ProcessInspector::ProcessInspector(pid_t process) : process_{process} {
+  if (!proc_shows_us() || clock_getcpuclockid(process, &cores_) != 0) return;
+  stat_ = Descriptor{open(proc_path(process, "stat").c_str(), O_RDONLY | O_CLOEXEC)};
+}
+
+std::optional<ProcessSample> ProcessInspector::sample() {
+  if (!stat_.is_open()) return std::nullopt;
+  std::array<char, 1024> text;  // NOLINT(*-member-init): pread() fills it
+  const ssize_t length = pread(stat_.get(), text.data(), text.size(), 0);
+  timespec on_core{};
+  if (length <= 0 || clock_gettime(cores_, &on_core) != 0) return std::nullopt;
+  const auto stat = read_stat({text.data(), static_cast<std::size_t>(length)});
+  if (!stat) return std::nullopt;
+  seen_ = {.state = stat->state,
+           .on_core = std::chrono::seconds{on_core.tv_sec} +
+                      std::chrono::floor<Duration>(std::chrono::nanoseconds{on_core.tv_nsec}),
+           .pages_read = stat->pages_read};
+  return ProcessSample{.state = meaning_of(seen_.state), .on_core = seen_.on_core};
+}
+
+std::string ProcessInspector::tell() const {
+  if (!stat_.is_open()) return "/proc does not show why";
+  // The kernel also writes "0" if the process runs, or if this user may not see the place.
+  const std::string place = contents_of(proc_path(process_, "wchan"));
+  std::string text{words_for(seen_.state)};
+  text += std::string{" (state "} + seen_.state;
+  if (!place.empty() && place != "0") text += ", in " + place;
+  text += "); since its last word it had a core for " +
+          std::to_string((seen_.on_core - marked_.on_core) / std::chrono::milliseconds{1}) +
+          " ms and read " + std::to_string(seen_.pages_read - marked_.pages_read) +
+          " pages of its memory from a disk";
+  return text;
+}
+
+}  // namespace duckduckgoose::os

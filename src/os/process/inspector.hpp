@@ -1,0 +1,45 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <ctime>
+#include <optional>
+#include <string>
+
+#include "base/process_sample.hpp"
+#include "os/descriptor.hpp"
+
+namespace duckduckgoose::os {
+
+/// Looks at another process again and again, to see whether that process could have answered. Never
+/// blocks. Source: proc(5), /proc/PID/stat; clock_getcpuclockid(3).
+class ProcessInspector {
+ public:
+  explicit ProcessInspector(pid_t process);
+
+  /// Looks at the process. None: it is gone, or /proc does not show it.
+  [[nodiscard]] std::optional<ProcessSample> sample();
+
+  /// tell() counts from the last look before this call.
+  void mark() { marked_ = seen_; }
+
+  /// Describes the last look: "it was stopped (state T, in do_signal_stop); since its last word it
+  /// had a core for 0 ms and read 0 pages from a disk".
+  [[nodiscard]] std::string tell() const;
+
+ private:
+  struct Seen {
+    char state = '?';  ///< The letter of proc(5).
+    Duration on_core{0};
+    std::uint64_t pages_read = 0;  ///< Major page faults.
+  };
+
+  pid_t process_;
+  Descriptor stat_;
+  clockid_t cores_{};
+  Seen seen_;
+  Seen marked_;
+};
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <ctime>
+#include <optional>
+
+#include "base/types.hpp"
+
+namespace duckduckgoose::os {
+
+/// Makes the kernel kill this process at a given time, even if it is stopped then (SIGSTOP,
+/// debuggers). Does not work for the first process of a PID namespace. Source: timer_create(2).
+class KillTimer {
+ public:
+  KillTimer();
+  ~KillTimer();
+  KillTimer(const KillTimer&) = delete;
+  KillTimer& operator=(const KillTimer&) = delete;
+
+  /// Sets the time. The earlier one does not count any more. None: it kills nobody.
+  void set(std::optional<Instant> at);
+
+ private:
+  std::optional<timer_t> timer_;  ///< None: the kernel gave no timer.
+  std::optional<Instant> at_;
+};
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,237 @@
+#include "os/process/orphan_reaper.hpp"
+
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <sstream>
+#include <thread>
+#include <utility>
+
+#include "os/thread.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+/// How long to wait between two looks at all processes.
+constexpr std::chrono::milliseconds backoff_min{1};
+constexpr std::chrono::milliseconds backoff_max{100};
+
+/// How long the processes of a dead runner live on if its keeper is stopped. If the node loses the
+/// goose as well, another machine gets the name after two promises.
+constexpr Duration keeper_poll_interval = std::chrono::milliseconds{100};
+
+/// One look may miss a process that is newborn or just becomes another program. So this many looks
+/// in a row must find nothing.
+constexpr int looks_in_vain = 4;
+
+std::string this_world() {
+  std::string boot = contents_of("/proc/sys/kernel/random/boot_id");
+  std::erase(boot, '\n');
+  std::array<char, 64> name{};
+  const ssize_t bytes = readlink("/proc/self/ns/pid", name.data(), name.size());
+  return boot + "/" +
+         std::string(name.data(), static_cast<std::size_t>(std::max<ssize_t>(bytes, 0)));
+}
+
+std::string to_text(const Process& process) {
+  return std::to_string(process.id) + " " + std::to_string(process.started);
+}
+
+std::optional<Process> parse_process(const std::string& text) {
+  Process process;
+  std::istringstream fields{text};
+  if (fields >> process.id >> process.started) return process;
+  return std::nullopt;
+}
+
+/// This process, its parent, and so on up to the first process.
+std::vector<pid_t> own_line() {
+  std::vector<pid_t> line;
+  for (auto it = find_process(getpid()); it; it = find_process(it->parent)) {
+    line.push_back(it->id);
+    if (it->parent == 0) break;
+  }
+  return line;
+}
+
+std::string name_of(pid_t process) {
+  std::string name = contents_of(proc_path(process, "comm"));
+  std::erase(name, '\n');
+  return name + " (" + std::to_string(process) + ")";
+}
+
+/// A process that is ending counts as dead: it may have given up its data directory already.
+bool lives(const Process& process) {
+  const auto now = find_process(process.id);
+  return now && now->started == process.started && !now->is_ending;
+}
+
+void await_keeper(const RunMarker& note, Duration timeout) {
+  const Descriptor held = descriptor_of(note.keeper.id);
+  if (!held.is_open() || !lives(note.keeper)) return;
+  pollfd death{.fd = held.get(), .events = POLLIN, .revents = 0};
+  const auto ms = (note.teller ? keeper_poll_interval : timeout) / std::chrono::milliseconds{1};
+  while (poll(&death, 1, static_cast<int>(ms)) == 0) {
+    if (!note.teller) return kill_process(held);
+    // It may still run its last hook. If it is stopped, nobody but this process kills the rest.
+    const auto now = read_stat(contents_of(proc_path(note.keeper.id, "stat")));
+    if (!now || now->state == 'T') return;
+  }
+}
+
+/// The name of a control group of ours ends with the id of its run. A process may be there although
+/// it has lost both marks, as under `su`.
+bool is_in_group_of(pid_t process, const std::string& run_id) {
+  if (!contents_of(proc_path(process, "cgroup")).contains("-" + run_id)) return false;
+  const auto now = find_process(process);  // a zombie stays in its group
+  return now && !now->has_ended;
+}
+
+/// True if the one who has told of the run might kill this process itself.
+bool may_be_killed(pid_t process, const RunMarker& note) {
+  struct stat its{};
+  const std::string folder = "/proc/" + std::to_string(process);
+  return note.teller.value_or(0) == 0 ||
+         (stat(folder.c_str(), &its) == 0 && its.st_uid == *note.teller);
+}
+
+}  // namespace
+
+RunMarker marker_of_this_run(const Containment& containment) {
+  return {.run_id = containment.run_id(),
+          .world = this_world(),
+          .node = find_process(getpid()).value_or(Process{}),
+          .keeper = find_process(containment.living_chooser()).value_or(Process{}),
+          .cgroup = containment.cgroup_path()};
+}
+
+std::string to_text(const RunMarker& note) {
+  return "run_id " + note.run_id + "\nworld " + note.world + "\nnode " + to_text(note.node) +
+         "\nkeeper " + to_text(note.keeper) + "\ncgroup " + note.cgroup + "\n";
+}
+
+namespace {
+
+std::optional<RunMarker> parse_note(std::string_view text) {
+  std::map<std::string, std::string> values;
+  std::istringstream lines{std::string{text}};
+  for (std::string line; std::getline(lines, line);) {
+    const std::size_t space = std::min(line.find(' '), line.size());
+    values[line.substr(0, space)] = line.substr(std::min(space + 1, line.size()));
+  }
+  const auto node = parse_process(values["node"]);
+  const auto keeper = parse_process(values["keeper"]);
+  const std::string& run_id = values["run_id"];
+  if (run_id.empty() || !node || !keeper) return std::nullopt;
+  return RunMarker{.run_id = run_id,
+                   .world = values["world"],
+                   .node = *node,
+                   .keeper = *keeper,
+                   .cgroup = values["cgroup"]};
+}
+
+}  // namespace
+
+std::optional<RunMarker> marker_of_earlier_run(std::string_view text) {
+  auto note = parse_note(text);
+  if (note && (note->world != this_world() || lives(note->node))) note.reset();
+  return note;
+}
+
+std::string last_run_in(std::string_view text) {
+  const auto note = parse_note(text);
+  if (!note || (note->world == this_world() && lives(note->node))) return {};
+  const auto boot_of = [](const std::string& world) { return world.substr(0, world.find('/')); };
+  return boot_of(note->world) == boot_of(this_world()) ? note->run_id : "";
+}
+
+struct OrphanReaper::Progress {
+  std::mutex mutex;
+  std::vector<std::string> killed;
+  bool is_done = false;
+
+  void run(const RunMarker& note, Duration keeper_timeout) {
+    await_keeper(note, keeper_timeout);
+    const std::vector<pid_t> spared = own_line();
+    const auto group = Cgroup::of_run(note.cgroup, note.run_id);
+    auto backoff = backoff_min;
+    for (int in_vain = 0; in_vain < looks_in_vain;) {
+      const bool found = kill_all(note, spared, group);
+      in_vain = found ? 0 : in_vain + 1;
+      std::this_thread::sleep_for(backoff);
+      backoff = found ? std::min(2 * backoff, backoff_max) : backoff_min;
+    }
+    if (group) group->remove();
+    const std::scoped_lock lock{mutex};
+    is_done = true;
+  }
+
+  /// Kills all processes of the run that one look finds. False: it found none.
+  bool kill_all(const RunMarker& note, const std::vector<pid_t>& spared,
+                const std::optional<Cgroup>& group) {
+    const bool is_in_group = group && !group->is_empty();
+    if (is_in_group) {
+      for (const pid_t id : group->processes()) note_killed(id);
+      group->kill();
+    }
+    bool found = is_in_group;
+    const auto seen = try_all_processes();
+    if (!seen) return true;  // nobody knows whether there are any
+    for (const pid_t id : *seen) {
+      if (std::ranges::find(spared, id) != spared.end()) continue;
+      const Descriptor held = descriptor_of(id);
+      found = found || is_hidden(id);
+      if (!held.is_open() || !may_be_of_run(id, note.keeper.started)) continue;
+      if (!is_of_run(id, note.run_id) && !is_in_group_of(id, note.run_id)) continue;
+      found = true;
+      note_killed(id);
+      if (may_be_killed(id, note)) kill_process(held);
+    }
+    return found;
+  }
+
+  /// A process that may not be killed may start others for days, and the loop of the node reads
+  /// this list again and again.
+  void note_killed(pid_t id) {
+    constexpr std::size_t named_max = 20;
+    std::string name = name_of(id);
+    const std::scoped_lock lock{mutex};
+    const auto is_noted = [&] { return std::ranges::find(killed, name) != killed.end(); };
+    if (!is_noted() && killed.size() >= named_max) name = "others";
+    if (!is_noted()) killed.push_back(std::move(name));
+  }
+};
+
+OrphanReaper::OrphanReaper(const RunMarker& note) : OrphanReaper{note, timeout} {}
+
+OrphanReaper::OrphanReaper(const RunMarker& note, Duration keeper_timeout)
+    : progress_{std::make_shared<Progress>()} {
+  const auto work = [progress = progress_, note, keeper_timeout] {
+    progress->run(note, keeper_timeout);
+  };
+  if (start_thread(work)) return;
+  // At its start a node has nothing else to do. Later it must not wait, so it gives up.
+  if (note.teller) {
+    progress_->is_done = true;
+  } else {
+    work();
+  }
+}
+
+std::optional<std::vector<std::string>> OrphanReaper::killed() const {
+  const std::scoped_lock lock{progress_->mutex};
+  return progress_->is_done ? std::optional{progress_->killed} : std::nullopt;
+}
+
+std::vector<std::string> OrphanReaper::found() const {
+  const std::scoped_lock lock{progress_->mutex};
+  return progress_->killed;
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "os/process/containment.hpp"
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::os {
+
+/// A node keeps this on its disk. If node and keeper are killed in the same instant, the next run
+/// finds the processes that they left behind.
+struct RunMarker {
+  std::string run_id;  ///< The DUCK_RUN_ID of all processes that the node starts.
+  /// Names the boot of the machine and the PID namespace, because process ids mean something only
+  /// there.
+  std::string world;
+  Process node;
+  Process keeper;      ///< Without an id if it was dead when the note was written.
+  std::string cgroup;  ///< The path of its control group. Empty: it had none, or nobody knows it.
+  /// Set if another program has told of this run, and any user may start that program. Then only
+  /// processes of this user are killed, or of all users if it is root, and the keeper is not.
+  std::optional<uid_t> teller{};
+};
+
+/// The note of the calling process. It is a node, and its parent is the keeper.
+[[nodiscard]] RunMarker marker_of_this_run(const Containment& containment);
+
+/// One line for each value: "run_id 9f3c1a7be204d856".
+[[nodiscard]] std::string to_text(const RunMarker& note);
+
+/// Reads the note of an earlier run. None: there is nothing to clean up. Either the note is
+/// incomplete, or the machine or container has restarted since, so no process of that run lives. Or
+/// the node of the note still runs: then this data directory is a copy, and the processes belong to
+/// that node.
+[[nodiscard]] std::optional<RunMarker> marker_of_earlier_run(std::string_view text);
+
+/// The run_id of a note, if its node is dead and the machine has not restarted since, although its
+/// container may have. Empty: otherwise. Then the note may come from another machine with the same
+/// name.
+[[nodiscard]] std::string last_run_in(std::string_view text);
+
+/// Kills the processes that an earlier run has left behind. A thread does it, because reading /proc
+/// of another process may block for long.
+///
+/// The keeper of that run may still be killing them itself. So it first gets `timeout` to end, and
+/// is killed if it has not. Of all other processes, only those with the DUCK_RUN_ID of that run or
+/// in its control group are killed, and never this process or one of its ancestors. Processes that
+/// may not be killed are waited for.
+class OrphanReaper {
+ public:
+  static constexpr Duration timeout = std::chrono::seconds{10};
+
+  explicit OrphanReaper(const RunMarker& note);
+  OrphanReaper(const RunMarker& note, Duration keeper_timeout);
+
+  /// The killed processes: "worker (4711)". With very many, the last entry is "others". None: some
+  /// of them still live.
+  [[nodiscard]] std::optional<std::vector<std::string>> killed() const;
+  /// The processes that were found so far, dead or not.
+  [[nodiscard]] std::vector<std::string> found() const;
+
+ private:
+  struct Progress;
+  std::shared_ptr<Progress> progress_;  ///< Shared with the thread, which may outlive this object.
+};
+
+}  // namespace duckduckgoose::os

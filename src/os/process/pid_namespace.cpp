@@ -1,0 +1,136 @@
+#include "os/process/pid_namespace.hpp"
+
+#include <poll.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <optional>
+#include <string>
+
+#include "os/descriptor.hpp"
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+/// Inside a new user namespace each user is "nobody" without this. The process keeps its user and
+/// group.
+bool stay_who_we_are(uid_t user, gid_t group) {
+  const std::string users = std::to_string(user) + " " + std::to_string(user) + " 1";
+  const std::string groups = std::to_string(group) + " " + std::to_string(group) + " 1";
+  return write_to("/proc/self/setgroups", "deny") && write_to("/proc/self/uid_map", users) &&
+         write_to("/proc/self/gid_map", groups);
+}
+
+/// Mounts a /proc that shows the processes of the new namespace. Processes outside do not see this
+/// mount.
+bool mount_proc() {
+  return mount("none", "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 &&
+         mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) == 0;
+}
+
+/// As fork(), but the child is in new namespaces. `is_ready`, in the child: they are complete.
+/// `outer_id`, in the child: the id that the parent sees.
+struct Forked {
+  pid_t id = -1;
+  pid_t outer_id = 0;
+  bool is_ready = false;
+};
+Forked fork_into_namespace() {
+  const bool may_already = geteuid() == 0;
+  const uid_t user = geteuid();
+  const gid_t group = getegid();
+  const unsigned long flags = static_cast<unsigned long>(CLONE_NEWPID) | CLONE_NEWNS |
+                              (may_already ? 0U : static_cast<unsigned long>(CLONE_NEWUSER));
+  Forked forked;
+  forked.id = static_cast<pid_t>(syscall(SYS_clone, flags | SIGCHLD, nullptr, nullptr, nullptr, 0));
+  if (forked.id != 0) return forked;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  forked.outer_id = own_id_in_proc();  // before there is another /proc
+  forked.is_ready = (may_already || stay_who_we_are(user, group)) && mount_proc();
+  return forked;
+}
+
+/// The loop of the first process in the namespace. It passes signals on, reaps dead processes, and
+/// ends with the program.
+[[noreturn]] void be_first(pid_t program, KillMode kill_mode, const sigset_t& awaited,
+                           const std::function<void()>& left_others) {
+  close_range(STDERR_FILENO + 1, ~0U, 0);  // open pipes here would never end for their readers
+  prctl(PR_SET_NAME, "ddg-init");
+  const bool ends_group = kill_mode == KillMode::group;
+  bool is_told_to_end = false;
+  std::optional<int> exit_code;
+  // When this process ends, the kernel kills all others. If they were told to end, they get the
+  // time for it that the program itself may not have needed.
+  while (!exit_code || (is_told_to_end && ends_group && kill(-program, 0) == 0)) {
+    siginfo_t from{};
+    const int signal = sigwaitinfo(&awaited, &from);
+    if (signal < 0) continue;
+    if (signal != SIGCHLD) {
+      const bool is_of_keeper = from.si_pid == 0;  // from outside the namespace
+      is_told_to_end = is_told_to_end || (signal == SIGTERM && is_of_keeper);
+      kill(signal == SIGTERM && ends_group ? -program : program, signal);
+      continue;
+    }
+    int status = 0;
+    for (pid_t dead = 0; (dead = waitpid(-1, &status, WNOHANG)) > 0;) {
+      if (dead == program) exit_code = exit_code_of(status);
+    }
+  }
+  const bool has_others = std::ranges::any_of(children_of(getpid()), is_alive);
+  if (has_others && !is_told_to_end) left_others();
+  _exit(*exit_code);
+}
+
+}  // namespace
+
+std::expected<void, std::string> try_pid_namespace() {
+  const Forked forked = fork_into_namespace();
+  if (forked.id == 0) _exit(forked.is_ready ? EXIT_SUCCESS : errno);
+  if (forked.id < 0) return std::unexpected(last_error("clone with CLONE_NEWPID"));
+  int status = 0;
+  while (waitpid(forked.id, &status, 0) < 0 && errno == EINTR) {
+  }
+  if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SUCCESS) return {};
+  errno = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
+  return std::unexpected(last_error("to mount /proc in a PID namespace"));
+}
+
+std::expected<pid_t, std::string> start_in_pid_namespace(
+    const Program& program, const sigset_t& mask, const std::function<bool()>& may_start,
+    const std::function<void(pid_t)>& left_others) {
+  const Descriptor starter{static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0))};
+  if (!starter.is_open()) return std::unexpected(last_error("pidfd_open"));
+  sigset_t awaited;
+  sigemptyset(&awaited);
+  sigaddset(&awaited, SIGCHLD);
+  for (const int signal : passed_on) sigaddset(&awaited, signal);
+  const Forked forked = fork_into_namespace();
+  if (forked.id < 0) return std::unexpected(last_error("clone with CLONE_NEWPID"));
+  if (forked.id > 0) {
+    setpgid(forked.id, forked.id);  // Ctrl-C is not for this process
+    return forked.id;
+  }
+
+  setpgid(0, 0);
+  std::signal(SIGCHLD, SIG_DFL);
+  pthread_sigmask(SIG_SETMASK, &awaited, nullptr);
+  // The starter may have died before PR_SET_PDEATHSIG was set.
+  pollfd death{.fd = starter.get(), .events = POLLIN, .revents = 0};
+  const bool is_orphan = poll(&death, 1, 0) != 0;
+  if (!forked.is_ready || is_orphan || !may_start()) _exit(exit_code::not_executable);
+  const pid_t inner = fork();
+  if (inner == 0) become(program, mask);
+  if (inner < 0) _exit(exit_code::not_executable);
+  setpgid(inner, inner);
+  be_first(inner, program.kill_mode, awaited, [&] { left_others(forked.outer_id); });
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,212 @@
+#include "os/process/processes.hpp"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <sstream>
+
+namespace duckduckgoose::os {
+namespace {
+
+/// The fields of /proc/PID/stat, counted from the state. That is the first field after the name.
+constexpr std::size_t parent_field = 1;
+constexpr std::size_t flags_field = 6;
+constexpr std::size_t major_faults_field = 9;
+constexpr std::size_t threads_field = 17;
+constexpr std::size_t started_field = 19;
+
+template <class T>
+std::optional<T> number_in(std::string_view text) {
+  T value{};
+  const auto end = text.data() + text.size();
+  const auto [last, error] = std::from_chars(text.data(), end, value);
+  if (error != std::errc{} || last != end || text.empty()) return std::nullopt;
+  return value;
+}
+
+/// The entries of a folder whose names are numbers. None: it cannot be read.
+std::optional<std::vector<pid_t>> numbers_in(const std::string& path) {
+  std::vector<pid_t> found;
+  const std::unique_ptr<DIR, int (*)(DIR*)> folder{opendir(path.c_str()), closedir};
+  if (!folder) return std::nullopt;
+  while (const dirent* const entry = readdir(folder.get())) {  // NOLINT(concurrency-mt-unsafe)
+    if (const auto number = number_in<pid_t>(std::string_view{entry->d_name})) {
+      found.push_back(*number);
+    }
+  }
+  return found;
+}
+
+/// All that can be read from the file now.
+std::string rest_of(const Descriptor& file) {
+  std::string text;
+  std::array<char, 4096> part;  // NOLINT(*-member-init): read() fills it
+  while (file.is_open()) {
+    const ssize_t got = read(file.get(), part.data(), part.size());
+    if (got <= 0) break;
+    text.append(part.data(), static_cast<std::size_t>(got));
+  }
+  return text;
+}
+
+/// The kernel's own list of children, in one read. None: this kernel has no such list, or the
+/// system has no more files.
+std::optional<std::vector<pid_t>> listed_children(pid_t parent) {
+  const std::string path = proc_path(parent, "task/" + std::to_string(parent) + "/children");
+  const Descriptor list{open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (!list.is_open()) return std::nullopt;
+  std::vector<pid_t> found;
+  std::istringstream ids{rest_of(list)};
+  for (pid_t id = 0; ids >> id;) found.push_back(id);
+  return found;
+}
+
+}  // namespace
+
+std::string proc_path(pid_t process, std::string_view name) {
+  std::string path = "/proc/" + std::to_string(process) + "/";
+  return path.append(name);
+}
+
+std::string contents_of(const std::string& path) {
+  return rest_of(Descriptor{open(path.c_str(), O_RDONLY | O_CLOEXEC)});
+}
+
+bool write_to(const std::string& path, std::string_view text) {
+  const Descriptor file{open(path.c_str(), O_WRONLY | O_CLOEXEC)};
+  return file.is_open() &&
+         write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
+}
+
+/// Reads the fields after the last ')', because the name in parentheses may have any characters,
+/// also blanks and parentheses.
+std::optional<Stat> read_stat(std::string_view text) {
+  const std::size_t name_end = text.rfind(')');
+  if (name_end == std::string_view::npos) return std::nullopt;
+  std::array<std::string_view, started_field + 1> fields;
+  std::string_view rest = text.substr(name_end + 1);
+  for (std::string_view& field : fields) {
+    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+    field = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(field.size());
+  }
+  const auto parent = number_in<pid_t>(fields[parent_field]);
+  const auto flags = number_in<std::uint32_t>(fields[flags_field]);
+  const auto pages_read = number_in<std::uint64_t>(fields[major_faults_field]);
+  const auto threads = number_in<unsigned>(fields[threads_field]);
+  const auto started = number_in<std::uint64_t>(fields[started_field]);
+  const bool has_all = parent && flags && pages_read && threads && started;
+  if (fields[0].size() != 1 || !has_all) return std::nullopt;
+  return Stat{.state = fields[0].front(),
+              .parent = *parent,
+              .flags = *flags,
+              .pages_read = *pages_read,
+              .threads = *threads,
+              .started = *started};
+}
+
+pid_t own_id_in_proc() {
+  std::array<char, 16> self{};
+  const ssize_t length = readlink("/proc/self", self.data(), self.size());
+  if (length <= 0) return 0;
+  return number_in<pid_t>({self.data(), static_cast<std::size_t>(length)}).value_or(0);
+}
+
+bool proc_shows_us() { return own_id_in_proc() == getpid(); }
+
+std::optional<Process> find_process(pid_t id) {
+  const auto stat = read_stat(contents_of(proc_path(id, "stat")));
+  if (!stat) return std::nullopt;
+  // A process lives as long as one of its threads does, even if its first thread has ended.
+  const bool has_ended = (stat->state == 'Z' || stat->state == 'X') && stat->threads <= 1;
+  constexpr std::uint32_t exiting = 4;  // PF_EXITING
+  return Process{.id = id,
+                 .parent = stat->parent,
+                 .started = stat->started,
+                 .is_ending = (stat->flags & exiting) != 0,
+                 .has_ended = has_ended};
+}
+
+bool is_alive(pid_t id) {
+  const auto process = find_process(id);
+  return process && !process->is_ending && !process->has_ended;
+}
+
+std::optional<std::vector<pid_t>> try_all_processes() { return numbers_in("/proc"); }
+std::vector<pid_t> all_processes() { return try_all_processes().value_or(std::vector<pid_t>{}); }
+
+std::vector<pid_t> children_of(pid_t parent) {
+  return try_children_of(parent).value_or(std::vector<pid_t>{});
+}
+
+/// If the kernel has no list of children, this asks each process for its parent.
+std::optional<std::vector<pid_t>> try_children_of(pid_t parent) {
+  if (auto ids = listed_children(parent)) return ids;
+  auto found = try_all_processes();
+  if (!found) return std::nullopt;
+  std::erase_if(*found, [parent](pid_t id) {
+    const auto it = find_process(id);
+    return !it || it->parent != parent;
+  });
+  return found;
+}
+
+/// If the first thread has ended, its /proc entry has no environment any more. The other threads
+/// still show it.
+bool has_in_environment(pid_t process, std::string_view entry) {
+  std::string variables = contents_of(proc_path(process, "environ"));
+  if (variables.empty()) {
+    const auto threads = numbers_in(proc_path(process, "task")).value_or(std::vector<pid_t>{});
+    for (const pid_t thread : threads) {
+      variables += contents_of(proc_path(process, "task/" + std::to_string(thread) + "/environ"));
+    }
+  }
+  variables.insert(variables.begin(), '\0');
+  std::string wanted{'\0'};
+  wanted.append(entry).push_back('\0');
+  return variables.find(wanted) != std::string::npos;
+}
+
+std::optional<std::uint64_t> limit_of_locks(pid_t process) {
+  constexpr std::string_view name = "Max file locks";
+  const std::string limits = contents_of(proc_path(process, "limits"));
+  const std::size_t line = limits.find(name);
+  if (line == std::string::npos) return std::nullopt;
+  std::istringstream soft{limits.substr(line + name.size())};
+  std::uint64_t limit = 0;
+  if (!(soft >> limit)) return std::nullopt;  // "unlimited"
+  const auto now = find_process(process);     // a zombie still has its limits
+  return now && !now->has_ended ? std::optional{limit} : std::nullopt;
+}
+
+bool is_still(const Process& process) {
+  const auto now = find_process(process.id);
+  return now && now->started == process.started;
+}
+
+Descriptor descriptor_of(pid_t process) {
+  return Descriptor{static_cast<int>(syscall(SYS_pidfd_open, process, 0))};
+}
+
+bool has_ended(const Descriptor& process) {
+  pollfd end{.fd = process.get(), .events = POLLIN, .revents = 0};
+  return poll(&end, 1, 0) == 1;
+}
+
+void kill_process(const Descriptor& process) {
+  syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0);
+}
+
+void adopt_orphans() { prctl(PR_SET_CHILD_SUBREAPER, 1); }
+
+}  // namespace duckduckgoose::os

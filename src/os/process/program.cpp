@@ -1,0 +1,315 @@
+#include "os/process/program.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <climits>
+#include <cstdlib>
+#include <filesystem>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+#include <tuple>
+
+#include "os/descriptor.hpp"
+#include "os/process/command_line.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+std::string_view name_in(std::string_view entry) { return entry.substr(0, entry.find('=')); }
+
+/// True if only this program may see the variable: its secrets, and its channels to the service
+/// manager. Other programs do get CREDENTIALS_DIRECTORY, because systemd puts the credentials for
+/// all programs of a unit there.
+bool is_ours_alone(std::string_view name) {
+  constexpr std::array<std::string_view, 6> channels{"NOTIFY_SOCKET", "WATCHDOG_USEC",
+                                                     "WATCHDOG_PID",  "LISTEN_FDS",
+                                                     "LISTEN_PID",    "LISTEN_FDNAMES"};
+  return name.starts_with("DUCK_SECRET") || std::ranges::find(channels, name) != channels.end();
+}
+
+bool is_folder(const std::string& path) {
+  struct stat here{};
+  return stat(path.c_str(), &here) == 0 && S_ISDIR(here.st_mode);
+}
+
+/// The paths where execvpe(3) looks for the program.
+std::vector<std::string> candidates(const std::string& word) {
+  if (word.find('/') != std::string::npos) return {word};
+  const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
+  std::string_view rest{path != nullptr ? path : "/bin:/usr/bin"};
+  std::vector<std::string> found;
+  for (;;) {
+    const std::size_t end = std::min(rest.find(':'), rest.size());
+    const std::string folder{rest.substr(0, end)};
+    found.push_back((folder.empty() ? "." : folder) + "/" + word);
+    if (end == rest.size()) return found;
+    rest.remove_prefix(end + 1);
+  }
+}
+
+/// The file that a shell runs for `word`. Empty: there is none that can be run.
+std::string executable(const std::string& word) {
+  const std::vector<std::string> paths = candidates(word);
+  const auto found = std::ranges::find_if(
+      paths, [](const std::string& it) { return !is_folder(it) && access(it.c_str(), X_OK) == 0; });
+  return found == paths.end() ? std::string{} : *found;
+}
+
+/// Why the kernel cannot run a script, although it is there and executable. Empty: it can, or this
+/// is no script. Source: execve(2), "Interpreter scripts".
+std::string flaw_in_script(const std::string& path) {
+  constexpr std::string_view blanks = " \t";
+  constexpr std::size_t line_max = 256;  // the kernel reads no more
+  std::array<char, line_max> bytes{};
+  const Descriptor file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+  const ssize_t size = file.is_open() ? read(file.get(), bytes.data(), bytes.size()) : 0;
+  std::string_view line{bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
+  if (!line.starts_with("#!")) return {};
+  line = line.substr(2, line.find('\n') - 2);
+  line.remove_prefix(std::min(line.find_first_not_of(blanks), line.size()));
+  const std::string interpreter{line.substr(0, line.find_first_of(blanks))};
+  const bool is_there = access(interpreter.c_str(), F_OK) == 0;
+  if (line.ends_with('\r') && (!is_there || interpreter.ends_with("/env"))) {
+    return "has line ends of Windows, so its interpreter is not found; type: sed -i 's/\\r$//' " +
+           path;
+  }
+  return is_there ? "" : "needs the interpreter \"" + interpreter + "\", which is not there";
+}
+
+std::string message_of(const std::string& word, const std::string& flaw) {
+  std::string message = "\"" + word;
+  return message.append("\" ").append(flaw);
+}
+
+/// True if a shell takes the word after this one for a program as well: `exec`, `A=b`.
+bool comes_before_program(std::string_view word) {
+  constexpr std::array<std::string_view, 10> words{"exec", "!",    "{",     "if",    "then",
+                                                   "else", "elif", "while", "until", "do"};
+  return std::ranges::find(words, word) != words.end() || word.contains('=');
+}
+
+/// The programs that a shell runs for `text`, as far as that can be seen without a shell.
+std::vector<std::string> programs_in(const std::string& text) {
+  std::vector<std::string> found;
+  std::string word;
+  bool is_due = true;  // the next word is a program
+  for (const char it : text + "\n") {
+    const bool is_separator = std::string_view{"\n;&|()`"}.contains(it);
+    if (!is_separator && it != ' ' && it != '\t') {
+      if (it != '"' && it != '\'') word.push_back(it);
+      continue;
+    }
+    if (is_due && !word.empty() && !comes_before_program(word)) {
+      found.push_back(word);
+      is_due = false;
+    }
+    word.clear();
+    is_due = is_due || is_separator;
+  }
+  return found;
+}
+
+/// The beginning of `text` if that is the path of a program with blanks in it, and no shell would
+/// find a program before the first blank. Otherwise empty.
+std::string split_path_in(const std::string& text) {
+  std::size_t end = text.find(' ');
+  if (!text.starts_with('/') || !executable(text.substr(0, end)).empty()) return {};
+  while (end != std::string::npos && end < PATH_MAX) {
+    end = text.find(' ', end + 1);
+    if (std::string path = executable(text.substr(0, end)); !path.empty()) return path;
+  }
+  return {};
+}
+
+/// Says why a shell will not run a script, because the shell itself only says "not found".
+void explain(const std::string& text) {
+  if (text.contains('\r')) {
+    say("a shell command has line ends of Windows, which the shell takes as parts of its words");
+  }
+  if (const std::string path = split_path_in(text); !path.empty()) {
+    say(message_of(path,
+                   "has a blank, where the shell splits it. Quotes around a whole setting are "
+                   "taken away, so write: exec \"" +
+                       path + "\"" + text.substr(path.size())));
+  }
+  for (const std::string& word : programs_in(text)) {
+    const std::string path = executable(word);
+    const std::string flaw = path.empty() ? path : flaw_in_script(path);
+    if (!flaw.empty()) say(message_of(path, flaw));
+  }
+}
+
+/// Resets the signals that this program handles or ignores. Otherwise the new program would ignore
+/// them too.
+void restore_signals(const sigset_t& mask) {
+  for (const int it : {SIGPIPE, SIGXFSZ, SIGCHLD, SIGTSTP, SIGTTOU}) std::signal(it, SIG_DFL);
+  pthread_sigmask(SIG_SETMASK, &mask, nullptr);
+}
+
+}  // namespace
+
+std::string last_error(const std::string& call) {
+  return call + " failed: " + std::generic_category().message(errno);
+}
+
+void say(const std::string& message) {
+  const std::string line = "duckduckgoose: " + message + "\n";
+  std::ignore = write(STDERR_FILENO, line.data(), line.size());
+}
+
+int exit_code_of(int status) {
+  return WIFEXITED(status) ? WEXITSTATUS(status) : exit_code::signalled + WTERMSIG(status);
+}
+
+std::string how_ended(int exit_code) {
+  return exit_code > exit_code::signalled
+             ? "signal " + std::to_string(exit_code - exit_code::signalled)
+             : "exit code " + std::to_string(exit_code);
+}
+
+std::vector<std::string> by_shell(const std::string& text) { return {"/bin/sh", "-c", text}; }
+
+namespace {
+
+/// People are used to a shell, and here is none. Empty: this is no common mistake.
+std::string advice_about(const std::string& word) {
+  constexpr std::array<std::string_view, 6> of_shell{"cd",     "export", "source",
+                                                     "ulimit", "umask",  "."};
+  if (word.contains(' ')) {
+    return ": write the program and each of its words apart, without quotes around all, or sh -c "
+           "'" +
+           word + "'";
+  }
+  if (word.find('=') != std::string::npos && word.find('/') > word.find('=')) {
+    return ": write env before a variable, as in env " + word + " CMD";
+  }
+  if (std::ranges::find(of_shell, word) == of_shell.end()) return {};
+  return ", because only a shell knows it: write sh -c '" + word + " ...'";
+}
+
+/// A shell corrects PWD for the programs that it starts.
+void correct_folder(std::vector<std::string>& environment) {
+  constexpr std::string_view name = "PWD=";
+  std::error_code error;
+  const auto known = std::ranges::find_if(
+      environment, [name](const std::string& it) { return it.starts_with(name); });
+  const bool is_right = known != environment.end() && (*known)[name.size()] == '/' &&
+                        std::filesystem::equivalent(known->substr(name.size()), ".", error);
+  if (is_right) return;
+  const std::string here = std::filesystem::current_path(error).string();
+  if (!error) set_variable(environment, "PWD", here);
+}
+
+/// Does without a shell that would only start one program and wait for it. If that shell and its
+/// parent were killed, the program would go on. Returns if the program cannot be started: then the
+/// shell says why.
+void skip_shell(const Program& program) {
+  if (program.words != by_shell(program.words.back())) return;
+  const auto direct = simple_command(program.words.back());
+  if (!direct) return;
+  std::vector<std::string> environment = program.environment;
+  correct_folder(environment);
+  execvpe(direct->front().c_str(), pointers_to(*direct).data(), pointers_to(environment).data());
+}
+
+}  // namespace
+
+std::expected<void, CannotRun> check_program(const std::string& word) {
+  const bool is_path = word.find('/') != std::string::npos;
+  if (is_path && is_folder(word)) {
+    return std::unexpected(CannotRun{exit_code::not_executable, "\"" + word + "\" is a directory"});
+  }
+  if (const std::string path = executable(word); !path.empty()) {
+    const std::string flaw = flaw_in_script(path);
+    if (flaw.empty()) return {};
+    return std::unexpected(CannotRun{exit_code::not_found, message_of(word, flaw)});
+  }
+  const bool is_there = std::ranges::any_of(candidates(word), [](const std::string& it) {
+    return !is_folder(it) && access(it.c_str(), F_OK) == 0;
+  });
+  if (is_there) {
+    return std::unexpected(
+        CannotRun{exit_code::not_executable, "\"" + word + "\" is not executable"});
+  }
+  return std::unexpected(CannotRun{
+      exit_code::not_found,
+      "there is no program \"" + word + "\"" + (is_path ? "" : " in PATH") + advice_about(word)});
+}
+
+std::vector<std::string> environment_with(const std::vector<std::string>& more) {
+  std::vector<std::string> all = more;
+  for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
+    const std::string_view name = name_in(*entry);
+    const bool is_replaced =
+        std::ranges::find(more, name, [](const auto& it) { return name_in(it); }) != more.end();
+    if (!is_ours_alone(name) && !is_replaced) all.emplace_back(*entry);
+  }
+  return all;
+}
+
+std::vector<char*> pointers_to(const std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  pointers.reserve(words.size() + 1);
+  for (const std::string& word : words) {
+    pointers.push_back(const_cast<char*>(word.c_str()));  // NOLINT(*-const-cast): as exec(3) has it
+  }
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
+void set_variable(std::vector<std::string>& entries, const std::string& name,
+                  const std::string& value) {
+  std::erase_if(entries, [&name](const std::string& it) { return name_in(it) == name; });
+  entries.push_back(name + "=" + value);
+}
+
+void add_unless_ignored(int signal, sigset_t& set) {
+  struct sigaction now{};
+  const bool is_ignored = sigaction(signal, nullptr, &now) == 0 && now.sa_handler == SIG_IGN;
+  if (!is_ignored) sigaddset(&set, signal);
+}
+
+bool stays_in_shell(const std::vector<std::string>& words) {
+  if (words.empty() || words != by_shell(words.back()) || simple_command(words.back()))
+    return false;
+  std::istringstream text{words.back()};
+  bool is_replaced = false;
+  for (std::string word, before; text >> word; before = word) {
+    // `exec 2>&1` starts no program, and in a pipe or the background `exec` replaces another shell.
+    if (before == "exec" && word.find_first_of("<>") == std::string::npos) is_replaced = true;
+    if (word == "|" || word == "&") is_replaced = false;
+  }
+  return !is_replaced;
+}
+
+void become(const Program& program, const sigset_t& mask) {
+  setpgid(0, 0);
+  restore_signals(mask);
+  const int nothing = program.keeps_input ? -1 : open("/dev/null", O_RDONLY);
+  if (nothing > STDIN_FILENO) {
+    dup2(nothing, STDIN_FILENO);
+    close(nothing);
+  }
+  if (!program.keeps_descriptors) close_range(STDERR_FILENO + 1, ~0U, 0);
+  if (program.words.size() == by_shell("").size() && program.words[1] == by_shell("")[1]) {
+    explain(program.words.back());
+  }
+  skip_shell(program);
+  const std::vector<char*> words = pointers_to(program.words);
+  const std::vector<char*> variables = pointers_to(program.environment);
+  execvpe(words.front(), words.data(), variables.data());
+  const int exit_code = errno == ENOENT ? exit_code::not_found : exit_code::not_executable;
+  const std::string error = last_error("to run \"" + program.words.front() + "\"");
+  const auto can = check_program(program.words.front());
+  say(can ? error : can.error().message);
+  _exit(exit_code);
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,226 @@
+#include "os/process/side_process.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <utility>
+
+#include "os/clock.hpp"
+#include "os/process/command_line.hpp"
+#include "os/process/containment.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+constexpr std::size_t packet_bytes_max = std::size_t{64} * 1024;
+constexpr Duration kill_time = std::chrono::seconds{1};
+
+/// Splits the packet into its words. A null follows each of them. The last one of `most` words may
+/// have nulls in it.
+std::vector<std::string> words_in(std::string_view packet, std::size_t most) {
+  std::vector<std::string> words;
+  while (!packet.empty()) {
+    const std::size_t next = words.size() + 1 < most ? packet.find('\0') : packet.size();
+    const std::size_t end = std::min(next, packet.size() - 1);
+    words.emplace_back(packet.substr(0, end));
+    packet.remove_prefix(end + 1);
+  }
+  return words;
+}
+
+/// The last lines as one line. One is not enough: psql ends its error with a "^" below the place,
+/// and other programs with "try --help".
+std::string last_lines(std::string text) {
+  constexpr std::size_t bytes_max = 600;
+  const auto is_blank = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
+  std::ranges::replace_if(text, is_blank, ' ');
+  const auto repeated =
+      std::ranges::unique(text, [](char a, char b) { return a == ' ' && b == a; });
+  text.erase(repeated.begin(), repeated.end());
+  text.erase(text.find_last_not_of(' ') + 1);
+  text.erase(0, text.find_first_not_of(' '));
+  if (text.size() <= bytes_max) return text;
+  // From the next word on, so that no character is cut in two.
+  const std::size_t cut = text.size() - bytes_max;
+  const std::size_t word = text.find(' ', cut);
+  return "..." + text.substr(word == std::string::npos ? cut : word);
+}
+
+/// Takes the place of standard output or standard error, and reads what a program writes there.
+class Catcher {
+ public:
+  void replace(int replaced) {
+    std::array<int, 2> ends{};
+    if (pipe2(ends.data(), O_CLOEXEC) != 0) return;
+    read_ = Descriptor{ends[0]};
+    const Descriptor write{ends[1]};
+    fcntl(read_.get(), F_SETFL, O_NONBLOCK);
+    dup2(write.get(), replaced);
+  }
+  /// Reads what is there, and keeps at most so many bytes: the first or the last ones.
+  void read(std::size_t kept, bool keeps_last) {
+    std::array<char, 4096> bytes{};
+    constexpr int reads_max = 16;  // a program that never stops writing must not hold up the loop
+    for (int i = 0; i < reads_max; ++i) {
+      const ssize_t got = ::read(read_.get(), bytes.data(), bytes.size());
+      if (got <= 0) return;
+      text_.append(bytes.data(), static_cast<std::size_t>(got));
+      if (text_.size() > kept) text_.erase(keeps_last ? 0 : kept, text_.size() - kept);
+    }
+  }
+  [[nodiscard]] std::string take() { return std::exchange(text_, {}); }
+  [[nodiscard]] int descriptor() const { return read_.get(); }
+
+ private:
+  Descriptor read_;
+  std::string text_;
+};
+
+/// The loop of the process.
+class Runner {
+ public:
+  Runner(const SideProcess& side, Descriptor line) : side_{side}, line_{std::move(line)} {}
+
+  void run() {
+    auto containment = Containment::choose(Level::sweep, side_.run_id);
+    if (!containment) return report(std::to_string(exit_code::not_executable), containment.error());
+    containment_ = &*containment;
+    // `systemctl kill` sends a signal to all processes of the service. This one ends with its
+    // starter. It blocks the signals only now, because its programs start with the mask that
+    // `containment` saw.
+    sigset_t blocked;
+    sigemptyset(&blocked);
+    for (const int it : for_services) sigaddset(&blocked, it);
+    pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
+    if (!side_.on_report) {
+      output_.replace(STDOUT_FILENO);
+      errors_.replace(STDERR_FILENO);
+    }
+    while (hear()) {
+      listen();
+      reap();
+      if (running_ == 0 && due_) start(*std::exchange(due_, std::nullopt));
+      wait();
+    }
+    static_cast<void>(containment_->kill_all(getpid(), 0, kill_time));
+  }
+
+ private:
+  /// Reads the requests that have come. False: nobody can send requests now.
+  bool hear() {
+    static std::array<char, packet_bytes_max> packet;
+    for (;;) {
+      const ssize_t got = recv(line_.get(), packet.data(), packet.size(), MSG_DONTWAIT);
+      if (got > 0) {
+        due_ = words_in({packet.data(), static_cast<std::size_t>(got)}, packet.size());
+      } else if (got == 0 || errno != EINTR) {
+        return got < 0 && errno == EAGAIN;
+      }
+    }
+  }
+
+  void start(std::vector<std::string> request) {
+    number_ = request.front();
+    request.erase(request.begin());
+    Program program = side_.program(request);
+    program.keeps_descriptors = false;
+    const auto started = containment_->start(program);
+    if (!started) return report(std::to_string(exit_code::not_executable), started.error());
+    running_ = *started;
+    ended_ = descriptor_of(running_);
+    until_ = side_.limit ? now() + *side_.limit : Instant::max();
+  }
+
+  void listen() {
+    output_.read(ProgramReport::output_bytes_max + 1, false);
+    errors_.read(packet_bytes_max / 2, true);
+    if (running_ != 0 && !side_.limit && !output_.take().empty()) report("", "");
+  }
+
+  /// Reaps the program, and kills the processes that it has left behind.
+  void reap() {
+    int status = 0;
+    if (running_ == 0) return;
+    const bool has_ended = waitpid(running_, &status, WNOHANG) != 0;
+    if (!has_ended && now() < until_) return;
+    static_cast<void>(containment_->kill_all(getpid(), 0, kill_time));
+    listen();
+    running_ = 0;
+    ended_.close();
+    const std::string error = last_lines(errors_.take());
+    report(has_ended ? std::to_string(exit_code_of(status)) : "late", error);
+  }
+
+  void report(const std::string& exit_code, const std::string& error) {
+    if (side_.on_report) return side_.on_report({number_, exit_code, error, {}});
+    const std::string packet = request_of(number_, {exit_code, error, output_.take()});
+    static_cast<void>(send(line_.get(), packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+  }
+
+  void wait() const {
+    using std::chrono::milliseconds;
+    std::array<pollfd, 4> events{{{.fd = line_.get(), .events = POLLIN, .revents = 0},
+                                  {.fd = ended_.get(), .events = POLLIN, .revents = 0},
+                                  {.fd = output_.descriptor(), .events = POLLIN, .revents = 0},
+                                  {.fd = errors_.descriptor(), .events = POLLIN, .revents = 0}}};
+    const bool has_limit = running_ != 0 && side_.limit;
+    const auto left = has_limit ? std::max(until_ - now(), Duration{0}) / milliseconds{1} + 1 : -1;
+    poll(events.data(), events.size(), static_cast<int>(left));
+  }
+
+  const SideProcess& side_;
+  Descriptor line_;
+  Containment* containment_ = nullptr;
+  Catcher output_;
+  Catcher errors_;
+  std::optional<std::vector<std::string>> due_;  ///< The newest request that was not begun.
+  std::string number_;                           ///< Of the last request that was begun.
+  pid_t running_ = 0;                            ///< 0: no program runs.
+  Descriptor ended_;                             ///< Readable once the program has ended.
+  Instant until_;
+};
+
+}  // namespace
+
+std::expected<Descriptor, std::string> start(const SideProcess& side, int other) {
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    return std::unexpected{last_error("socketpair")};
+  }
+  Descriptor told{ends[0]};
+  Descriptor line{ends[1]};
+  const pid_t child = fork();
+  if (child < 0) return std::unexpected{last_error("fork")};
+  if (child > 0) return line;
+  line.close();
+  if (other >= 0) close(other);
+  setpgid(0, 0);             // Ctrl-C must not end it: its starter may still need it
+  signal(SIGTTOU, SIG_IGN);  // with `stty tostop` a line in the log would stop it
+  signal(SIGCHLD, SIG_DFL);  // if SIGCHLD were ignored, the exit codes would be lost
+  show_as(side.name, side.main_words);
+  adopt_orphans();
+  Runner{side, std::move(told)}.run();
+  _exit(0);
+}
+
+std::string request_of(std::string number, const std::vector<std::string>& words) {
+  std::string packet = std::move(number);
+  packet.push_back('\0');
+  for (const std::string& word : words) packet.append(word).push_back('\0');
+  return packet;
+}
+
+ProgramReport parse_report(std::string_view packet) {
+  std::vector<std::string> words = words_in(packet, 4);
+  words.resize(4);
+  return {std::move(words[0]), std::move(words[1]), std::move(words[2]), std::move(words[3])};
+}
+
+}  // namespace duckduckgoose::os

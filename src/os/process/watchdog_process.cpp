@@ -1,0 +1,72 @@
+#include "os/process/watchdog_process.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "os/clock.hpp"
+#include "os/process/command_line.hpp"
+#include "os/process/processes.hpp"
+#include "os/shared_memory.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+using std::chrono::milliseconds;
+
+static_assert(std::atomic<Instant>::is_always_lock_free);
+
+/// How long one look at all processes may take before the next one begins.
+constexpr Duration one_look = std::chrono::seconds{1};
+
+/// Closes everything. Otherwise a program that reads the output of the parent would wait for the
+/// end of this process too.
+void close_all() {
+  close_range(0, ~0U, 0);
+  for (int number = 0; number <= STDERR_FILENO; ++number) open("/dev/null", O_RDWR);
+}
+
+/// Reads the time again whenever it wakes, because the parent may have put it off since. So a
+/// standby that was late itself does not kill too early.
+[[noreturn]] void stand_by(const Containment& containment, const std::atomic<Instant>& last) {
+  const Descriptor parent = descriptor_of(containment.living_chooser());
+  while (containment.living_chooser() != 0 && now() < last.load()) {
+    pollfd death{.fd = parent.get(), .events = POLLIN, .revents = 0};
+    const Duration left = std::max(last.load() - now(), Duration{0});
+    // The clock of poll(2) may be up to 8 % slower (docs/decisions.md, "One clock").
+    poll(&death, 1, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
+  }
+  while (!containment.kill_all_as_child(one_look)) {
+  }
+  if (containment.living_chooser() == 0) containment.end();
+  _exit(0);
+}
+
+}  // namespace
+
+WatchdogProcess::WatchdogProcess(const Containment& containment, Instant last,
+                                 std::span<char* const> main_words)
+    : last_{make_shared_memory<std::atomic<Instant>>()} {
+  if (!last_) return;
+  put_off(last);
+  id_ = fork();
+  if (id_ > 0) process_ = descriptor_of(id_);
+  if (id_ != 0) return;
+  setpgid(0, 0);  // a signal to the group of the parent is not for this process
+  show_as("ddg-standby", main_words);
+  close_all();
+  stand_by(containment, *last_);
+}
+
+WatchdogProcess::~WatchdogProcess() {
+  if (process_.is_open()) kill_process(process_);
+}
+
+void WatchdogProcess::put_off(Instant last) const {
+  if (last_) last_->store(last);
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,232 @@
+#include "os/vip/address_guard.hpp"
+
+#include <linux/if_packet.h>
+#include <netinet/if_ether.h>
+#include <netinet/ip.h>
+#include <netinet/ip6.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "os/process/processes.hpp"
+#include "os/vip/netlink.hpp"
+#include "os/vip/nftables.hpp"
+
+/// `nft list ruleset` shows for 10.0.0.5, with the sets `guarded` and `open` in each table:
+///
+///     table ip duckduckgoose_10.0.0.5 {
+///       chain in_500ms {
+///         type filter hook prerouting priority -500
+///         iif "lo" ip daddr 10.0.0.5 ip saddr 0.0.1.244 ip protocol 254
+///           update @guarded { ip daddr timeout 10s } update @open { ip daddr timeout 500ms } drop
+///         ip daddr @guarded ip daddr != @open fib daddr type local drop
+///       }
+///     }
+///     table arp duckduckgoose_10.0.0.5 {
+///       chain in_500ms {
+///         type filter hook input priority -500
+///         iif "lo" arp daddr ip 10.0.0.5 arp saddr ip 0.0.1.244 arp htype 256 update ... drop
+///       }
+///       chain out {
+///         type filter hook output priority -500
+///         arp saddr ip @guarded arp saddr ip != @open drop
+///       }
+///     }
+///
+/// IPv6 has no ARP, so there the chain `out` is in the table of ip6, and drops ICMPv6.
+///
+/// A frame on lo opens the address. If the table changed for that, a machine with auditing would
+/// write a line to its log each time. Only a process that may open raw sockets can send such a
+/// frame. No rule names another interface: there may be hundreds, new ones come, and a saved
+/// firewall must load at boot, before they exist.
+namespace duckduckgoose::os {
+namespace {
+
+/// Longer than a dead address may stay, and not much longer: somebody else may set it then.
+constexpr Duration guarded_for = std::chrono::seconds{10};
+
+/// For experiments (RFC 3692, RFC 5494). The rules of an earlier release drop protocol 253.
+constexpr std::string_view own_protocol = "\xfe";
+constexpr std::string_view own_hardware{"\x01\x00", 2};
+
+/// The packets that one table sees.
+struct Layout {
+  nft::Family family;
+  std::uint16_t type;  ///< As in the header of Ethernet.
+  std::size_t from;    ///< The offset of the sender's address in the header.
+  std::size_t to;
+  std::size_t mark;  ///< The offset of `own_mark` in a frame that opens the address.
+  std::string_view own_mark;
+};
+constexpr Layout four{nft::Family::ip,           ETH_P_IP,
+                      offsetof(iphdr, saddr),    offsetof(iphdr, daddr),
+                      offsetof(iphdr, protocol), own_protocol};
+constexpr Layout six{nft::Family::ip6,           ETH_P_IPV6,
+                     offsetof(ip6_hdr, ip6_src), offsetof(ip6_hdr, ip6_dst),
+                     offsetof(ip6_hdr, ip6_nxt), own_protocol};
+constexpr Layout arp{nft::Family::arp,
+                     ETH_P_ARP,
+                     offsetof(ether_arp, arp_spa),
+                     offsetof(ether_arp, arp_tpa),
+                     offsetof(arphdr, ar_hrd),
+                     own_hardware};
+
+std::vector<Layout> layouts_of(const VirtualAddress& address) {
+  return address.family == AF_INET ? std::vector{four, arp} : std::vector{six};
+}
+
+std::string name_of(const VirtualAddress& address) {
+  std::string name = "duckduckgoose_" + address.text;
+  std::ranges::replace(name, ':', '_');  // nft(8) takes no colon in a name
+  return name;
+}
+
+/// A saved firewall may bring back the rules of another promise, which would open the address for
+/// too long or too short a time. So the time stands in the sender of each frame that opens, and in
+/// the name of the chain. Such rules then take no frame, and is_set() does not count them.
+std::string sender_for(Duration opens_for, std::size_t size) {
+  const auto milliseconds = static_cast<std::uint32_t>(opens_for / std::chrono::milliseconds{1});
+  return std::string(size - sizeof milliseconds, '\0')
+      .append(NetlinkRequest::bytes_of(htonl(milliseconds)));
+}
+std::string chain_for(Duration opens_for) {
+  return "in_" + std::to_string(opens_for / std::chrono::milliseconds{1}) + "ms";
+}
+
+/// `address`: the part of a rule that loads it. nft(8) expects that before each use.
+std::string is_closed(const std::string& address) {
+  return address + nft::is_in("guarded") + address + nft::is_not_in("open");
+}
+
+std::string rule_that_opens(const VirtualAddress& address, const Layout& its, Duration opens_for) {
+  const std::size_t size = address.bytes.size();
+  const std::string to = nft::network_header(its.to, size);
+  const std::string is_our_frame =
+      nft::is_from_loopback() + to + nft::is(address.bytes) + nft::network_header(its.from, size) +
+      nft::is(sender_for(opens_for, size)) + nft::network_header(its.mark, its.own_mark.size()) +
+      nft::is(its.own_mark);
+  return is_our_frame + to + nft::put_into("guarded", guarded_for) + to +
+         nft::put_into("open", opens_for) + nft::drop();
+}
+
+nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const std::string& name) {
+  const std::size_t size = address.bytes.size();
+  const std::string in = chain_for(opens_for);
+  const bool is_here = is_set(address);
+  nft::Batch batch{name};
+  for (const Layout& its : layouts_of(address)) {
+    const std::string to = nft::network_header(its.to, size);
+    const std::string from = nft::network_header(its.from, size);
+    batch.add_table(its.family);
+    batch.add_set("guarded", size);
+    batch.add_set("open", size);
+    // An earlier run may have left the address here. Otherwise it is not ours before open().
+    if (is_here) batch.put(address.bytes, "guarded", guarded_for);
+    batch.add_chain(in, nft::Hook::in);
+    batch.add_rule(in, rule_that_opens(address, its, opens_for));
+    if (its.family != nft::Family::arp) {
+      batch.add_rule(in, is_closed(to) + nft::is_for_this_machine() + nft::drop());
+    }
+    if (its.family == nft::Family::ip) continue;
+    // The kernel answers a neighbour from the address that was asked for, and only if it has that.
+    // The resets of an address that has left are no ICMPv6, so they pass.
+    const std::string is_answer =
+        its.family == nft::Family::ip6 ? nft::has_protocol(IPPROTO_ICMPV6) : "";
+    batch.add_chain("out", nft::Hook::out);
+    batch.add_rule("out", is_answer + is_closed(from) + nft::drop());
+  }
+  return batch;
+}
+
+void remove_rules(const VirtualAddress& address, const std::string& name) {
+  nft::Batch batch{name};
+  for (const Layout& its : layouts_of(address)) batch.remove_table(its.family);
+  static_cast<void>(batch.commit());
+}
+
+/// Source: RFC 1071.
+void add_checksum(std::string& header) {
+  std::uint32_t sum = 0;
+  for (std::size_t i = 0; i < header.size(); ++i) {
+    sum +=
+        static_cast<std::uint32_t>(static_cast<unsigned char>(header[i]) << (i % 2 == 0 ? 8 : 0));
+  }
+  while (sum > 0xffff) sum = (sum & 0xffff) + (sum >> 16);
+  header.at(offsetof(iphdr, check)) = static_cast<char>(~sum >> 8);
+  header.at(offsetof(iphdr, check) + 1) = static_cast<char>(~sum);
+}
+
+/// A header without content. The kernel checks a few of its fields before any rule sees it.
+std::string frame_that_opens(const VirtualAddress& address, const Layout& its, Duration opens_for) {
+  std::string frame(its.to + address.bytes.size(), '\0');
+  frame.replace(its.to, address.bytes.size(), address.bytes);
+  frame.replace(its.from, address.bytes.size(), sender_for(opens_for, address.bytes.size()));
+  frame.replace(its.mark, its.own_mark.size(), its.own_mark);
+  if (its.family == nft::Family::arp) {
+    frame.at(offsetof(arphdr, ar_hln)) = ETH_ALEN;
+    frame.at(offsetof(arphdr, ar_pln)) = sizeof(in_addr);
+  } else if (its.family == nft::Family::ip6) {
+    frame.front() = 0x60;  // the version
+  } else {
+    frame.front() = 0x45;  // the version, and the length in words
+    frame.at(offsetof(iphdr, tot_len) + 1) = sizeof(iphdr);
+    add_checksum(frame);
+  }
+  return frame;
+}
+
+}  // namespace
+
+AddressGuard::AddressGuard(VirtualAddress address, Duration opens_for)
+    : address_{std::move(address)},
+      opens_for_{opens_for},
+      frames_{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)} {}
+
+bool AddressGuard::works_for(const VirtualAddress& address) {
+  if (address.interface == "lo") return false;
+  // Then the kernel would take the rules, and drop each frame that opens the address.
+  const bool has_lo_without_six =
+      contents_of("/proc/sys/net/ipv6/conf/lo/disable_ipv6").starts_with('1');
+  if (address.family == AF_INET6 && has_lo_without_six) return false;
+  const std::string trial = "duckduckgoose_trial";
+  const bool works = rules_for(address, guarded_for, trial).commit();
+  remove_rules(address, trial);
+  return works;
+}
+
+bool AddressGuard::set() const {
+  const std::string name = name_of(address_);
+  nft::Batch batch = rules_for(address_, opens_for_, name);
+  // An earlier release had its rules there, and a saved firewall may have brought them back.
+  if (nft::has_table(nft::Family::netdev, name)) batch.remove_table(nft::Family::netdev);
+  return batch.commit();
+}
+
+bool AddressGuard::is_set() const {
+  return std::ranges::all_of(layouts_of(address_), [this](const Layout& its) {
+    return nft::has_chain(its.family, name_of(address_), chain_for(opens_for_));
+  });
+}
+
+void AddressGuard::remove() const { remove_rules(address_, name_of(address_)); }
+
+void AddressGuard::open() const {
+  for (const Layout& its : layouts_of(address_)) {
+    const std::string frame = frame_that_opens(address_, its, opens_for_);
+    sockaddr_ll place{};
+    place.sll_family = AF_PACKET;
+    place.sll_protocol = htons(its.type);
+    place.sll_ifindex = nft::loopback_index;
+    place.sll_halen = ETH_ALEN;
+    static_cast<void>(sendto(frames_.get(), frame.data(), frame.size(), MSG_DONTWAIT,
+                             reinterpret_cast<const sockaddr*>(&place), sizeof place));
+  }
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,118 @@
+#include "os/vip/connection_reset.hpp"
+
+#include <linux/inet_diag.h>
+#include <linux/sock_diag.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <string>
+
+#include "os/clock.hpp"
+#include "os/vip/address_routes.hpp"
+#include "os/vip/netlink.hpp"
+
+/// Source: sock_diag(7); the kernel's inet_diag.h and its inet_diag_bc_run().
+namespace duckduckgoose::os {
+namespace {
+
+/// The clients of all others have ended their connections already.
+constexpr std::uint32_t with_client =
+    0xfffU & ~(1U << TCP_LISTEN | 1U << TCP_TIME_WAIT | 1U << TCP_CLOSE);
+
+/// The kernel finds its place in the list again by counting. So it leaves some connections out when
+/// others were reset meanwhile, and the next round finds these. A kernel that can reset none must
+/// not keep this process busy.
+constexpr int rounds_max = 4;
+
+inet_diag_req_v2 connections(int family) {
+  inet_diag_req_v2 wanted{};
+  wanted.sdiag_family = static_cast<std::uint8_t>(family);
+  wanted.sdiag_protocol = IPPROTO_TCP;
+  wanted.idiag_states = with_client;
+  return wanted;
+}
+
+/// A filter for the kernel with one condition: the connection's own address is `address`.
+std::string filter(const VirtualAddress& address) {
+  const auto length = static_cast<std::uint8_t>(sizeof(inet_diag_bc_op) +
+                                                sizeof(inet_diag_hostcond) + address.bytes.size());
+  // `yes` jumps to the end of the filter, which accepts. `no` jumps behind the end, which refuses.
+  const inet_diag_bc_op compare{
+      .code = INET_DIAG_BC_S_COND, .yes = length, .no = static_cast<std::uint16_t>(length + 4)};
+  const inet_diag_hostcond host{.family = static_cast<std::uint8_t>(address.family),
+                                .prefix_len = static_cast<std::uint8_t>(address.bytes.size() * 8),
+                                .port = -1};
+  std::string program{NetlinkRequest::bytes_of(compare)};
+  program += NetlinkRequest::bytes_of(host);
+  return program + address.bytes;
+}
+
+Descriptor open_kernel() {
+  return Descriptor{socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG)};
+}
+
+void reset(const Descriptor& kernel, const inet_diag_msg& connection) {
+  inet_diag_req_v2 wanted = connections(connection.idiag_family);
+  wanted.id = connection.id;
+  const std::string bytes = NetlinkRequest{SOCK_DESTROY, 0, wanted}.bytes();
+  static_cast<void>(send(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT));
+}
+
+}  // namespace
+
+/// Asks for the connections of sockets of one family. An IPv6 socket may also have IPv4
+/// connections, so an IPv4 address needs two lists.
+void ConnectionReset::list_next() {
+  const bool is_ipv4_list = address_.family == AF_INET && lists_ % 2 == 0;
+  ++lists_;
+  list_ = open_kernel();
+  NetlinkRequest wanted{SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,
+                        connections(is_ipv4_list ? AF_INET : AF_INET6)};
+  wanted.add(INET_DIAG_REQ_BYTECODE, std::string_view{filter(address_)});
+  const std::string bytes = wanted.bytes();
+  if (send(list_.get(), bytes.data(), bytes.size(), 0) < 0) list_.close();
+}
+
+bool ConnectionReset::resume(Duration time) {
+  const Instant limit = now() + time;
+  const int lists_in_round = address_.family == AF_INET ? 2 : 1;
+  if (!kernel_.is_open()) kernel_ = open_kernel();
+  std::array<char, 8192> answer{};
+  do {
+    if (!list_.is_open()) {
+      const bool is_round_over = lists_ % lists_in_round == 0;
+      if (is_round_over && (!found_any_ || lists_ == rounds_max * lists_in_round)) return true;
+      if (is_round_over) found_any_ = false;
+      list_next();
+    }
+    const ssize_t got = recv(list_.get(), answer.data(), answer.size(), MSG_DONTWAIT);
+    const bool goes_on = got > 0 && reset_all({answer.data(), static_cast<std::size_t>(got)});
+    if (!goes_on) list_.close();
+  } while (now() < limit);
+  return false;
+}
+
+/// `list` is a part of the kernel's answer, with one connection in each message. False: it is the
+/// last part, whose last message is shorter.
+bool ConnectionReset::reset_all(std::string_view list) {
+  const unsigned interface = if_nametoindex(address_.interface.c_str());
+  nlmsghdr head{};
+  inet_diag_msg connection{};
+  while (list.size() >= sizeof head + sizeof connection) {
+    std::memcpy(&head, list.data(), sizeof head);
+    std::memcpy(&connection, list.data() + sizeof head, sizeof connection);
+    if (head.nlmsg_type != SOCK_DIAG_BY_FAMILY || head.nlmsg_len < sizeof head) return false;
+    const bool is_ours = !is_link_local(address_) || connection.id.idiag_if == interface;
+    if (is_ours) reset(kernel_, connection);
+    found_any_ = found_any_ || is_ours;
+    list.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(head.nlmsg_len), list.size()));
+  }
+  return list.empty();
+}
+
+}  // namespace duckduckgoose::os

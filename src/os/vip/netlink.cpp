@@ -1,0 +1,117 @@
+#include "os/vip/netlink.hpp"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include "os/descriptor.hpp"
+
+/// Source: netlink(7); for the kernel's words its netlink.h, at NLMSGERR_ATTR_MSG.
+namespace duckduckgoose::os {
+namespace {
+
+/// What a list tells may change while the kernel sends it. Then it is asked again, so often.
+constexpr int attempts_max = 3;
+
+Descriptor open_and_send(int protocol, const std::string& bytes) {
+  Descriptor kernel{socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol)};
+  constexpr int on = 1;
+  // Without the first option there are no words, and without the second one the request comes
+  // before them. A kernel that does not know them answers with the number alone.
+  setsockopt(kernel.get(), SOL_NETLINK, NETLINK_EXT_ACK, &on, sizeof on);
+  setsockopt(kernel.get(), SOL_NETLINK, NETLINK_CAP_ACK, &on, sizeof on);
+  if (kernel.is_open() && send(kernel.get(), bytes.data(), bytes.size(), 0) < 0) kernel.close();
+  return kernel;
+}
+
+/// Takes the first value out of `from`. False: it is too short.
+template <class Value>
+bool read_head(std::string_view from, Value& value) {
+  if (from.size() < sizeof value) return false;
+  std::memcpy(&value, from.data(), sizeof value);
+  return true;
+}
+
+enum class ListState { goes_on, complete, refused, changed };
+
+/// Appends the contents of the messages of one datagram to `list`.
+ListState read_list(std::string_view messages, std::vector<std::string>& list) {
+  nlmsghdr head{};
+  while (read_head(messages, head) && head.nlmsg_len >= sizeof head) {
+    if (head.nlmsg_type == NLMSG_ERROR) return ListState::refused;
+    if ((head.nlmsg_flags & NLM_F_DUMP_INTR) != 0) return ListState::changed;
+    if (head.nlmsg_type == NLMSG_DONE) return ListState::complete;
+    list.emplace_back(messages.substr(0, head.nlmsg_len).substr(sizeof head));
+    if ((head.nlmsg_flags & NLM_F_MULTI) == 0) return ListState::complete;
+    messages.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(head.nlmsg_len), messages.size()));
+  }
+  return ListState::goes_on;
+}
+
+KernelAnswer read_answer(std::string_view answer) {
+  nlmsghdr head{};
+  nlmsgerr result{};
+  if (!read_head(answer, head) || !read_head(answer.substr(sizeof head), result)) {
+    return {.error = EPROTO};
+  }
+  const bool has_text = (head.nlmsg_flags & NLM_F_ACK_TLVS) != 0;
+  const std::string_view text =
+      has_text ? attribute(answer.substr(sizeof head), sizeof result, NLMSGERR_ATTR_MSG)
+               : std::string_view{};
+  return {.error = -result.error, .text = std::string{text.substr(0, text.find('\0'))}};
+}
+
+}  // namespace
+
+std::string NetlinkRequest::bytes() const {
+  std::string all = bytes_;
+  const auto length = static_cast<std::uint32_t>(all.size());
+  std::memcpy(all.data(), &length, sizeof length);  // the first member of nlmsghdr
+  return all;
+}
+
+/// The kernel has made the changes and has answered before send(2) returns. It answers each request
+/// on its own, and the first answers say "done" even if a later error has undone the whole batch.
+KernelAnswer change(int protocol, const std::string& requests) {
+  const Descriptor kernel = open_and_send(protocol, requests);
+  if (!kernel.is_open()) return {.error = errno};
+  std::array<char, 1024> bytes{};
+  for (bool is_first = true;; is_first = false) {
+    const ssize_t got = recv(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (got < 0) return {.error = errno == EAGAIN && !is_first ? 0 : errno};
+    KernelAnswer answer = read_answer({bytes.data(), static_cast<std::size_t>(got)});
+    if (answer.error != 0) return answer;
+  }
+}
+
+std::optional<std::vector<std::string>> ask(int protocol, const NetlinkRequest& request) {
+  std::array<char, 32768> bytes{};
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    const Descriptor kernel = open_and_send(protocol, request.bytes());
+    std::vector<std::string> list;
+    ListState state = ListState::goes_on;
+    while (state == ListState::goes_on) {
+      const ssize_t got = recv(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+      if (got <= 0) return std::nullopt;
+      state = read_list({bytes.data(), static_cast<std::size_t>(got)}, list);
+    }
+    if (state == ListState::complete) return list;
+    if (state == ListState::refused) return std::nullopt;
+  }
+  return std::nullopt;
+}
+
+std::string_view attribute(std::string_view content, std::size_t head, std::uint16_t type) {
+  content.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(head), content.size()));
+  rtattr it{};
+  while (read_head(content, it) && it.rta_len >= sizeof it && it.rta_len <= content.size()) {
+    if (it.rta_type == type) return content.substr(sizeof it, it.rta_len - sizeof it);
+    content.remove_prefix(std::min<std::size_t>(RTA_ALIGN(it.rta_len), content.size()));
+  }
+  return {};
+}
+
+}  // namespace duckduckgoose::os

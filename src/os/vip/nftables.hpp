@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/types.hpp"
+
+/// Rules of nftables that look at packets, each as the bytes that the kernel
+/// takes. They are written so that nft(8) can list them, and read its own list again.
+///
+/// Debian's library for this is not used: it could not be part of the static program, because
+/// Debian has no static libmnl.
+///
+/// Source: nft(8); the kernel's nf_tables.h and nfnetlink.h.
+namespace duckduckgoose::os::nft {
+
+/// The index of lo in each network namespace.
+inline constexpr std::int32_t loopback_index = 1;
+
+// ---- The parts of a rule. A packet goes on to the next part only while all before it hold.
+
+/// Loads bytes of the packet, for the part that follows.
+[[nodiscard]] std::string network_header(std::size_t offset, std::size_t size);
+
+[[nodiscard]] std::string is(std::string_view bytes);
+[[nodiscard]] std::string is_in(const char* set);
+[[nodiscard]] std::string is_not_in(const char* set);
+/// Puts what was loaded into a set, or keeps it there, for this time from now on.
+[[nodiscard]] std::string put_into(const char* set, Duration time);
+
+/// The packet has come in on lo.
+[[nodiscard]] std::string is_from_loopback();
+/// The kernel has the destination of the packet as an address of this machine.
+[[nodiscard]] std::string is_for_this_machine();
+/// `protocol`: IPPROTO_ICMPV6, for example.
+[[nodiscard]] std::string has_protocol(std::uint8_t protocol);
+
+[[nodiscard]] std::string drop();
+
+/// The kind of packets that a table sees. Only a table of `netdev` has to name interfaces.
+enum class Family : std::uint8_t { ip, ip6, arp, netdev };
+
+/// The place where a chain sees the packets of all interfaces, before any usual firewall does.
+enum class Hook : std::uint8_t {
+  in,   ///< Before their way is chosen, and before a port is translated.
+  out,  ///< Those that this machine sends.
+};
+
+/// Changes of tables that have one name. They come into force together, or not at all.
+class Batch {
+ public:
+  explicit Batch(std::string name) : name_{std::move(name)} {}
+
+  /// Removes the table of this family, if there is one.
+  void remove_table(Family family);
+  /// Replaces the table of this family by an empty one. The calls below fill it.
+  void add_table(Family family);
+
+  /// A set of addresses of so many bytes.
+  void add_set(const char* name, std::size_t size);
+  void put(std::string_view address, const char* set, Duration time);
+  void add_chain(const std::string& name, Hook hook);
+  void add_rule(const std::string& chain, const std::string& parts);
+
+  /// False: the kernel has refused one of the changes, so none is made.
+  [[nodiscard]] bool commit() const;
+
+ private:
+  void add(std::uint8_t type, std::uint16_t name_type, const std::string& attributes = {});
+
+  std::string name_;
+  Family family_{};  ///< Of the last table.
+  std::string requests_;
+};
+
+[[nodiscard]] bool has_table(Family family, const std::string& table);
+[[nodiscard]] bool has_chain(Family family, const std::string& table, const std::string& chain);
+
+}  // namespace duckduckgoose::os::nft

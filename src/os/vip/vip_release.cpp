@@ -1,0 +1,58 @@
+#include "os/vip/vip_release.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace duckduckgoose::os {
+namespace {
+
+/// How long one turn may reset connections, of all addresses together. Meanwhile this process does
+/// nothing else.
+constexpr Duration turn = std::chrono::milliseconds{2};
+
+}  // namespace
+
+bool VipRelease::begin(Instant now) {
+  bool are_closed = true;
+  for (const VirtualAddress& it : addresses_) are_closed = begin(it, now) && are_closed;
+  return are_closed;
+}
+
+/// Listens before the address is free, because the next goose may say at once that it has it.
+bool VipRelease::begin(const VirtualAddress& address, Instant now) {
+  const bool is_leaving = std::ranges::find(leaving_, address, &Leaving::address) != leaving_.end();
+  if (is_leaving || !is_set(address)) return true;
+  Leaving leaving{.address = address,
+                  .since = now,
+                  .claims = ArpNdpProbe{address},
+                  .reset = ConnectionReset{address}};
+  if (!close_address(address)) return remove_address(address);
+  leaving_.push_back(std::move(leaving));
+  return true;
+}
+
+void VipRelease::resume(Instant now) {
+  if (leaving_.empty()) return;
+  const Duration share = turn / static_cast<int>(leaving_.size());
+  std::erase_if(leaving_, [now, share](Leaving& it) { return resume(it, now, share); });
+}
+
+/// True: the address is gone. If the kernel does not remove it, its lifetime ends.
+bool VipRelease::resume(Leaving& it, Instant now, Duration time_to_reset) {
+  // If the interface was down for a moment, the kernel lets this machine receive for the address
+  // again.
+  static_cast<void>(close_address(it.address));
+  const bool is_due = it.reset_since || now >= it.since + timeout || it.claims.next();
+  if (!is_due) return false;
+  if (!it.reset_since) it.reset_since = now;
+  if (!it.reset.resume(time_to_reset) && now < *it.reset_since + reset_time) return false;
+  static_cast<void>(remove_address(it.address));
+  return true;
+}
+
+bool VipRelease::finish() {
+  leaving_.clear();
+  return std::ranges::all_of(addresses_, remove_address);
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,323 @@
+#include "os/vip/virtual_address.hpp"
+
+#include <arpa/inet.h>
+#include <linux/capability.h>
+#include <linux/if_addr.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <cstring>
+#include <system_error>
+#include <vector>
+
+#include "os/descriptor.hpp"
+#include "os/vip/address_routes.hpp"
+#include "os/vip/netlink.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+constexpr std::uint32_t for_ever = 0xffffffff;  ///< As a lifetime.
+
+int bits_of(const VirtualAddress& address) { return static_cast<int>(address.bytes.size()) * 8; }
+
+NetlinkRequest request(std::uint16_t type, std::uint16_t flags, const VirtualAddress& address) {
+  NetlinkRequest made{type, static_cast<std::uint16_t>(NLM_F_ACK | flags),
+                      ifaddrmsg{.ifa_family = static_cast<std::uint8_t>(address.family),
+                                .ifa_prefixlen = static_cast<std::uint8_t>(bits_of(address)),
+                                .ifa_flags = 0,
+                                .ifa_scope = RT_SCOPE_UNIVERSE,
+                                .ifa_index = if_nametoindex(address.interface.c_str())}};
+  made.add(IFA_LOCAL, std::string_view{address.bytes});
+  made.add(IFA_ADDRESS, std::string_view{address.bytes});
+  return made;
+}
+
+/// One address that this machine has.
+struct AddressHere {
+  std::string bytes;
+  unsigned interface = 0;
+  int prefix = 0;
+  /// It has the marks of keep_address(): no network, and a lifetime that is over for new
+  /// connections. No other program sets such an address.
+  bool is_ours = false;
+  /// For IPv4: the kernel may choose it for outgoing connections, whatever its lifetime is.
+  bool may_be_source = false;
+};
+
+AddressHere read_address(std::string_view content) {
+  ifaddrmsg head{};
+  std::memcpy(&head, content.data(), std::min(sizeof head, content.size()));
+  std::string_view bytes = attribute(content, sizeof head, IFA_LOCAL);
+  if (bytes.empty()) bytes = attribute(content, sizeof head, IFA_ADDRESS);
+  ifa_cacheinfo times{.ifa_prefered = for_ever, .ifa_valid = for_ever, .cstamp = 0, .tstamp = 0};
+  const std::string_view said = attribute(content, sizeof head, IFA_CACHEINFO);
+  if (said.size() == sizeof times) std::memcpy(&times, said.data(), sizeof times);
+  const bool is_alone = std::size_t{head.ifa_prefixlen} == bytes.size() * 8;
+  return {.bytes = std::string{bytes},
+          .interface = head.ifa_index,
+          .prefix = head.ifa_prefixlen,
+          .is_ours = is_alone && times.ifa_valid != for_ever && times.ifa_prefered == 0,
+          .may_be_source =
+              head.ifa_scope == RT_SCOPE_UNIVERSE && (head.ifa_flags & IFA_F_SECONDARY) == 0};
+}
+
+/// None: the kernel did not say.
+std::optional<std::vector<AddressHere>> addresses_here(int family) {
+  const NetlinkRequest question{RTM_GETADDR, NLM_F_DUMP,
+                                ifaddrmsg{.ifa_family = static_cast<std::uint8_t>(family),
+                                          .ifa_prefixlen = 0,
+                                          .ifa_flags = 0,
+                                          .ifa_scope = 0,
+                                          .ifa_index = 0}};
+  const auto answer = ask(NETLINK_ROUTE, question);
+  if (!answer) return std::nullopt;
+  std::vector<AddressHere> all;
+  for (const std::string& it : *answer) all.push_back(read_address(it));
+  return all;
+}
+
+/// True: the interface has got an IPv4 address of its own later than this one. If a route names no
+/// source, the kernel takes the address that has the gateway in its network, and otherwise the
+/// first one of the interface. Then connections from here would end when the address moves.
+bool comes_before_own_one(const VirtualAddress& address) {
+  if (address.family != AF_INET) return false;
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  bool was_found = false;
+  for (const AddressHere& it : addresses_here(AF_INET).value_or(std::vector<AddressHere>{})) {
+    if (it.interface != interface || !it.may_be_source) continue;
+    if (!it.is_ours) return was_found;
+    was_found = was_found || it.bytes == address.bytes;
+  }
+  return false;
+}
+
+std::unexpected<std::string> refusal(const VirtualAddress& address, const KernelAnswer& answer) {
+  const std::string text = answer.text.empty() ? "" : " (" + answer.text + ")";
+  return std::unexpected(address.text + " cannot be set on " + address.interface + ": " +
+                         std::generic_category().message(answer.error) + text);
+}
+
+bool has_capability(unsigned number) {
+  __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
+  std::array<__user_cap_data_struct, 2> data{};
+  if (syscall(SYS_capget, &header, data.data()) != 0) return false;
+  return (data.at(number / 32).effective >> (number % 32) & 1U) != 0;
+}
+
+/// The flags of the interface, as IFF_LOOPBACK. None: there is no such interface.
+std::optional<int> flags_of_interface(const VirtualAddress& address) {
+  const Descriptor any{socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  ifreq wanted{};
+  std::ranges::copy(address.interface, wanted.ifr_name);
+  if (ioctl(any.get(), SIOCGIFFLAGS, &wanted) != 0) return std::nullopt;
+  return wanted.ifr_flags;
+}
+
+/// 0.0.0.0, multicast and all above it; ::, ff02::1.
+bool means_no_machine(const VirtualAddress& address) {
+  const auto first = static_cast<unsigned char>(address.bytes.front());
+  if (address.family == AF_INET) return first == 0 || first >= 224;
+  return first == 0xff || address.bytes.find_first_not_of('\0') == std::string::npos;
+}
+
+/// 10.0.0.0 and 10.0.0.255 with the prefix 24: the network itself, and all machines in it.
+bool means_whole_network(const VirtualAddress& address, int prefix) {
+  if (address.family != AF_INET || prefix > 30) return false;
+  std::uint32_t number = 0;
+  std::memcpy(&number, address.bytes.data(), sizeof number);
+  const std::uint32_t hosts = 0xffffffffU >> static_cast<unsigned>(prefix);
+  const std::uint32_t host = ntohl(number) & hosts;
+  return host == 0 || host == hosts;
+}
+
+/// The kernel takes such an address, but nobody would reach the goose there.
+std::expected<void, std::string> check_that_a_machine_can_have(const VirtualAddress& address) {
+  std::vector<int> prefixes{address.prefix.value_or(bits_of(address))};
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  for (const AddressHere& it :
+       addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
+    const bool is_of_network =
+        it.interface == interface &&
+        network_of(it.bytes, it.prefix) == network_of(address.bytes, it.prefix);
+    if (is_of_network) prefixes.push_back(it.prefix);
+  }
+  for (const int prefix : prefixes) {
+    if (!means_whole_network(address, prefix)) continue;
+    return std::unexpected(
+        "this is the first or the last address of its network, which no machine "
+        "can have: choose one between them");
+  }
+  return {};
+}
+
+/// Takes the prefix from the end of "10.0.0.5/24". False: it is no number of bits.
+bool take_prefix(std::string& text, VirtualAddress& address) {
+  const auto slash = text.find('/');
+  if (slash == std::string::npos) return true;
+  int prefix = 0;
+  const char* const end = text.data() + text.size();
+  const auto [rest, error] = std::from_chars(text.data() + slash + 1, end, prefix);
+  if (error != std::errc{} || rest != end || prefix < 1) return false;
+  address.prefix = prefix;
+  text.resize(slash);
+  return true;
+}
+
+}  // namespace
+
+std::expected<VirtualAddress, std::string> parse_virtual_address(std::string_view text) {
+  const auto at = text.find('@');
+  if (at == std::string_view::npos) {
+    return std::unexpected("is not ADDRESS@INTERFACE, like 10.0.0.5@eth0");
+  }
+  VirtualAddress address{.text = std::string{text.substr(0, at)},
+                         .interface = std::string{text.substr(at + 1)}};
+  if (address.interface.contains('/')) {
+    return std::unexpected(
+        "has its prefix at the end, and it stands behind the address, as in 10.0.0.5/24@eth0");
+  }
+  // `ip address` also shows the interface below, as in eth0@if5 or eth0.100@eth0. The kernel takes
+  // an @ in a name, so an interface that has the whole name counts first.
+  if (if_nametoindex(address.interface.c_str()) == 0) {
+    address.interface = address.interface.substr(0, address.interface.find('@'));
+  }
+  const bool has_good_prefix = take_prefix(address.text, address);
+  if (address.text.starts_with('[') && address.text.ends_with(']')) {  // as in [fd00::5]:4001
+    address.text = address.text.substr(1, address.text.size() - 2);
+  }
+  address.family = address.text.find(':') == std::string::npos ? AF_INET : AF_INET6;
+  address.bytes.resize(address.family == AF_INET ? sizeof(in_addr) : sizeof(in6_addr));
+  if (!has_good_prefix || address.prefix.value_or(1) > bits_of(address)) {
+    return std::unexpected(
+        "has no prefix behind the /: it must be a number of bits, like 24 in "
+        "10.0.0.5/24@eth0");
+  }
+  if (inet_pton(address.family, address.text.c_str(), address.bytes.data()) != 1) {
+    return std::unexpected(
+        "has no address before the @: it must be one like 10.0.0.5, without a name or a port");
+  }
+  if (means_no_machine(address)) {
+    return std::unexpected("has no address of a machine before the @: " + address.text +
+                           " means all machines, a group of them, or none");
+  }
+  if (address.interface.empty() || address.interface.size() >= IFNAMSIZ) {
+    return std::unexpected("has no interface behind the @, like eth0");
+  }
+  return address;
+}
+
+bool has_interface(const VirtualAddress& address) {
+  return if_nametoindex(address.interface.c_str()) != 0;
+}
+
+std::expected<void, std::string> check_virtual_address(const VirtualAddress& address) {
+  if (!has_capability(CAP_NET_ADMIN) || !has_capability(CAP_NET_RAW)) {
+    return std::unexpected(
+        "to set an address this process needs the capabilities CAP_NET_ADMIN and CAP_NET_RAW. The "
+        "service gets them with the file /usr/share/doc/duckduckgoose/examples/vip.conf, whose "
+        "first lines say how; a container gets them with --user 0 --cap-add NET_ADMIN --cap-add "
+        "NET_RAW; otherwise be root");
+  }
+  if (auto can = check_that_a_machine_can_have(address); !can) return can;
+  return check_that_none_else_has_set(address);
+}
+
+std::expected<void, std::string> check_that_none_else_has_set(const VirtualAddress& address) {
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  for (const AddressHere& it :
+       addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
+    const bool is_elsewhere = is_link_local(address) && it.interface != interface;
+    if (it.bytes != address.bytes || it.is_ours || is_elsewhere) continue;
+    return std::unexpected("this machine has " + address.text + "/" + std::to_string(it.prefix) +
+                           " for good, and only the goose may have the address: choose a free one, "
+                           "or remove it here. If keepalived has set it, stop keepalived first");
+  }
+  return {};
+}
+
+/// Looks each time who has set the address, because the request would give a lifetime to an address
+/// that another program has set for good.
+std::expected<void, std::string> keep_address(const VirtualAddress& address,
+                                              std::chrono::seconds lifetime) {
+  if (auto free = check_that_none_else_has_set(address); !free) return free;
+  // The kernel puts a new address behind all others.
+  if (comes_before_own_one(address)) {
+    static_cast<void>(change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
+  }
+  NetlinkRequest add = request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, address);
+  // With this lifetime the kernel does not choose an IPv6 address for outgoing connections. The
+  // address can be used at once.
+  add.add(IFA_CACHEINFO, ifa_cacheinfo{.ifa_prefered = 0,
+                                       .ifa_valid = static_cast<std::uint32_t>(lifetime.count()),
+                                       .cstamp = 0,
+                                       .tstamp = 0});
+  if (address.family == AF_INET6) {
+    add.add(IFA_FLAGS, std::uint32_t{IFA_F_NODAD | IFA_F_NOPREFIXROUTE});
+  }
+  if (const KernelAnswer answer = change(NETLINK_ROUTE, add); answer.error != 0) {
+    return refusal(address, answer);
+  }
+  const KernelAnswer route = keep_route(address, lifetime + reset_time);
+  // While the interface is down it takes an address and no route. The next renewal tries again.
+  const bool is_fine = route.error == 0 || route.error == EEXIST || route.error == ENETDOWN;
+  if (!is_fine) return refusal(address, route);
+  return {};
+}
+
+bool is_set(const VirtualAddress& address) {
+  const auto all = addresses_here(address.family);
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  return !all || std::ranges::any_of(*all, [&](const AddressHere& it) {
+    return it.is_ours && it.bytes == address.bytes && it.interface == interface;
+  });
+}
+
+/// For IPv4 the route goes and the address stays, because the kernel resets no connection from an
+/// address that it does not have. Without the route it answers no ARP request. For IPv6 it would
+/// still answer neighbours, but it can reset the connections when the address is gone.
+bool close_address(const VirtualAddress& address) {
+  const int error = address.family == AF_INET
+                        ? remove_local_route(address).error
+                        : change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)).error;
+  return error == 0 || error == ESRCH || error == EADDRNOTAVAIL || error == ENODEV;
+}
+
+bool remove_address(const VirtualAddress& address) {
+  if (is_set(address)) {
+    static_cast<void>(change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
+    if (is_set(address)) return false;
+  }
+  if (address.family == AF_INET6) remove_route(address);
+  return true;
+}
+
+Reach reach_of(const VirtualAddress& address) {
+  const auto flags = flags_of_interface(address);
+  if (address.prefix || is_link_local(address) || !flags) return Reach::network;
+  if ((*flags & IFF_LOOPBACK) != 0) return Reach::only_here;
+  // Other machines do not ask for a hardware address there, so the routes of those machines count.
+  if ((*flags & (IFF_NOARP | IFF_POINTOPOINT)) != 0) return Reach::network;
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  bool has_other = false;
+  for (const AddressHere& it :
+       addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
+    const bool is_link_local_one = is_link_local({.family = address.family, .bytes = it.bytes});
+    if (it.interface != interface || it.is_ours || is_link_local_one) continue;
+    has_other = true;
+    if (network_of(it.bytes, it.prefix) == network_of(address.bytes, it.prefix)) {
+      return Reach::network;
+    }
+  }
+  if (interface_to_neighbours(address) == interface) return Reach::network;
+  return has_other ? Reach::other_network : Reach::no_network;
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,311 @@
+#include "runner/name_lease_source.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "os/job.hpp"
+#include "store/version.hpp"
+#include "wire/ids.hpp"
+#include "wire/runner_protocol.hpp"
+
+namespace duckduckgoose::runner {
+
+namespace {
+
+/// A node that has taken the last words of a dead runner answers with such a line.
+constexpr const char* answer_of_node = R"("type":"answer")";
+
+/// How long the goose may need to say that another machine takes the name. That is a round trip, or
+/// more on a busy machine. If the answer comes later, the name moves all the same.
+constexpr Duration timeout_min = std::chrono::milliseconds{250};
+Duration timeout(Duration promise) { return std::max(timeout_min, promise / 2); }
+
+/// There are no hooks, no health checks and no addresses. So when the command has ended, nothing is
+/// left to do, and the name is free at once.
+bool has_only_command(const supervise::JobSettings& settings) {
+  const os::Job& job = settings.job;
+  return settings.has_command() && job.on_goose.empty() && job.on_duck.empty() &&
+         job.health.empty() && job.addresses.empty();
+}
+
+names::RunnerHello hello_of(const Settings& settings) {
+  names::RunnerHello hello{.version = std::string{store::program_version},
+                           .name = settings.name,
+                           .priority = settings.priority,
+                           .hook = !settings.job->job.on_duck.empty() && !settings.uses_library};
+  // The mark of the run has half as many bytes.
+  const std::span<std::uint8_t> mark{hello.run};
+  static_cast<void>(
+      wire::parse_hex(settings.job->job.containment.run_id(), mark.first(mark.size() / 2)));
+  return hello;
+}
+
+}  // namespace
+
+NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
+    : loop_{loop},
+      settings_{settings},
+      listener_{std::move(listener)},
+      hello_{hello_of(settings_)},
+      node_{loop,
+            settings_.node_paths,
+            hello_,
+            {.on_hello = [this](const names::NodeHello& hello) { node_came(hello); },
+             .on_answer = [this](const names::RunnerResponse& told) { answered(told); },
+             .on_call = [this] { ask(); },
+             .on_lost = [this] { listener_.on_change(); }}} {}
+
+void NameLeaseSource::start(std::string_view /*last_run*/) { node_.connect_soon(); }
+
+void NameLeaseSource::node_came(const names::NodeHello& hello) {
+  const bool is_understood =
+      hello.versions.min <= hello_.versions.max && hello_.versions.min <= hello.versions.max;
+  if (!is_understood) {
+    return listener_.on_end({exit_code::protocol, "the node of this machine is of version " +
+                                                      hello.version +
+                                                      ", and this runner does not understand it: "
+                                                      "start the runner again"});
+  }
+  node_hello_ = hello;
+  reported_ = {};  // this start of the node knows of no trouble
+  refusal_ = hello.refused.value_or("");
+  if (refusal_.empty()) {
+    ask();
+  } else {
+    node_.leave_for(refused_delay);
+  }
+  listener_.on_change();
+}
+
+/// A turn whose time is over gets no more of it. So there is nothing to ask until its processes are
+/// dead.
+void NameLeaseSource::ask() {
+  const Instant now = net::Loop::now();
+  const auto until = runner_.until();
+  if (!until || (now < *until && !is_undone_)) {
+    names::RunnerRequest question = runner_.ask(now);
+    question.frees_vip = has_lease() && os::frees_addresses(settings_.job->job);
+    asked_ = question.number;
+    is_heard_ = false;
+    node_.ask(question);
+  }
+  arm();
+}
+
+/// Says whether this machine wants the name. It has no turn, and all processes of the last one are
+/// dead.
+void NameLeaseSource::say_what_it_wants() {
+  const bool is_aside = is_stopping_ || net::Loop::now() < aside_until_;
+  runner_.is(is_aside ? names::ClaimState::over : names::ClaimState::waits);
+  ask();
+}
+
+void NameLeaseSource::answered(const names::RunnerResponse& told) {
+  is_heard_ = is_heard_ || told.number == asked_;
+  const bool had_lease = has_lease();
+  const Duration promise_before = promise();
+  runner_.read(told);
+  if (has_lease() && !had_lease) {
+    cluster_ = told.cluster_id;
+    // The machine that fell silent may have had the shorter promise, and so the address for longer.
+    const Duration shorter = std::min(promise_before, promise());
+    addresses_free_ = {};
+    if (runner_.is_late()) {
+      addresses_free_ = keeper::take_addresses_after(net::Loop::now(), shorter);
+    }
+  }
+  if (runner_.must_end()) answer_timer_.cancel();
+  if (runner_.must_end() && !works_ && !is_undone_) return end_lease();
+  arm();
+  listener_.on_change();
+}
+
+std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const {
+  const auto until = runner_.until();
+  if (!until || net::Loop::now() < rests_until_) return std::nullopt;
+  WorkLease lease{.until = *until};
+  if (ends_) {
+    lease.end = Revocation{.why = *ends_};
+  } else if (runner_.must_end()) {
+    lease.end = Revocation{.why = on_answer_ ? why_ : ReleaseReason::handover};
+  }
+  return lease;
+}
+
+bool NameLeaseSource::work_begins() {
+  works_ = has_lease();
+  return works_;
+}
+
+void NameLeaseSource::work_ended(bool ok) {
+  works_ = false;
+  if (!has_lease()) return;
+  if (on_answer_ && runner_.must_end()) std::exchange(on_answer_, {})(true);
+  if (!ok) {
+    is_undone_ = true;
+    if (!ends_) ends_ = ReleaseReason::command_failed;
+    arm();
+    return listener_.on_change();
+  }
+  if (ends_ || runner_.must_end() || net::Loop::now() >= *runner_.until()) return end_lease();
+  arm();
+}
+
+/// All processes of the turn are dead, so another machine may have the name at once.
+void NameLeaseSource::end_lease() {
+  ends_.reset();
+  is_undone_ = false;
+  on_answer_ = {};
+  answer_timer_.cancel();
+  say_what_it_wants();
+  listener_.on_change();
+}
+
+void NameLeaseSource::stand_aside(Instant until) {
+  aside_until_ = until;
+  if (!has_lease()) say_what_it_wants();
+}
+
+/// If another machine should try, the goose is asked for one, and the turn goes on until there is
+/// one. In all other cases this machine cannot go on, and the name is free when all is dead.
+void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
+  if (!has_lease() || ends_ || runner_.must_end()) return;
+  if (on_answer && why == ReleaseReason::handover && has_only_command(*settings_.job)) {
+    // The command has ended well, and all that it had started is dead. If no other machine waits,
+    // the name comes back. The keeper hears of the end of the turn by the next beat.
+    works_ = false;
+    rests_until_ = net::Loop::now() + rest;
+    end_lease();
+    return on_answer(true);
+  }
+  if (on_answer) {
+    if (on_answer_) return;
+    why_ = why;
+    on_answer_ = std::move(on_answer);
+    runner_.is(names::ClaimState::leaves);
+    ask();
+    answer_timer_ =
+        loop_.timer_at(net::Loop::now() + timeout(promise()), [this] { nobody_takes_it(); });
+    return;
+  }
+  ends_ = why;
+  on_answer_ = {};  // this machine cannot wait for another one
+  answer_timer_.cancel();
+  if (!works_) return end_lease();
+  listener_.on_change();
+}
+
+void NameLeaseSource::nobody_takes_it() {
+  if (!has_lease() || !on_answer_) return;
+  runner_.is(names::ClaimState::runs);
+  ask();
+  std::exchange(on_answer_, {})(false);
+}
+
+void NameLeaseSource::stop(ReleaseReason why) {
+  is_stopping_ = true;
+  on_answer_ = {};
+  answer_timer_.cancel();
+  if (!has_lease()) return say_what_it_wants();
+  if (!ends_) ends_ = why;
+  if (!works_ && !is_undone_) return end_lease();
+  listener_.on_change();
+}
+
+void NameLeaseSource::wake() {
+  const auto until = runner_.until();
+  if (!until) return say_what_it_wants();
+  const Instant now = net::Loop::now();
+  if (!works_ && now >= *until) return end_lease();
+  ask();
+  const bool has_rested = rests_until_ != Instant{} && now >= rests_until_;
+  if (!has_rested) return;
+  rests_until_ = {};
+  listener_.on_change();
+}
+
+/// A runner that only waits needs no timer: its node calls it.
+void NameLeaseSource::arm() {
+  node_.hurry(has_lease());
+  timer_.cancel();
+  std::optional<Instant> at;
+  const Instant now = net::Loop::now();
+  if (const auto until = runner_.until()) {
+    if (!works_) at = *until;
+    const auto ask_at = runner_.ask_at();
+    const bool may_ask = node_.is_here() && now < *until && !is_undone_;
+    if (may_ask && ask_at) at = std::min(*ask_at, *until);
+    if (now < rests_until_) at = std::min(at.value_or(rests_until_), rests_until_);
+  } else if (!is_stopping_ && now < aside_until_ && aside_until_ != Instant::max()) {
+    at = aside_until_;
+  }
+  if (at) timer_ = loop_.timer_at(*at, [this] { wake(); });
+}
+
+keeper::Proof NameLeaseSource::last_words() const {
+  if (!has_lease()) return {};
+  const names::RunnerRequest ask{
+      .number = 1, .is = names::ClaimState::over, .token = runner_.token(), .cluster_id = cluster_};
+  return {.request = wire::encode_line(hello_) + wire::encode_line(ask),
+          .answer = answer_of_node,
+          .voters = {node_.places()}};
+}
+
+std::string NameLeaseSource::trouble() const {
+  const std::string& name = settings_.name;
+  if (has_lease()) return node_.is_here() ? "" : "the node of this machine does not answer";
+  if (!refusal_.empty()) {
+    return "the node of this machine does not give " + name + " to this runner: " + refusal_;
+  }
+  return node_.is_here() ? ""
+                         : "waits for the node of this machine (" + settings_.node +
+                               "): start it with " + settings_.how_to_start_node;
+}
+
+/// The node shows it to people, because they ask the cluster first.
+void NameLeaseSource::report(const names::Report& report) {
+  if (report != reported_ && node_.report(report)) reported_ = report;
+}
+
+/// The token is that of the name, not of the goose.
+std::vector<std::string> NameLeaseSource::variables() const {
+  std::vector<std::string> variables;
+  if (const auto token = runner_.token()) {
+    variables.push_back("DUCK_TOKEN=" + std::to_string(token->value));
+  }
+  if (node_hello_) {
+    variables.push_back("DUCK_ID=" + wire::to_text(node_hello_->id));
+    variables.push_back("DUCK_CLUSTER=" + node_hello_->cluster);
+  }
+  variables.push_back("DUCK_CAUSE=" +
+                      (runner_.is_late() ? "no other machine claims " + settings_.name
+                                         : "the last machine has given " + settings_.name + " up"));
+  return variables;
+}
+
+std::string NameLeaseSource::why_it_ends(ReleaseReason why) const {
+  switch (why) {
+    case ReleaseReason::stopped:
+    case ReleaseReason::removed:
+      return "its runner was stopped";
+    case ReleaseReason::unhealthy:
+      return "its health command failed";
+    case ReleaseReason::command_failed:
+      return "its command failed";
+    case ReleaseReason::command_ended:
+      return "its command has ended";
+    case ReleaseReason::keeper_silent:
+    case ReleaseReason::keeper_dead:
+      return "its keeper did not answer";
+    case ReleaseReason::lease_ran_low:
+    case ReleaseReason::lost_election:
+      return "this machine heard too late that " + settings_.name + " was still on it";
+    case ReleaseReason::handover:
+    case ReleaseReason::dead:
+      break;
+  }
+  return settings_.name + " moves to another machine";
+}
+
+}  // namespace duckduckgoose::runner

@@ -1,0 +1,308 @@
+#include "runner/runner_process.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "os/exit_code.hpp"
+#include "os/process/orphan_reaper.hpp"
+#include "runner/name_lease_source.hpp"
+#include "runner/store_lease_source.hpp"
+#include "store/version.hpp"
+#include "supervise/keeper_core/keeper_core.hpp"
+
+namespace duckduckgoose::runner {
+
+namespace {
+
+constexpr Duration lock_backoff_max = std::chrono::seconds{1};
+constexpr Duration warnings_interval = std::chrono::milliseconds{500};
+
+}  // namespace
+
+RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
+                             std::function<void(ProcessExit why)> on_end)
+    : loop_{loop},
+      settings_{settings},
+      on_end_{std::move(on_end)},
+      began_{net::Loop::now()},
+      log_{settings_.log, &loop},
+      keeper_{loop,
+              settings_.keeper,
+              settings_.liveness,
+              {.beat =
+                   [this] {
+                     const auto lease = lease_source_->lease();
+                     return keeper::Beat{
+                         .promise = lease_source_->promise(),
+                         .lease_end = lease ? std::optional{lease->until} : std::nullopt};
+                   },
+               .on_stop = [this] { stop(); },
+               .on_work =
+                   [this](const keeper::FromKeeper& reply) {
+                     const auto* const it = std::get_if<keeper::ProgramExited>(&reply);
+                     if (program_ && it && it->part == keeper::ProgramKind::command)
+                       program_->reset();
+                     if (work_) work_->on_keeper_message(reply);
+                   },
+               .on_silent = [this] { keeper_is_silent(); },
+               .on_dead = [this] { keeper_is_dead(); },
+               .on_alive = [this] { changed(); }}},
+      lease_source_{make_lease_source()},
+      exit_with_{settings_.job->once ? exit_code::try_again : exit_code::success} {
+  log_.set_node({}, settings_.name);
+}
+
+std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
+  const RunnerLeaseSource::Listener listener{.on_change = [this] { changed(); },
+                                             .on_end =
+                                                 [this](const ProcessExit& why) {
+                                                   stop(ReleaseReason::stopped, why.exit_code,
+                                                        why.message);
+                                                 }};
+  if (settings_.store) return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
+  return std::make_unique<NameLeaseSource>(loop_, settings_, listener);
+}
+
+void RunnerProcess::start() {
+  log_.info("start", "duckduckgoose " + std::string{store::program_version} +
+                         " runs the command of " + settings_.name +
+                         " while that name is on this machine");
+  log_.info("containment", "processes that it starts are contained by " +
+                               std::string{os::to_text(settings_.job->job.containment.level())});
+  take_notes();
+}
+
+/// Locks the folder of this name. If another runner of the same name runs on this machine, this one
+/// does nothing before that one has ended: its hooks would disturb the work of the other.
+void RunnerProcess::take_notes() {
+  std::optional<store::StoreError> error;
+  for (const std::string& folder : settings_.notes) {
+    auto opened = store::Directory::open(files_, folder);
+    if (opened && settings_.take_lock && !settings_.take_lock()) return wait_for_notes();
+    if (opened) {
+      notes_.emplace(*std::move(opened));
+      return begin();
+    }
+    error = opened.error();
+    if (error->kind == store::StoreErrorKind::in_use) break;
+  }
+  if (!error || error->kind != store::StoreErrorKind::in_use) {
+    return end(ProcessExit{exit_code::disk, error ? error->message : "there is no folder"});
+  }
+  wait_for_notes();
+}
+
+void RunnerProcess::wait_for_notes() {
+  holder_ = "another runner for " + settings_.name + " runs on this machine: this one waits for it";
+  say_state();
+  timer_ = loop_.timer_at(net::Loop::now() + lock_backoff_, [this] { take_notes(); });
+  lock_backoff_ = std::min(2 * lock_backoff_, lock_backoff_max);
+}
+
+void RunnerProcess::begin() {
+  holder_.clear();
+  if (settings_.uses_library) {
+    program_.emplace(loop_, *lease_source_, notes_->path() + "/line");
+    if (const auto why = program_->listen(); !why.empty()) return end({exit_code::disk, why});
+  }
+  if (!settings_.start_socket.empty()) {
+    start_socket_.emplace(loop_, settings_.start_socket, [this] { return may_start_unit(); });
+    const std::string why = start_socket_->listen();
+    if (!why.empty()) log_.warn("name", why + ", so the unit needs the network to start");
+  }
+  const std::string last_run =
+      os::last_run_in(notes_->run_marker().value_or(""));  // work_ replaces it
+  work_.emplace(supervise::DriverContext{.loop = loop_,
+                                         .log = log_,
+                                         .keeper = keeper_,
+                                         .job = settings_.job,
+                                         .notes = *notes_,
+                                         .began = began_,
+                                         .words = words()},
+                *lease_source_,
+                supervise::SupervisorDriver::Listener{
+                    .environment = [this] { return environment(); },
+                    .on_done = [this](int exit_code, ReleaseReason why) { stop(why, exit_code); },
+                    .on_change = [this] { say_state(); }});
+  work_->start();
+  keeper_.beat();
+  lease_source_->start(last_run);
+  if (settings_.present_warnings) update_warnings();
+}
+
+/// The keeper ends the work one grace before the turn is over. Nobody would kill a unit that
+/// started after that.
+bool RunnerProcess::may_start_unit() const {
+  const auto lease = lease_source_->lease();
+  if (!lease || lease->end || is_stopping_ || lease_source_->is_undone()) return false;
+  const Duration promise = lease_source_->promise();
+  const Duration grace = std::min(settings_.job->grace.value_or(keeper::grace_default(promise)),
+                                  keeper::grace_max(promise));
+  return net::Loop::now() < lease->until - keeper::kill_margin(promise) - grace;
+}
+
+void RunnerProcess::update_warnings() {
+  const auto before = std::exchange(warnings_, settings_.present_warnings());
+  for (const std::string& it : warnings_) {
+    if (std::ranges::find(before, it) == before.end()) log_.warn("setting", it);
+  }
+  if (warnings_ != before) say_state();
+  warnings_timer_ =
+      loop_.timer_at(net::Loop::now() + warnings_interval, [this] { update_warnings(); });
+}
+
+supervise::LogVocabulary RunnerProcess::words() const {
+  const std::string& name = settings_.name;
+  return {.self = "this runner",
+          .owner = name,
+          .begin = "take " + name,
+          .stays_away = "this machine does not take " + name,
+          .nobody_else = "no other machine waits for " + name,
+          .has_started = "its runner starts",
+          .was_late = "this machine could not keep " + name,
+          .last_hook = settings_.uses_library ? "the call to the library in the command"
+                                              : "the on-duck hook"};
+}
+
+std::vector<std::string> RunnerProcess::environment() const {
+  std::vector<std::string> variables = lease_source_->variables();
+  variables.push_back("DUCK_NAME=" + settings_.name);
+  if (program_) variables.push_back("DUCK_LINE=" + program_->path());
+  return variables;
+}
+
+/// To be called when the permit may have changed. If a turn has begun, the command starts first.
+void RunnerProcess::changed() {
+  if (work_) work_->reconcile();
+  later_ = loop_.timer_at(net::Loop::now(), [this] { tell_what_can_wait(); });
+  if (is_stopping_) resume_stopping();
+}
+
+void RunnerProcess::tell_what_can_wait() {
+  keeper_.leader_changed();
+  keeper_.arm(lease_source_->last_words());
+  keeper_.keep_alive();
+  say_state();
+}
+
+/// Says in one sentence where the name is and what this runner waits for: in the log, and to the
+/// service manager, for which the first one means that this service is ready.
+void RunnerProcess::say_state() {
+  std::vector<std::string> notes = settings_.job->warnings;
+  notes.insert(notes.end(), warnings_.begin(), warnings_.end());
+  lease_source_->report({.trouble = trouble(),
+                         .on_duck_failure = work_ && !program_
+                                                ? work_->supervisor().any_hook_failure()
+                                                : std::nullopt,
+                         .notes = std::move(notes)});
+  std::string now = state();
+  if (now == said_ || is_stopping_) return;
+  said_ = std::move(now);
+  keeper_.report(said_);
+  if (lease_source_->trouble().empty()) return log_.info("name", said_);
+  // A node that cannot start may come and go many times a second.
+  log_.repeat(LogLevel::warn, "name", "no node", said_, net::Loop::now());
+}
+
+std::string RunnerProcess::state() const {
+  const std::string& name = settings_.name;
+  if (!holder_.empty()) return holder_;
+  std::string nobody = lease_source_->trouble();
+  if (lease_source_->has_lease()) {
+    const std::string but = nobody.empty() ? trouble() : nobody;
+    return name + " is on this machine" + (but.empty() ? "" : ", but " + but);
+  }
+  if (!nobody.empty()) return nobody;
+  if (work_ && !waits_for_library()) {
+    const supervise::Supervisor& supervisor = work_->supervisor();
+    if (!supervisor.is_clean() && !supervisor.hook_failure())
+      return "this runner " + work_->cleanup_text();
+  }
+  const std::string why_not = trouble();
+  return why_not.empty() ? lease_source_->waits_for() : why_not;
+}
+
+/// Why the work of the name may not be done here, as a sentence. Empty: no reason is known.
+std::string RunnerProcess::trouble() const {
+  if (!work_) return {};
+  const Instant now = net::Loop::now();
+  if (lease_source_->has_lease()) {
+    const auto* const vain = work_->supervisor().stayed_in_vain(now);
+    return vain != nullptr ? vain->why : work_->address_trouble();
+  }
+  if (waits_for_library()) {
+    return "its command has not called ddg_join() yet. If it does not use the library, give it "
+           "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
+  }
+  if (const auto& hook = work_->supervisor().hook_failure()) {
+    return "the on-duck hook fails (" + *hook + "), so this machine does not take " +
+           settings_.name;
+  }
+  const auto* const aside = work_->supervisor().aside(now);
+  if (aside == nullptr) return work_->address_trouble();
+  return "this machine does not take " + settings_.name + " for 1 min, because " + aside->why;
+}
+
+void RunnerProcess::keeper_is_silent() {
+  log_.warn("keeper", "the keeper does not answer, so this runner ends its work itself");
+  if (work_) work_->take_over(ReleaseReason::keeper_silent);
+  lease_source_->give_back(ReleaseReason::keeper_silent, {});
+  changed();  // without a keeper this machine does not want the name
+}
+
+void RunnerProcess::keeper_is_dead() {
+  log_.error("keeper",
+             "the keeper is dead, so this runner gives " + settings_.name + " back and stops");
+  if (work_) work_->take_over(ReleaseReason::keeper_dead);
+  stop(ReleaseReason::keeper_dead, exit_code::try_again,
+       "the keeper is dead, so this runner has stopped");
+}
+
+void RunnerProcess::stop(ReleaseReason why, int exit_code, std::string message) {
+  if (std::exchange(is_stopping_, true)) return;
+  exit_with_ = exit_code;
+  end_text_ = std::move(message);
+  log_.info("stop", "this runner stops");
+  last_words_until_ = Instant::max();
+  if (work_) work_->stay_duck();
+  lease_source_->stop(why);
+  resume_stopping();
+}
+
+/// Ends the process when all is dead and the node knows it. If the node does not answer, or if
+/// something was left undone, the keeper speaks to the node when that is right.
+void RunnerProcess::resume_stopping() {
+  if (has_ended_) return;
+  const auto again_at = [this](Instant at) {
+    timer_ = loop_.timer_at(at, [this] { resume_stopping(); });
+  };
+  const Instant now = net::Loop::now();
+  const bool is_undone = lease_source_->is_undone();
+  if (lease_source_->has_lease() && !is_undone) return;  // changed() comes here again
+  if (work_ && work_->is_busy_alone())
+    return again_at(now + supervise::KeeperFallback::first_poll_delay);
+  const bool must_be_heard = !is_undone && !lease_source_->is_heard();
+  last_words_until_ = std::min(last_words_until_, now + lease_source_->last_words_time());
+  if (must_be_heard && lease_source_->trouble().empty() && now < last_words_until_) {
+    return again_at(last_words_until_);
+  }
+  if (!must_be_heard && !is_undone) keeper_.tell(keeper::CleanExit{});
+  const bool is_all_dead = work_ && work_->supervisor().is_clean() &&
+                           !work_->supervisor().is_unkillable() &&
+                           !work_->supervisor().is_warm();  // the keeper ends the standby later
+  if (notes_ && is_all_dead) static_cast<void>(notes_->write_run_marker(""));
+  const supervise::HookFailure hook = work_ ? work_->supervisor().hook_failure() : std::nullopt;
+  if (exit_with_ == exit_code::success && hook) {
+    return end({exit_code::try_again, "the on-duck hook failed (" + *hook +
+                                          "), so what it undoes may still be there: check this "
+                                          "machine"});
+  }
+  end({exit_with_, end_text_});
+}
+
+void RunnerProcess::end(ProcessExit why) {
+  if (std::exchange(has_ended_, true)) return;
+  timer_ = loop_.timer_at(net::Loop::now(), [this, why = std::move(why)] { on_end_(why); });
+}
+
+}  // namespace duckduckgoose::runner

@@ -1,0 +1,250 @@
+#include "runner/store_lease_source.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "os/exit_code.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::runner {
+
+namespace {
+
+/// Why a turn is over, for people. The words follow the name of the machine.
+std::string why_over(ReleaseReason reason) {
+  switch (reason) {
+    case ReleaseReason::stopped:
+    case ReleaseReason::removed:
+      return "was stopped";
+    case ReleaseReason::unhealthy:
+      return "failed its health command";
+    case ReleaseReason::command_failed:
+      return "failed at its command or a hook";
+    case ReleaseReason::command_ended:
+      return "has finished its command";
+    case ReleaseReason::keeper_silent:
+    case ReleaseReason::keeper_dead:
+      return "got no answer from its keeper";
+    case ReleaseReason::lease_ran_low:
+    case ReleaseReason::lost_election:
+      return "could not renew its record in time";
+    case ReleaseReason::handover:
+      return "handed over";
+    case ReleaseReason::dead:
+      return "died";
+  }
+  std::unreachable();
+}
+
+}  // namespace
+
+StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& settings,
+                                   Listener listener)
+    : loop_{loop},
+      log_{log},
+      settings_{settings},
+      store_settings_{*settings.store},
+      listener_{std::move(listener)},
+      store_{store_settings_.open(
+          loop, {.say =
+                     [this](const std::string& message) {
+                       log_.repeat(LogLevel::warn, "store", "store", message, net::Loop::now());
+                     },
+                 .on_dead =
+                     [this] {
+                       listener_.on_end(
+                           {exit_code::try_again,
+                            "the processes that ask " + store_settings_.place + " are dead"});
+                     }})} {}
+
+void StoreLeaseSource::start(std::string_view last_run) {
+  const std::string& machine = store_settings_.machine;
+  const std::string& run_id = settings_.job->job.containment.run_id();
+  elector_.emplace(elector::LeaseElector::Settings{
+      .me = elector::name_of_start(machine, run_id),
+      .former = last_run.empty() ? "" : elector::name_of_start(machine, last_run),
+      .wait = store_settings_.wait});
+  reconcile();
+}
+
+/// Tells the Claim what this machine wants, and asks the store at once.
+void StoreLeaseSource::reconcile() {
+  if (!elector_) return;
+  const bool is_ready = aside_until_ != Instant::max();
+  if (!requests_ && is_ready && !is_stopping_) {
+    requests_.emplace(loop_, *elector_, *store_,
+                      [this](bool has_answered) { on_read(has_answered); });
+  }
+  elector_->wants(!is_stopping_ && net::Loop::now() >= aside_until_);
+  if (requests_ && !is_undone_) requests_->poll_now();
+  arm();
+}
+
+void StoreLeaseSource::on_read(bool has_answered) {
+  is_answered_ = has_answered;
+  const bool began = has_lease() && !had_lease_;
+  had_lease_ = has_lease();
+  if (began) {
+    addresses_free_ = {};
+    if (elector_->is_late()) {
+      addresses_free_ = keeper::take_addresses_after(net::Loop::now(), promise());
+    }
+  }
+  if (has_lease() && !ends_) seek_heir();
+  arm();
+  listener_.on_change();
+}
+
+/// Ends the turn when there is an heir. If none comes in time, the turn goes on.
+void StoreLeaseSource::seek_heir() {
+  if (elector_->has_heir()) return end_with(on_answer_ ? why_ : ReleaseReason::handover);
+  if (elector_->sought_heir().empty() || heir_timer_.was_set()) return;
+  const Duration timeout = std::min(elector::heirs_time, store_settings_.wait);
+  heir_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
+    heir_timer_.cancel();
+    elector_->seeks_heir({});
+    requests_->poll_now();
+    if (on_answer_) std::exchange(on_answer_, {})(false);
+  });
+}
+
+void StoreLeaseSource::end_with(ReleaseReason why) {
+  ends_ = ends_.value_or(why);
+  heir_timer_.cancel();
+  if (!works_ && !is_undone_) end_lease();
+}
+
+std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const {
+  if (!has_lease()) return std::nullopt;
+  WorkLease lease{.until = *elector_->until()};
+  if (ends_) lease.end = Revocation{.why = *ends_};
+  return lease;
+}
+
+bool StoreLeaseSource::work_begins() {
+  works_ = has_lease();
+  return works_;
+}
+
+void StoreLeaseSource::work_ended(bool ok) {
+  works_ = false;
+  if (!has_lease()) return;
+  if (on_answer_ && elector_->has_heir()) std::exchange(on_answer_, {})(true);
+  if (!ok) {
+    is_undone_ = true;
+    requests_->pause();  // a write would prolong the turn
+    end_with(ReleaseReason::command_failed);
+    arm();
+    return listener_.on_change();
+  }
+  if (ends_ || net::Loop::now() >= *elector_->until()) return end_lease();
+  arm();
+}
+
+/// All processes of the turn are dead, so another machine may take the record at once.
+void StoreLeaseSource::end_lease() {
+  const ReleaseReason why =
+      std::exchange(ends_, std::nullopt).value_or(ReleaseReason::lease_ran_low);
+  elector_->turn_is_over(is_undone_ ? std::string{elector::not_undone} : why_over(why));
+  had_lease_ = false;
+  is_undone_ = false;
+  on_answer_ = {};
+  heir_timer_.cancel();
+  reconcile();
+  listener_.on_change();
+}
+
+void StoreLeaseSource::stand_aside(Instant until) {
+  aside_until_ = until;
+  reconcile();
+}
+
+/// If another machine should try, this one looks for an heir, and the turn goes on until there is
+/// one. In all other cases this machine cannot go on, and the record is free when all is dead.
+void StoreLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
+  if (!has_lease() || ends_) return;
+  if (on_answer) {
+    if (on_answer_) return;
+    why_ = why;
+    on_answer_ = std::move(on_answer);
+    elector_->seeks_heir(elector::anybody);
+    return requests_->poll_now();
+  }
+  on_answer_ = {};  // this machine cannot wait for another one
+  end_with(why);
+  listener_.on_change();
+}
+
+void StoreLeaseSource::stop(ReleaseReason why) {
+  is_stopping_ = true;
+  on_answer_ = {};
+  reconcile();
+  if (!has_lease()) return;
+  end_with(why);
+  listener_.on_change();
+}
+
+bool StoreLeaseSource::is_heard() const {
+  return !elector_ || !elector_->seen() || !elector_->may_hold(net::Loop::now());
+}
+
+Duration StoreLeaseSource::last_words_time() const { return elector::request_time(promise()); }
+
+keeper::Proof StoreLeaseSource::last_words() const {
+  if (!requests_) return {};
+  return {.request = {}, .answer = {}, .voters = {{store_settings_.mailbox}}};
+}
+
+void StoreLeaseSource::arm() {
+  timer_.cancel();
+  std::optional<Instant> at;
+  if (has_lease()) {
+    if (!works_) at = elector_->until();
+  } else if (!is_stopping_ && net::Loop::now() < aside_until_ && aside_until_ != Instant::max()) {
+    at = aside_until_;
+  }
+  if (!at) return;
+  timer_ = loop_.timer_at(*at, [this] { has_lease() ? end_lease() : reconcile(); });
+}
+
+std::string StoreLeaseSource::trouble() const {
+  if (!requests_) return {};
+  const std::string& place = store_settings_.place;
+  if (!is_answered_) {
+    return has_lease() ? place + " does not answer" : "waits for an answer from " + place;
+  }
+  if (!requests_->are_writes_lost()) return {};
+  const bool is_script = place.starts_with("script:");
+  return place + " does not replace the record, although no other machine writes it" +
+         (is_script ? ": type `duckduckgoose try-elector " + place + "`" : "");
+}
+
+/// The first start ever takes one wait, and people ask why.
+std::string StoreLeaseSource::waits_for() const {
+  const std::string& name = settings_.name;
+  const auto& read_result = elector_ ? elector_->seen() : std::nullopt;
+  if (!read_result || !read_result->record) return "waits for " + name;
+  const elector::LeaseRecord& record = *read_result->record;
+  if (!record.holder.empty()) {
+    return "waits for " + name + ", which is on " + std::string{elector::machine_of(record.holder)};
+  }
+  if (record.wait == Duration{0} || !record.heir.empty()) return "waits for " + name;
+  return "the record of " + name + " is new, so this machine waits for " +
+         wire::format_duration(record.wait) + ": an earlier holder may still run";
+}
+
+std::vector<std::string> StoreLeaseSource::variables() const {
+  std::vector<std::string> variables;
+  if (!elector_ || !elector_->seen()) return variables;
+  const auto& record = elector_->seen()->record;
+  const std::string cause = record ? elector::cause_of(*record) : "";
+  variables.push_back("DUCK_TOKEN=" + std::to_string(elector_->token().value));
+  variables.push_back("DUCK_CAUSE=" + (cause.empty() ? "no machine had it before" : cause));
+  return variables;
+}
+
+std::string StoreLeaseSource::why_it_ends(ReleaseReason why) const {
+  return store_settings_.machine + " " + why_over(why);
+}
+
+}  // namespace duckduckgoose::runner

@@ -1,0 +1,67 @@
+#include "runner/store_poller.hpp"
+
+#include <utility>
+
+#include "store/fresh.hpp"
+
+namespace duckduckgoose::runner {
+
+namespace {
+
+/// That of a record, in microseconds. It only matters if the record was lost.
+Token wall_clock() { return Token{net::Loop::unix_ms() * 1000}; }
+
+}  // namespace
+
+StorePoller::StorePoller(net::Loop& loop, elector::LeaseElector& claim, elector::Store& store,
+                         std::function<void(bool has_answered)> on_read)
+    : loop_{loop}, elector_{claim}, store_{store}, on_read_{std::move(on_read)} {}
+
+void StorePoller::poll_now() {
+  is_paused_ = false;
+  is_due_ = true;
+  if (!std::exchange(is_watched_, true)) {
+    store_.watch([this] {
+      if (!is_paused_) poll_now();
+    });
+  }
+  if (!is_busy_) timer_ = loop_.timer_at(net::Loop::now(), [this] { read(); });
+}
+
+void StorePoller::pause() {
+  is_paused_ = true;
+  timer_.cancel();
+}
+
+void StorePoller::read() {
+  is_busy_ = true;
+  is_due_ = false;
+  store_.read([this](const std::optional<elector::ReadResult>& read_result) {
+    if (read_result) elector_.read(net::Loop::now(), *read_result);
+    if (read_result) count_lost_writes(*read_result);
+    on_read_(read_result.has_value());
+    write();
+  });
+}
+
+void StorePoller::count_lost_writes(const elector::ReadResult& read_result) {
+  if (std::exchange(has_written_, false) && !are_writes_lost()) ++lost_writes_;
+  if (read_result.version != replaced_) lost_writes_ = 0;
+}
+
+void StorePoller::write() {
+  const Instant now = net::Loop::now();
+  const auto nonce = store::random_bits();
+  const auto swap = is_paused_ || !nonce ? std::nullopt : elector_.write(now, wall_clock(), *nonce);
+  if (swap) {
+    replaced_ = swap->version;
+    has_written_ = true;
+    return store_.swap(*swap, [this] { read(); });
+  }
+  is_busy_ = false;
+  if (is_paused_) return;
+  timer_ = loop_.timer_at(is_due_ ? now : elector_.read_at(now, store_.is_watched()),
+                          [this] { read(); });
+}
+
+}  // namespace duckduckgoose::runner

@@ -1,0 +1,124 @@
+#include "supervise/driver/keeper_channel.hpp"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <utility>
+
+namespace duckduckgoose::supervise {
+
+KeeperChannel::KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedLiveness liveness,
+                             Listener listener)
+    : loop_{loop},
+      listener_{std::move(listener)},
+      liveness_{std::move(liveness)},
+      // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
+      has_service_manager_{std::getenv("NOTIFY_SOCKET") != nullptr} {
+  if (!fd) return;
+  inspector_.emplace(getppid());
+  line_ = std::make_unique<net::Packets>(
+      loop, *fd,
+      net::Packets::Listener{.on_packet = [this](std::string_view packet) { on_packet(packet); },
+                             .on_end =
+                                 [this] {
+                                   timer_.cancel();
+                                   silent_ = true;
+                                   listener_.on_dead();
+                                 }});
+}
+
+bool KeeperChannel::tell(const keeper::FromNode& message) {
+  return line_ && line_->send(keeper::encode(message));
+}
+
+/// The shared memory is empty before the keeper hears that this node is a duck. So it never takes
+/// an older word of the goose for a newer one.
+void KeeperChannel::beat() {
+  if (!line_) return;
+  const keeper::Beat beat = listener_.beat();
+  is_goose_ = beat.lease_end.has_value();
+  promise_ = beat.promise;
+  if (!is_goose_) os::Liveness::set(liveness_->goose, {});
+  tell(beat);
+  if (!is_told_) is_told_ = tell(told_);
+  say_that_it_lives(beat);
+}
+
+void KeeperChannel::keep_alive() {
+  if (!line_ || !is_goose_ || net::Loop::now() < rests_until_) return;
+  const keeper::Beat beat = listener_.beat();
+  if (!beat.lease_end || beat.promise != promise_) return this->beat();
+  say_that_it_lives(beat);
+}
+
+void KeeperChannel::say_that_it_lives(const keeper::Beat& beat) {
+  const Instant now = net::Loop::now();
+  if (beat.lease_end) {
+    os::Liveness::set(liveness_->lease_end, *beat.lease_end);
+    os::Liveness::set(liveness_->goose, now);
+  }
+  notice_silence(now, beat);
+  const bool polls_often = is_goose_ || silent_;
+  const Duration delay = polls_often ? keeper::beat_every(promise_) : keeper::beat_every_as_duck;
+  timer_at_ = now + delay;
+  rests_until_ = now + delay / 2;
+  timer_ = loop_.timer_at(timer_at_, [this] {
+    if (is_goose_) return keep_alive();
+    if (silent_) return say_that_it_lives(listener_.beat());
+    this->beat();
+  });
+}
+
+void KeeperChannel::leader_changed() {
+  if (is_goose_ != listener_.beat().lease_end.has_value()) beat();
+}
+
+void KeeperChannel::saving(std::optional<Instant> lease_end) {
+  const bool has_beaten = net::Loop::now() < timer_at_;
+  if (!is_goose_ && !lease_end && has_beaten) return;
+  is_saving_ = tell(keeper::Saving{lease_end});
+}
+
+void KeeperChannel::saved() {
+  if (std::exchange(is_saving_, false)) tell(keeper::Saved{});
+}
+
+void KeeperChannel::report(const std::string& message) {
+  if (has_service_manager_) tell(keeper::StatusText{message});
+}
+
+/// Finds out whether the keeper hangs. If this node was held up itself, it cannot tell whether the
+/// keeper was silent, so it begins to count anew. Time in which the keeper waits for a core does
+/// not count either (docs/safety.md).
+void KeeperChannel::notice_silence(Instant now, const keeper::Beat& beat) {
+  const std::uint64_t heard = liveness_->keeper_passes;
+  if (std::exchange(heard_, heard) != heard) {
+    silence_.emplace(now);
+    if (std::exchange(silent_, false) && listener_.on_alive) listener_.on_alive();
+    return;
+  }
+  if (silent_) return;
+  const bool was_held_up = now > timer_at_ + keeper::late_after(beat.promise);
+  if (!silence_ || was_held_up) silence_.emplace(now);
+  silence_->advance(now, inspector_->sample());
+  const Duration timeout =
+      beat.lease_end ? keeper::leader_hang_timeout(beat.promise) : keeper::follower_hang_timeout;
+  if (now < silence_->counts_at(timeout)) return;
+  silent_ = true;
+  listener_.on_silent();
+}
+
+void KeeperChannel::on_packet(std::string_view packet) const {
+  const auto reply = keeper::decode_from_keeper(packet);
+  if (!reply) return;
+  if (std::holds_alternative<keeper::StopRequested>(*reply)) return listener_.on_stop();
+  listener_.on_work(*reply);
+}
+
+void KeeperChannel::arm(keeper::Proof proof) {
+  if (!line_ || proof == told_) return;
+  told_ = std::move(proof);
+  is_told_ = tell(told_);
+}
+
+}  // namespace duckduckgoose::supervise

@@ -1,0 +1,101 @@
+#include "supervise/driver/keeper_fallback.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <utility>
+
+#include "os/process/program.hpp"
+
+namespace duckduckgoose::supervise {
+
+KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const JobSettings& job, std::string owner,
+                               std::function<void(const Supervisor::Event&)> on_event)
+    : loop_{loop},
+      log_{log},
+      job_{job},
+      owner_{std::move(owner)},
+      on_event_{std::move(on_event)},
+      watchdog_{job.job.containment},
+      vip_release_{job.job.addresses} {}
+
+void KeeperFallback::disarm() {
+  watchdog_.disarm();
+  kills_since_.reset();
+  timer_.cancel();
+}
+
+bool KeeperFallback::is_busy() const {
+  const bool kills = kills_since_ && net::Loop::now() < *kills_since_ + keeper::kill_timeout;
+  return kills || hook_ != 0 || vip_release_.is_going_on();
+}
+
+void KeeperFallback::kill() {
+  const Instant now = net::Loop::now();
+  if (watchdog_.kill() && vip_release_.begin(now)) {
+    close_addresses();
+    return on_event_(Supervisor::AllDead{job_.job.containment.living_chooser() == 0});
+  }
+  if (!kills_since_) kills_since_ = now;
+  const Duration since = now - *kills_since_;
+  if (since >= keeper::kill_timeout) on_event_(keeper::WorkUnkillable{});
+  if (since >= std::chrono::seconds{1}) {
+    log_.repeat(LogLevel::warn, "keeper", "takes over",
+                "processes of " + owner_ +
+                    " are still alive after SIGKILL, or their address cannot be removed",
+                now);
+  }
+  timer_ =
+      loop_.timer_at(now + std::clamp<Duration>(since, first_poll_delay, Supervisor::tell_every),
+                     [this] { kill(); });
+}
+
+/// The connections to the addresses are reset when another machine has them, so nothing waits for
+/// it.
+void KeeperFallback::close_addresses() {
+  const Instant now = net::Loop::now();
+  vip_release_.resume(now);
+  if (!vip_release_.is_going_on()) return;
+  leaving_timer_ = loop_.timer_at(now + os::VipRelease::every, [this] { close_addresses(); });
+}
+
+void KeeperFallback::run_hook(const std::vector<std::string>& variables) {
+  os::adopt_orphans();
+  const auto hook = job_.job.containment.start({.words = os::by_shell(job_.job.on_duck),
+                                                .environment = os::environment_with(variables),
+                                                .keeps_descriptors = false});
+  if (!hook) return hook_ended(hook.error());
+  hook_ = *hook;
+  on_event_(keeper::LastHookBegan{});
+  watch_hook(net::Loop::now() + job_.stop_timeout);
+}
+
+void KeeperFallback::watch_hook(Instant limit) {
+  const Instant now = net::Loop::now();
+  const auto ended = os::Containment::reap(hook_);
+  if (!ended && now < limit) {
+    timer_ = loop_.timer_at(now + first_poll_delay, [this, limit] { watch_hook(limit); });
+    return;
+  }
+  const os::Containment& containment = job_.job.containment;
+  if (!containment.kill_all(getpid(), 0, Supervisor::tell_every)) {
+    return hook_ended("it could not be killed");
+  }
+  const int exit_code = ended.value_or(exit_code::signalled + SIGKILL);
+  // A keeper that wakes up kills all processes in the control group, and this hook is one of them.
+  const bool by_keeper =
+      ended && exit_code == exit_code::signalled + SIGKILL && containment.living_chooser() != 0;
+  hook_ended(failure_of_hook(exit_code, ended ? std::nullopt : std::optional{job_.stop_timeout}),
+             by_keeper);
+}
+
+void KeeperFallback::hook_ended(const HookFailure& failure, bool was_disturbed) {
+  hook_ = 0;
+  on_event_(Supervisor::HookOver{.failure = failure,
+                                 .was_disturbed = was_disturbed,
+                                 .keeper_is_dead = job_.job.containment.living_chooser() == 0});
+}
+
+}  // namespace duckduckgoose::supervise

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/log.hpp"
+#include "net/loop.hpp"
+#include "os/process/watchdog_thread.hpp"
+#include "os/vip/vip_release.hpp"
+#include "supervise/supervisor/supervisor.hpp"
+
+namespace duckduckgoose::supervise {
+
+/// Ends the work of this machine in place of a keeper that does not answer, is dead, or comes late:
+/// it kills all processes, closes the addresses, and runs the on-duck hook as a child of this
+/// process. The loop waits for none of that, so the lease is renewed meanwhile.
+class KeeperFallback {
+ public:
+  /// `job` outlives this object.
+  KeeperFallback(net::Loop& loop, Log& log, const JobSettings& job, std::string owner,
+                 std::function<void(const Supervisor::Event&)> on_event);
+
+  /// A thread kills all processes then, also while this process waits for its disk.
+  void arm(Instant at) { watchdog_.arm(at); }
+  void disarm();
+  /// It has killed all processes since disarm() was last called.
+  [[nodiscard]] bool has_killed() const { return watchdog_.has_killed(); }
+
+  /// Kills all processes and closes the addresses, and tries again until that is done. Then
+  /// Supervisor::AllDead follows. The permit is not given back before that, so all other machines
+  /// wait.
+  void kill();
+  /// Supervisor::HookOver follows.
+  void run_hook(const std::vector<std::string>& variables);
+
+  /// The addresses are the keeper's now, so this process must not remove them any more.
+  void leave_addresses() {
+    if (vip_release_.is_going_on()) static_cast<void>(vip_release_.finish());
+  }
+
+  /// If this process ended now, some of this would not be done.
+  [[nodiscard]] bool is_busy() const;
+
+  /// A process that was killed is mostly dead by then.
+  static constexpr Duration first_poll_delay = std::chrono::milliseconds{1};
+
+ private:
+  void close_addresses();
+  void watch_hook(Instant limit);
+  void hook_ended(const HookFailure& failure, bool was_disturbed = false);
+
+  net::Loop& loop_;
+  Log& log_;
+  const JobSettings& job_;
+  std::string owner_;
+  std::function<void(const Supervisor::Event&)> on_event_;
+  os::WatchdogThread watchdog_;
+  os::VipRelease vip_release_;
+  std::optional<Instant> kills_since_;
+  pid_t hook_ = 0;
+  net::Timer timer_;  ///< No message of the keeper stops it.
+  net::Timer leaving_timer_;
+};
+
+}  // namespace duckduckgoose::supervise

@@ -1,0 +1,121 @@
+#include "supervise/keeper/job_processes.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+#include "os/process/program.hpp"
+
+namespace duckduckgoose::keeper {
+
+std::vector<std::string> JobProcesses::words_of(keeper::ProgramKind part) const {
+  switch (part) {
+    case keeper::ProgramKind::on_goose:
+      return os::by_shell(job_.on_goose);
+    case keeper::ProgramKind::command:
+      return job_.command;
+    case keeper::ProgramKind::on_duck:
+      return os::by_shell(job_.on_duck);
+    case keeper::ProgramKind::health:
+      return os::by_shell(job_.health);
+  }
+  std::unreachable();
+}
+
+std::expected<void, std::string> JobProcesses::start(keeper::ProgramKind part) {
+  if (process(part) != 0) return {};
+  const auto started = job_.containment.start(
+      {.words = words_of(part),
+       .environment = os::environment_with(environment_),
+       .kill_mode = part == keeper::ProgramKind::command ? job_.kill_mode : os::KillMode::group});
+  if (!started) return std::unexpected{started.error()};
+  process(part) = *started;
+  if (part == keeper::ProgramKind::command) last_command_ = *started;
+  return {};
+}
+
+std::expected<void, std::string> JobProcesses::start_standby(std::vector<std::string> environment) {
+  kills_standby_ = false;
+  std::swap(environment, environment_);
+  auto started = start(keeper::ProgramKind::command);
+  std::swap(environment, environment_);
+  return started;
+}
+
+void JobProcesses::terminate(pid_t program) const {
+  const bool is_command = program == process(keeper::ProgramKind::command);
+  if (is_command && job_.kill_mode == os::KillMode::mixed) return signal(SIGTERM);
+  os::Containment::signal(program, SIGTERM);
+}
+
+Duration JobProcesses::end_standby() const {
+  terminate(process(keeper::ProgramKind::command));
+  return *job_.warm;
+}
+
+void JobProcesses::halt(keeper::ProgramKind part) const {
+  const pid_t running = process(part);
+  if (running != 0) os::Containment::signal(running, SIGKILL);
+}
+
+void JobProcesses::end() {
+  for (const pid_t it : processes_) {
+    if (it != 0 && it != spared()) terminate(it);
+  }
+}
+
+void JobProcesses::signal(int number) const {
+  const pid_t command = process(keeper::ProgramKind::command);
+  if (command != 0) kill(command, number);
+}
+
+std::optional<keeper::ProgramKind> JobProcesses::reaped(pid_t child) {
+  const auto found = std::ranges::find(processes_, child);
+  if (child == 0 || found == processes_.end()) return std::nullopt;
+  last_reaped_ = std::exchange(*found, 0);
+  return static_cast<keeper::ProgramKind>(found - processes_.begin());
+}
+
+bool JobProcesses::runs_any() const {
+  return std::ranges::any_of(processes_, [this](pid_t it) { return it != 0 && it != spared(); });
+}
+
+bool JobProcesses::has_rest_of_command() const {
+  return last_command_ != 0 && process(keeper::ProgramKind::command) == 0 &&
+         os::Containment::has_group(last_command_);
+}
+
+bool JobProcesses::has_stopping_rest() const {
+  return job_.kill_mode == os::KillMode::group && has_rest_of_command();
+}
+
+bool JobProcesses::has_others(pid_t node) const {
+  std::vector<pid_t> known{processes_.begin(), processes_.end()};
+  known.push_back(node);
+  return job_.containment.has_others(known) || job_.containment.left_others(last_reaped_);
+}
+
+bool JobProcesses::kill_rest(pid_t node) const {
+  const bool has_rest = os::Containment::has_group(last_reaped_) && has_others(node);
+  if (has_rest) os::Containment::signal(last_reaped_, SIGKILL);
+  return has_rest || job_.containment.left_others(last_reaped_);
+}
+
+bool JobProcesses::clear(pid_t node) {
+  // Whole groups first: one call kills all processes that have stayed in their group.
+  for (const pid_t it : processes_) {
+    if (it != 0 && it != spared()) os::Containment::signal(it, SIGKILL);
+  }
+  if (has_rest_of_command()) {
+    os::Containment::signal(last_command_, SIGKILL);
+  } else if (process(keeper::ProgramKind::command) == 0) {
+    // The kernel may use its id again, even while another process survives SIGKILL for hours.
+    last_command_ = 0;
+  }
+  // Other children of this process may be those of the standby.
+  return (spared() != 0 || !job_.containment.kill(getpid(), node)) && !runs_any();
+}
+
+}  // namespace duckduckgoose::keeper

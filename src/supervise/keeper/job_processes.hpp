@@ -1,0 +1,97 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <array>
+#include <expected>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "os/job.hpp"
+#include "supervise/keeper_core/messages.hpp"
+
+namespace duckduckgoose::keeper {
+
+/// The processes that a goose has started: its command, its hooks and its health check.
+class JobProcesses {
+ public:
+  explicit JobProcesses(os::Job job) : job_{std::move(job)} {}
+
+  [[nodiscard]] bool has_command() const { return !job_.command.empty(); }
+
+  // The standby: the command of --warm, which also runs without the work. Only kill_standby() and
+  // end_standby() end it. No other call here means it.
+  [[nodiscard]] bool is_warm() const { return job_.warm.has_value(); }
+  [[nodiscard]] bool has_standby() const { return is_warm() && runs(keeper::ProgramKind::command); }
+  [[nodiscard]] std::expected<void, std::string> start_standby(
+      std::vector<std::string> environment);
+  /// Sends SIGTERM to it, and returns how long it may take.
+  Duration end_standby() const;
+  /// From now on clear() kills it too, until it is dead.
+  void kill_standby() { kills_standby_ = true; }
+
+  /// Programs that start from now on have these entries in their environment.
+  void set_environment(std::vector<std::string> entries) { environment_ = std::move(entries); }
+  void set_variable(const std::string& name, const std::string& value) {
+    os::set_variable(environment_, name, value);
+  }
+
+  /// Starts a program, if it does not run yet. Error: why it cannot be started.
+  [[nodiscard]] std::expected<void, std::string> start(keeper::ProgramKind part);
+  /// Sends SIGKILL to the program and its group.
+  void halt(keeper::ProgramKind part) const;
+
+  /// Sends SIGTERM to all programs that run, as their os::KillMode says.
+  void end();
+  /// Sends a signal to the command alone.
+  void signal(int number) const;
+
+  /// Notes that a child of this process has ended, and returns which program it was. None if it was
+  /// none of these programs.
+  [[nodiscard]] std::optional<keeper::ProgramKind> reaped(pid_t child);
+  [[nodiscard]] bool runs(keeper::ProgramKind part) const { return process(part) != 0; }
+  [[nodiscard]] bool runs_any() const;
+  /// The command has ended, and processes that it has started are left in its group. They got the
+  /// SIGTERM of end() too.
+  [[nodiscard]] bool has_stopping_rest() const;
+
+  /// The program that reaped() has returned last has left living processes behind. They are
+  /// none of these programs, and not `node`.
+  [[nodiscard]] bool has_others(pid_t node) const;
+  /// To be called when reaped() has just returned a health check, or a hook beside a standby. Kills
+  /// the processes that it has left in its group, because clear() comes much later. True: there
+  /// were some.
+  [[nodiscard]] bool kill_rest(pid_t node) const;
+
+  /// Sends SIGKILL to all processes that the goose has started, but not to `node`. True if none is
+  /// left, and none can come any more. Otherwise call it again soon.
+  [[nodiscard]] bool clear(pid_t node);
+
+  void give_back() const { job_.containment.end(); }
+
+ private:
+  void terminate(pid_t program) const;
+  [[nodiscard]] bool has_rest_of_command() const;
+  [[nodiscard]] std::vector<std::string> words_of(keeper::ProgramKind part) const;
+  [[nodiscard]] pid_t& process(keeper::ProgramKind part) {
+    return processes_.at(std::size_t(part));
+  }
+  [[nodiscard]] pid_t process(keeper::ProgramKind part) const {
+    return processes_.at(std::size_t(part));
+  }
+  /// 0: no process is spared.
+  [[nodiscard]] pid_t spared() const {
+    return has_standby() && !kills_standby_ ? process(keeper::ProgramKind::command) : 0;
+  }
+
+  os::Job job_;
+  std::vector<std::string> environment_;
+  std::array<pid_t, keeper::program_kinds> processes_{};  ///< 0 if the program does not run.
+  pid_t last_command_ = 0;                                ///< Also after its end.
+  pid_t last_reaped_ = 0;
+  bool kills_standby_ = false;
+};
+
+}  // namespace duckduckgoose::keeper

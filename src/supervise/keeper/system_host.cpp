@@ -1,0 +1,232 @@
+#include "supervise/keeper/system_host.hpp"
+
+#include <poll.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "os/clock.hpp"
+#include "os/descriptor.hpp"
+#include "os/memory.hpp"
+#include "os/process/memory_holder.hpp"
+#include "os/process/processes.hpp"
+#include "os/process/program.hpp"
+#include "os/shared_memory.hpp"
+#include "supervise/keeper/death_notice.hpp"
+#include "supervise/keeper/host.hpp"
+#include "supervise/keeper/keeper.hpp"
+#include "supervise/keeper_core/messages.hpp"
+
+namespace duckduckgoose::keeper {
+namespace {
+
+/// The signals that this process reads from a descriptor, in turn, so that they interrupt nothing.
+sigset_t own_signals(bool has_command, bool ignores) {
+  sigset_t set;
+  sigemptyset(&set);
+  for (const int signal : {SIGCHLD, SIGTERM}) sigaddset(&set, signal);
+  for (const int signal : {SIGINT, SIGHUP, SIGQUIT}) os::add_unless_ignored(signal, set);
+  if (ignores) {
+    for (const int signal : os::for_services) os::add_unless_ignored(signal, set);
+  }
+  if (!has_command) return set;
+  for (const int signal : Keeper::signals_of_the_command) os::add_unless_ignored(signal, set);
+  return set;
+}
+
+using Say = std::function<void(const std::string& message)>;
+using Ignore = std::function<void(int signal)>;
+
+/// The system calls of one keeper.
+class System final : public Host {
+ public:
+  System(pid_t node, const Say& say, const Ignore& ignore, os::Liveness& liveness, Descriptor line,
+         Descriptor signals, Descriptor clock)
+      : node_{node},
+        say_{say},
+        ignore_{ignore},
+        liveness_{liveness},
+        line_{std::move(line)},
+        signals_{std::move(signals)},
+        clock_{std::move(clock)} {}
+
+  /// Waits until something has happened, or until the keeper wants its next turn.
+  void wait() {
+    set_clock();
+    waits_.clear();
+    for (const Descriptor* it : {&line_, &signals_, &clock_}) {
+      if (it->is_open()) waits_.push_back({.fd = it->get(), .events = POLLIN, .revents = 0});
+    }
+    death_notice_.add_to(waits_);
+    poll(waits_.data(), waits_.size(), -1);  // EINTR is only a turn without an event
+    std::uint64_t expirations = 0;
+    // The timer may go off a moment early. Then it must be set again for the same time.
+    if (is_ready(clock_) && read(clock_.get(), &expirations, sizeof expirations) > 0) {
+      armed_.reset();
+    }
+  }
+
+  [[nodiscard]] Instant now() const override { return os::now(); }
+  [[nodiscard]] pid_t id() const override { return getpid(); }
+
+  [[nodiscard]] std::optional<int> next_signal() override {
+    signalfd_siginfo signal{};
+    while (is_ready(signals_) && read(signals_.get(), &signal, sizeof signal) == sizeof signal) {
+      const int number = static_cast<int>(signal.ssi_signo);
+      if (number == SIGCHLD) {
+        has_dead_child_ = true;
+        continue;
+      }
+      const bool is_ignored =
+          ignore_ && std::ranges::find(os::for_services, number) != os::for_services.end();
+      if (!is_ignored) return number;
+      ignore_(number);
+    }
+    return std::nullopt;
+  }
+
+  [[nodiscard]] std::optional<std::string_view> next_message() override {
+    static std::array<char, keeper::message_bytes_max> bytes;
+    while (line_.is_open()) {
+      const ssize_t got = recv(line_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+      if (got > 0) return std::string_view{bytes.data(), static_cast<std::size_t>(got)};
+      // If the node dies and leaves messages of its keeper unread, recv() reports that once, before
+      // the last messages of the node.
+      if (got < 0 && (errno == ECONNRESET || errno == EINTR)) continue;
+      if (got < 0 && errno == EAGAIN) break;
+      line_.close();
+    }
+    return std::nullopt;
+  }
+
+  [[nodiscard]] std::optional<Death> next_death() override {
+    siginfo_t how{};
+    // One signal may stand for several children.
+    has_dead_child_ =
+        has_dead_child_ && waitid(P_ALL, 0, &how, WEXITED | WNOHANG) == 0 && how.si_pid != 0;
+    if (!has_dead_child_) return std::nullopt;
+    if (how.si_code == CLD_EXITED) return Death{how.si_pid, how.si_status, std::nullopt};
+    return Death{how.si_pid, exit_code::signalled + how.si_status, how.si_status};
+  }
+
+  [[nodiscard]] os::Liveness& liveness() override { return liveness_; }
+
+  void tell(const keeper::FromKeeper& message) override {
+    const std::string bytes = keeper::encode(message);
+    static_cast<void>(send(line_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+  }
+
+  void kill_node() override { kill(node_, SIGKILL); }
+  void say(const std::string& message) override { say_(message); }
+
+  std::size_t prepare(keeper::Proof proof) override {
+    death_notice_.set(std::move(proof));
+    return death_notice_.size();
+  }
+  void release() override { death_notice_.send(); }
+  [[nodiscard]] Told told() override { return death_notice_.resume(); }
+
+  void wake_at(std::optional<Instant> at) override {
+    if (const auto next = death_notice_.wake_at()) at = std::min(at.value_or(*next), *next);
+    wake_at_ = at;
+  }
+
+ private:
+  void set_clock() {
+    if (wake_at_ == armed_) return;
+    armed_ = wake_at_;
+    const itimerspec when = armed_ ? os::alarm_at(*armed_) : itimerspec{};
+    timerfd_settime(clock_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
+  }
+
+  /// The last wait() has found something to read there.
+  [[nodiscard]] bool is_ready(const Descriptor& it) const {
+    return std::ranges::any_of(
+        waits_, [&it](const pollfd& wait) { return wait.fd == it.get() && wait.revents != 0; });
+  }
+
+  pid_t node_;
+  const Say& say_;
+  const Ignore& ignore_;
+  os::Liveness& liveness_;
+  Descriptor line_;
+  Descriptor signals_;
+  Descriptor clock_;
+  DeathNotice death_notice_;
+  std::vector<pollfd> waits_;
+  std::optional<Instant> wake_at_;
+  std::optional<Instant> armed_;
+  bool has_dead_child_ = false;
+};
+
+int refused(const Say& say, const char* call) {
+  say(os::last_error(call));
+  return exit_code::system;
+}
+
+}  // namespace
+
+int keep(std::optional<os::Job> job, const Say& say, const BeNode& be_node, const Ignore& ignore,
+         LogNames words) {
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    return refused(say, "socketpair");
+  }
+  const auto liveness = os::make_shared_memory<os::Liveness>();
+  if (!liveness) return refused(say, "mmap");
+  Descriptor line{ends[0]};
+  Descriptor node_end{ends[1]};
+  // If SIGCHLD was ignored when this process was started, the kernel would reap the node itself,
+  // and this keeper could not prove the node's death.
+  signal(SIGCHLD, SIG_DFL);
+  const sigset_t signals = own_signals(job && !job->command.empty(), ignore != nullptr);
+  sigset_t before;
+  pthread_sigmask(SIG_BLOCK, &signals, &before);
+  Descriptor signal_line{signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
+  Descriptor clock{timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)};
+  if (!signal_line.is_open() || !clock.is_open()) return refused(say, "signalfd or timerfd_create");
+
+  if (job) os::adopt_orphans();
+  const pid_t node = fork();
+  if (node < 0) return refused(say, "fork");
+  if (node == 0) {
+    line.close();
+    signal_line.close();
+    clock.close();
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    setpgid(0, 0);             // Ctrl-C reaches the keeper alone
+    signal(SIGTTOU, SIG_IGN);  // with `stty tostop` its first line of the log would stop it
+    // The kernel sends SIGHUP, and then SIGCONT, if the keeper dies while this process is stopped.
+    // `systemctl kill` sends a signal to all processes of the service.
+    for (const int it : os::for_services) signal(it, SIG_IGN);
+    os::hold_memory_beyond_death();
+    const int exit_code = be_node(node_end.release(), liveness);
+    std::exit(exit_code);  // NOLINT(concurrency-mt-unsafe): there is one thread
+  }
+  node_end.close();
+  static_cast<void>(os::keep_code_in_memory(false));  // the node says so if it cannot be done
+  signal(SIGTSTP, SIG_IGN);                           // a stopped keeper is as bad as none
+  System system{
+      node, say, ignore, *liveness, std::move(line), std::move(signal_line), std::move(clock)};
+  Keeper keeper{system, node, std::move(job), std::move(words)};
+  while (!keeper.has_ended()) {
+    system.wait();
+    keeper.run_once();
+  }
+  return keeper.end();
+}
+
+}  // namespace duckduckgoose::keeper

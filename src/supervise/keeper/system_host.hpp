@@ -1,0 +1,38 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "os/job.hpp"
+#include "os/liveness.hpp"
+#include "supervise/keeper/keeper.hpp"
+
+/// The process that watches a node. keeper::KeeperCore decides, Keeper does what it orders, and
+/// keep() makes the system calls. The keeper has no threads, resolves no names and speaks no
+/// protocol. See docs/safety.md.
+namespace duckduckgoose::keeper {
+
+using BeNode = std::function<int(int line, os::SharedLiveness liveness)>;
+
+/// Starts a node in a child process, and becomes its keeper. The child calls `be_node` with its end
+/// of the line to the keeper, and exits with the code that `be_node` returns. The parent returns
+/// when the node is dead, all that the goose has started is dead, and the voters have been told. It
+/// returns the exit code of the node, or 128 and the number of the signal that killed it.
+///
+/// `job` is what the node may start while it is the goose. If the job has a command, SIGHUP,
+/// SIGQUIT, SIGUSR1, SIGUSR2 and SIGWINCH go on to it.
+///
+/// `say` writes one sentence of the keeper to the log. It must not wait.
+///
+/// Call this before any thread is started. SIGINT, SIGTERM, SIGHUP and SIGQUIT stop the node; a
+/// SIGINT after one of these kills it. `ignore` is for a job without a command: it is called for
+/// each of os::for_services, which then stop nothing. Error: 71, and one sentence on standard
+/// error, if the operating system refuses a process or a descriptor.
+[[nodiscard]] int keep(std::optional<os::Job> job,
+                       const std::function<void(const std::string& message)>& say,
+                       const BeNode& be_node, const std::function<void(int signal)>& ignore = {},
+                       LogNames words = {});
+
+}  // namespace duckduckgoose::keeper

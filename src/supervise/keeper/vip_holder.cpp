@@ -1,0 +1,188 @@
+#include "supervise/keeper/vip_holder.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <utility>
+
+#include "supervise/keeper_core/vip_timing.hpp"
+
+namespace duckduckgoose::keeper {
+namespace {
+
+/// How long after its arrival an address is announced to the neighbours. It takes several times,
+/// because a packet may be lost, and a switch may learn late that its port leads here.
+constexpr std::array<Duration, 4> announce_after{
+    std::chrono::milliseconds{0}, std::chrono::milliseconds{100}, std::chrono::milliseconds{1100},
+    std::chrono::milliseconds{3000}};
+
+/// How long after the arrival the neighbours are first asked who else has the address. Until then a
+/// message of the last goose's machine may still be on its way, and means nothing.
+constexpr Duration ask_after = std::chrono::seconds{1};
+constexpr Duration ask_every = std::chrono::seconds{10};
+/// How long answers may take, and how long they mostly take.
+constexpr Duration answer_time = std::chrono::milliseconds{500};
+constexpr Duration quick_answer_time = std::chrono::milliseconds{20};
+
+}  // namespace
+
+VipHolder::VipHolder(const Host& host, const os::Job& job)
+    : host_{host},
+      addresses_{job.addresses},
+      containment_{job.containment},
+      are_guarded_{os::frees_addresses(job)},
+      vip_release_{job.addresses} {}
+
+void VipHolder::end() const {
+  if (may_be_here_ || are_leaving()) return;
+  for (const os::AddressGuard& it : guards_) it.remove();
+}
+
+std::expected<void, std::string> VipHolder::maintain(const keeper::Beat& beat) {
+  if (beat.promise != guards_promise_) set_guards(beat.promise);
+  if (!wanted_) {
+    static_cast<void>(leave());  // if that fails, the next call tries again
+    return {};
+  }
+  const Instant now = host_.now();
+  if (!here_since_ && !are_free(now)) return {};
+  if (auto renewed = renew(beat, now); !renewed) return renewed;
+  announce(now);
+  if (here_since_ && now >= ask_at_) {
+    ask(now, answer_time);
+    ask_at_ = now + ask_every;
+  }
+  return {};
+}
+
+/// Early, because a failover must not wait for it.
+void VipHolder::set_guards(Duration promise) {
+  guards_promise_ = promise;
+  guards_.clear();
+  if (!are_guarded_) return;
+  for (const os::VirtualAddress& it : addresses_) {
+    static_cast<void>(guards_.emplace_back(it, keeper::address_open_for(promise)).set());
+  }
+}
+
+/// The kernel of a machine without guards may keep an address for longer than it should. So the
+/// neighbours are asked, and this machine waits as long as one of them has it.
+bool VipHolder::are_free(Instant now) {
+  if (now >= wanted_->surely_free_at) return true;
+  if (!probes_.empty()) {
+    if (now < heard_at_) return false;
+    if (!other() && now >= wanted_->free_at) return true;
+  }
+  if (now >= wanted_->free_at - quick_answer_time) ask(now, quick_answer_time);
+  return false;
+}
+
+std::expected<void, std::string> VipHolder::renew(const keeper::Beat& beat, Instant now) {
+  const Duration left = beat.lease_end ? *beat.lease_end - now : Duration{0};
+  const Duration until_last = left - keeper::lease_at_last_renewal(beat.promise, are_guarded_);
+  const bool is_last = now >= last_renewal_at_ && until_last <= Duration{0};
+  last_renewal_at_ = until_last > Duration{0} ? now + until_last : Instant::max();
+  if (here_since_ && now < open_at_ && !is_last) return {};
+  open_at_ = now + keeper::open_address_every(beat.promise);
+  if (left < keeper::lease_needed_to_renew(beat.promise, are_guarded_) || is_forbidden()) return {};
+  const bool is_due = now >= renew_at_ || is_last;
+  // An address that is still leaving gets a new lifetime, but this machine would not receive
+  // anything for it. So it has to go first.
+  if (!here_since_ && !vip_release_.finish()) {
+    return std::unexpected(
+        "an address of --vip was here before, and the kernel does not remove it");
+  }
+  for (std::size_t i = 0; i < guards_.size(); ++i) {
+    // Somebody may have removed the rules, or the interface and with it the address.
+    const bool is_lost = is_due && here_since_ && !os::is_set(addresses_[i]);
+    const bool needs_rules = is_lost || (is_due && !guards_[i].is_set());
+    if (needs_rules && !guards_[i].set()) {
+      // The other machines count on the rules, and would not wait for this one after a crash.
+      static_cast<void>(leave());
+      return std::unexpected("the kernel refuses the rules of nftables for " + addresses_[i].text +
+                             " now: see `nft list ruleset`, and restart this program");
+    }
+    guards_[i].open();
+  }
+  if (is_due) {
+    if (auto kept = keep(left); !kept) return kept;
+    renew_at_ = now + keeper::renew_address_after(are_guarded_);
+  }
+  if (!here_since_) {
+    here_since_ = now;
+    announced_ = 0;
+    ask_at_ = now + ask_after;
+  }
+  // If this process stood still just now, the lease may be over. Then the kernel or the node had
+  // removed the addresses already, and this process has brought them back.
+  if (host_.now() >= *beat.lease_end || is_forbidden()) static_cast<void>(leave());
+  return {};
+}
+
+std::expected<void, std::string> VipHolder::keep(Duration left) {
+  may_be_here_ = true;
+  const auto lifetime = keeper::address_lifetime(left, are_guarded_);
+  for (const os::VirtualAddress& it : addresses_) {
+    if (auto kept = os::keep_address(it, lifetime); !kept) {
+      static_cast<void>(leave());
+      return kept;
+    }
+  }
+  return {};
+}
+
+void VipHolder::announce(Instant now) {
+  if (const auto at = announce_at(); !at || now < *at) return;
+  ++announced_;
+  for (const os::VirtualAddress& it : addresses_) os::announce_address(it);
+}
+
+std::optional<Instant> VipHolder::announce_at() const {
+  if (!here_since_ || announced_ == announce_after.size()) return std::nullopt;
+  return *here_since_ + announce_after.at(announced_);
+}
+
+/// The kernel keeps the answers until they are read, all at once.
+void VipHolder::ask(Instant now, Duration time) {
+  heard_at_ = now + time;
+  probes_.clear();
+  for (const os::VirtualAddress& it : addresses_) probes_.emplace_back(it).ask();
+}
+
+std::optional<keeper::AddressElsewhere> VipHolder::other() {
+  const std::vector<os::ArpNdpProbe> probes = std::exchange(probes_, {});
+  for (std::size_t i = 0; i < probes.size(); ++i) {
+    if (const auto machine = probes[i].next()) {
+      return keeper::AddressElsewhere{.index = i, .machine = *machine};
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<keeper::AddressProbed> VipHolder::neighbours_asked() {
+  if (!here_since_ || probes_.empty() || host_.now() < heard_at_) return std::nullopt;
+  return keeper::AddressProbed{other()};
+}
+
+std::optional<Instant> VipHolder::wake_at() const {
+  if (are_leaving()) return host_.now() + os::VipRelease::every;
+  if (!wanted_) return std::nullopt;
+  const Instant asked_at = probes_.empty() ? ask_at_ : heard_at_;
+  const Instant renewed_at = std::min(std::max(renew_at_, open_at_), last_renewal_at_);
+  if (here_since_) return std::min({asked_at, renewed_at, announce_at().value_or(asked_at)});
+  if (host_.now() >= wanted_->surely_free_at) return std::nullopt;  // the next beat brings them
+  return probes_.empty() ? wanted_->free_at - quick_answer_time : heard_at_;
+}
+
+bool VipHolder::leave() {
+  wanted_.reset();
+  here_since_.reset();
+  renew_at_ = {};
+  probes_.clear();
+  const Instant now = host_.now();
+  may_be_here_ = may_be_here_ && !vip_release_.begin(now);
+  vip_release_.resume(now);
+  return !may_be_here_;
+}
+
+}  // namespace duckduckgoose::keeper

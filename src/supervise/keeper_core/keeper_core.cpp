@@ -1,0 +1,205 @@
+#include "supervise/keeper_core/keeper_core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+
+namespace duckduckgoose::keeper {
+
+Effects KeeperCore::step(Instant now, const Event& event) {
+  ensure(now >= now_);
+  now_ = now;
+  // A keeper that was held up itself cannot know whether its node was silent, so it begins to count
+  // anew (docs/safety.md).
+  const bool was_late = woken_at_ && now_ > *woken_at_ + late_after(promise_);
+  if (was_late && silence_) silence_.emplace(now_);
+  std::visit([this](const auto& it) { on(it); }, event);
+  watch_work();
+  release_when_free();
+  Effects effects = std::exchange(out_, {});
+  woken_at_ = effects.end ? std::nullopt : wake_at();
+  effects.wake_at = woken_at_;
+  effects.dead_by = work_is_dead_by();
+  return effects;
+}
+
+void KeeperCore::on(const Beat& beat) {
+  silence_.emplace(beat.at == Instant{} ? now_ : std::min(beat.at, now_));
+  saving_ = false;
+  promise_ = beat.promise;
+  grace_ = std::min(grace_, grace_max(promise_));
+  learn(beat.lease_end);
+}
+
+void KeeperCore::on(const Saving& saving) {
+  silence_.emplace(now_);
+  saving_ = true;
+  learn(saving.lease_end);
+}
+
+/// A goose that is deposed is still bound by its own promise until its last lease ends. Its command
+/// may live until then, and no longer.
+void KeeperCore::learn(std::optional<Instant> lease_end) {
+  lease_end_ = lease_end;
+  if (lease_end) work_may_live_until_ = *lease_end;
+}
+
+void KeeperCore::on(const Saved& /*saved*/) {
+  silence_.emplace(now_);
+  saving_ = false;
+}
+
+void KeeperCore::on(const Held& held) { held_until_ = std::max(held_until_, held.until); }
+
+void KeeperCore::on(const WorkBegan& began) {
+  work_ = Stage::runs;
+  grace_ = began.grace;
+  last_hook_ = began.last_hook;
+  is_warm_ = began.is_warm && lease_end_.has_value();  // without a lease it has no work to end
+  makes_room_ = false;
+}
+
+/// The last hook runs also when the lease is over, because a late one is better than none. If it
+/// fails, something may be left undone. That counts as a hold, so the next goose comes no sooner
+/// than it would without a Release.
+void KeeperCore::on(const WorkEnded& ended) {
+  if (last_hook_ && !is_forced_) {
+    work_ = Stage::last_hook;
+    const Instant last = now_ + *std::exchange(last_hook_, std::nullopt);
+    work_limit_ = is_warm_ ? std::min(work_limit_, last) : last;
+    out_.last_hook = true;
+    return;
+  }
+  const bool is_in_order = ended.ok && !last_hook_;
+  if (!is_in_order) held_until_ = std::max({held_until_, now_ + promise_, work_may_live_until_});
+  work_ = Stage::none;
+  out_.over = WorkEnded{is_in_order};
+}
+
+void KeeperCore::on(const EndWork& ending) { end_work(ending.limit); }
+
+/// The first EndNow kills the node and its command. The second one ends the keeper as well, without
+/// a Release, and the promise runs out.
+void KeeperCore::on(const EndNow& /*now*/) {
+  if (is_forced_) out_.end = true;
+  is_forced_ = true;
+  kill_node();
+  end_work(now_);
+  if (work_ == Stage::last_hook) work_limit_ = now_;
+}
+
+void KeeperCore::kill_node() {
+  if (node_killed_ || node_ended_) return;
+  node_killed_ = true;
+  out_.kill_node = true;
+}
+
+/// From here on the tenure is over, even if the node still renews its lease.
+void KeeperCore::end_work(Instant limit) {
+  if (work_ == Stage::runs) {
+    work_ = Stage::ends;
+    work_limit_ = limit;
+    out_.end_work = true;
+  } else if (work_ == Stage::ends) {
+    work_limit_ = std::min(work_limit_, limit);
+  }
+}
+
+/// When a silent node is killed. A goose is killed soon, because its proven death lets the next
+/// goose come early. Where no voter can be told of the death, that would gain nothing. A node that
+/// saves gets more time, too, because its save may end before its lease does.
+std::optional<Instant> KeeperCore::node_hangs_at() const {
+  if (!silence_ || node_killed_ || node_ended_) return {};
+  const bool has_long_timeout = saving_ || !lease_end_ || voters_ == 0;
+  const Duration timeout = has_long_timeout ? follower_hang_timeout : leader_hang_timeout(promise_);
+  const Instant last = silence_->counts_at(timeout);
+  return saving_ && lease_end_ ? std::max(last, *lease_end_) : last;
+}
+
+void KeeperCore::on(const Tick& tick) {
+  if (silence_) silence_->advance(now_, tick.node);
+  const auto hangs_at = node_hangs_at();
+  if (hangs_at && now_ >= *hangs_at) kill_node();
+}
+
+/// When the command and all that it started must be dead: at the limit that it was given, or just
+/// before the lease ends.
+Instant KeeperCore::work_limit() const {
+  const Instant last = work_may_live_until_ - kill_margin(promise_);
+  return work_ == Stage::runs ? last : std::min(work_limit_, last);
+}
+
+/// When SIGKILL is sent. If a last hook has to run, the command gets half of the grace, and the
+/// hook the other half. If the node is gone, the command has no grace at all. The next goose has to
+/// wait for the end of the command, and if the keeper died as well, no process would be left to
+/// kill the command.
+std::optional<Instant> KeeperCore::work_is_killed_at() const {
+  if (work_ == Stage::none || work_ == Stage::is_killed) return {};
+  if (is_warm_ && node_is_gone()) return now_;
+  if (work_ == Stage::last_hook) return is_warm_ ? work_limit() : work_limit_;
+  if (work_ == Stage::runs || makes_room_) return work_limit();
+  if (node_is_gone()) return now_;
+  return work_limit() - (last_hook_ ? grace_ / 2 : Duration{0});
+}
+
+std::optional<Instant> KeeperCore::work_is_dead_by() const {
+  const bool must_die = work_ == Stage::runs || (work_ == Stage::ends && !makes_room_);
+  const Duration margin = kill_margin(promise_) / 4;
+  return must_die ? std::optional{work_may_live_until_ - margin} : std::nullopt;
+}
+
+/// The command ends when its node is no goose, or is dead. If the lease runs low, SIGTERM comes so
+/// early that the whole grace lies before the end of the lease.
+void KeeperCore::watch_work() {
+  if (!lease_end_ || node_is_gone()) end_work(now_ + grace_);
+  if (is_warm_ && node_is_gone()) last_hook_.reset();  // the standby dies with its node
+  if (work_ == Stage::runs && now_ >= work_limit() - grace_) end_work(work_limit());
+  if (work_ == Stage::runs || !work_is_killed_at() || now_ < *work_is_killed_at()) return;
+  out_.kill_work = true;
+  if (last_hook_ && now_ < work_limit()) {
+    makes_room_ = true;
+  } else {
+    work_ = Stage::is_killed;
+    work_killed_at_ = now_;
+    out_.kill_standby = is_warm_;
+  }
+}
+
+/// Lets the voters know of the death when three things are true: the node is dead, all that the
+/// goose has started is dead, and every hold is over, in whatever tenure it was given. Nothing else
+/// ends a promise early.
+void KeeperCore::release_when_free() {
+  const bool never_dies = work_ == Stage::is_killed && now_ >= work_killed_at_ + kill_timeout;
+  if (node_ended_ && never_dies) out_.end = true;
+  if (!node_ended_ || work_ != Stage::none) return;
+  const bool is_heard = answers_ > 0 && settled_ >= voters_;
+  const bool is_held = !release_began_ && held_until_ > now_;
+  const bool is_too_late = release_began_ && now_ >= *release_began_ + release_time(promise_);
+  if (!owes_ || voters_ == 0 || is_heard || is_too_late || (is_held && is_forced_)) {
+    out_.end = true;
+  } else if (!release_began_ && !is_held) {
+    release_began_ = now_;
+    out_.release = true;
+  }
+}
+
+std::optional<Instant> KeeperCore::wake_at() const {
+  std::optional<Instant> wake = node_hangs_at();
+  const auto also_at = [&wake](Instant at) { wake = wake ? std::min(*wake, at) : at; };
+  if (wake && lease_end_ && !saving_) also_at(now_ + poll_interval(promise_));
+  if (const auto kill_at = work_is_killed_at()) {
+    also_at(work_ == Stage::runs ? *kill_at - grace_ : *kill_at);
+  }
+  if (node_ended_ && work_ == Stage::is_killed) also_at(work_killed_at_ + kill_timeout);
+  if (node_ended_ && work_ == Stage::none) {
+    if (release_began_) {
+      also_at(*release_began_ + release_time(promise_));
+    } else if (held_until_ > now_) {
+      also_at(held_until_);
+    }
+  }
+  return wake;
+}
+
+}  // namespace duckduckgoose::keeper

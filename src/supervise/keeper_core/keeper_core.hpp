@@ -1,0 +1,214 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <variant>
+
+#include "base/types.hpp"
+#include "supervise/keeper_core/silence.hpp"
+
+/// The decisions of a keeper, as a value: when it kills its node, when it ends the command of the
+/// goose, and when it may tell the voters of a death. See docs/safety.md.
+namespace duckduckgoose::keeper {
+
+/// The node lives. A goose says so every few milliseconds: see beat_every().
+struct Beat {
+  Duration promise = promise_default;
+  /// When its lease ends, as far as it knows now. None if it is no goose.
+  std::optional<Instant> lease_end{};
+  Instant at{};  ///< When the node has said this. 0: now.
+};
+/// The node is about to save its record, and says nothing until that is done. `lease_end` as in
+/// Beat.
+struct Saving {
+  std::optional<Instant> lease_end{};
+};
+/// The record is saved, or the disk has refused it.
+struct Saved {};
+/// The node has given a hold: no Release leaves before `until`, not even in a later tenure.
+struct Held {
+  Instant until{};
+};
+/// How many voters can be told of the node's death.
+struct Voters {
+  std::size_t count = 0;
+};
+/// The goose starts something: a command or a hook.
+struct WorkBegan {
+  Duration grace{0};  ///< From SIGTERM to SIGKILL, if the lease lasts for so long.
+  /// How long the last hook (--on-duck) may take. It starts when all else is dead, and may run
+  /// after the end of the lease. None if there is no such hook.
+  std::optional<Duration> last_hook{};
+  /// The command runs also before and after the work (--warm). Only the last hook ends its work, so
+  /// that hook must succeed before the lease ends, or the command dies.
+  bool is_warm = false;
+};
+/// The goose hands over, so its command has to end, and is killed at `limit`. The lease is renewed
+/// meanwhile.
+struct EndWork {
+  Instant limit{};
+};
+/// All processes that the goose started are dead: the kernel has said so. `ok` is false if the
+/// program that ended last has failed.
+struct WorkEnded {
+  bool ok = true;
+};
+/// The node ends by itself, and its death need not be told: it has released its lease, or never had
+/// one.
+struct CleanExit {};
+/// The node is dead, and not merely stopped: waitid() has said so.
+struct NodeEnded {};
+/// One more voter has taken the Release.
+struct VoterAcked {};
+/// One more voter has answered, or will not answer any more.
+struct VoterSettled {};
+/// An operator does not want to wait: all must end now.
+struct EndNow {};
+/// Time has passed. Before this event the KeeperCore gets all messages that have arrived.
+struct Tick {
+  /// The state of the node just before these messages were read, as the kernel shows it. None if it
+  /// shows nothing.
+  std::optional<ProcessSample> node{};
+};
+
+using Event = std::variant<Beat, Saving, Saved, Held, Voters, WorkBegan, EndWork, WorkEnded,
+                           CleanExit, NodeEnded, VoterAcked, VoterSettled, EndNow, Tick>;
+
+/// The work of the keeper after a step, in this order.
+struct Effects {
+  bool kill_node = false;  ///< Send SIGKILL to the node.
+  /// Send SIGTERM to the command, and tell the node that its tenure is over.
+  bool end_work = false;
+  bool kill_work = false;            ///< Send SIGKILL to the command and to all that it started.
+  bool kill_standby = false;         ///< Also to a command that goes on after the work (--warm).
+  bool last_hook = false;            ///< Start the last hook.
+  std::optional<WorkEnded> over{};   ///< Tell the node that all of its work is dead.
+  bool release = false;              ///< Tell every voter of the node's death.
+  bool end = false;                  ///< Nothing is left to do, and the keeper ends.
+  std::optional<Instant> wake_at{};  ///< When the next Tick is due. An earlier one does no harm.
+  /// All processes of the goose must be dead by then, even if the keeper stands still. None: there
+  /// are none, or they got SIGKILL, or the last hook runs, which may take longer than the lease.
+  std::optional<Instant> dead_by{};
+};
+
+/// How often a goose speaks to its keeper: with each heartbeat, and once between two of them. So
+/// the keeper notices within a quarter of a promise that the goose hangs, even if beats are late.
+[[nodiscard]] constexpr Duration beat_every(Duration promise) { return promise / 20; }
+inline constexpr Duration beat_every_as_duck = std::chrono::seconds{2};
+
+/// A goose hangs when so much of its silence counts (see Silence). On a busy machine a process may
+/// wait 25 ms for its turn, so it is never less than that.
+[[nodiscard]] constexpr Duration leader_hang_timeout(Duration promise) {
+  constexpr Duration shortest = std::chrono::milliseconds{25};
+  return std::max<Duration>(promise / 4, shortest);
+}
+/// A duck harms nobody, so it hangs only when so much of its silence counts. The same holds for a
+/// node that saves: if a save outlives the lease, only the tenure is lost, and the node may live.
+inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
+
+/// How often a keeper looks at a silent goose. If the machine stood still meanwhile, the keeper
+/// wakes late, and knows by that that the silence proves nothing.
+[[nodiscard]] constexpr Duration poll_interval(Duration promise) { return promise / 10; }
+
+/// SIGKILL is sent so long before the lease ends, because it takes time until all is dead.
+[[nodiscard]] constexpr Duration kill_margin(Duration promise) {
+  constexpr Duration shortest = std::chrono::milliseconds{2};
+  constexpr Duration longest = std::chrono::milliseconds{20};
+  return std::clamp<Duration>(promise / 20, shortest, longest);
+}
+
+/// A keeper that wakes later than this may have missed the node's words, so it begins to wait anew.
+[[nodiscard]] constexpr Duration late_after(Duration promise) { return promise / 20; }
+
+/// How long the keeper tries to tell the voters: several round trips, and a packet that is lost.
+[[nodiscard]] constexpr Duration release_time(Duration promise) {
+  constexpr Duration shortest = std::chrono::milliseconds{50};
+  constexpr Duration longest = std::chrono::seconds{1};
+  return std::clamp<Duration>(promise / 2, shortest, longest);
+}
+
+/// A process that does not die of SIGKILL within this time sleeps uninterruptibly. The keeper waits
+/// no longer, and releases nothing.
+inline constexpr Duration kill_timeout = std::chrono::seconds{10};
+
+/// From SIGTERM to SIGKILL, if --grace does not say otherwise.
+[[nodiscard]] constexpr Duration grace_default(Duration promise) { return promise / 4; }
+
+/// A longer grace would not fit into the lease of a goose that no voter answers any more.
+[[nodiscard]] constexpr Duration grace_max(Duration promise) { return promise / 2; }
+
+/// The keeper of one node, from its start to its end.
+class KeeperCore {
+ public:
+  /// `now` never goes back.
+  [[nodiscard]] Effects step(Instant now, const Event& event);
+
+  /// Programs of the goose may run: from WorkBegan until Effects::over.
+  [[nodiscard]] bool has_work() const { return work_ != Stage::none; }
+  /// These programs have to end, or the last hook runs.
+  [[nodiscard]] bool ends_work() const { return has_work() && work_ != Stage::runs; }
+  /// The command goes on after the work, if the last hook succeeds in time.
+  [[nodiscard]] bool is_warm() const { return has_work() && is_warm_; }
+
+ private:
+  enum class Stage { none, runs, ends, last_hook, is_killed };
+
+  void on(const Beat& beat);
+  void on(const Saving& saving);
+  void on(const Saved& saved);
+  void on(const Held& held);
+  void on(const Voters& voters) { voters_ = voters.count; }
+  void on(const WorkBegan& began);
+  void on(const EndWork& ending);
+  void on(const WorkEnded& ended);
+  void on(const CleanExit& /*farewell*/) { owes_ = false; }
+  void on(const NodeEnded& /*ended*/) { node_ended_ = true; }
+  void on(const VoterAcked& /*answered*/) { ++answers_; }
+  void on(const VoterSettled& /*settled*/) { ++settled_; }
+  void on(const EndNow& now);
+  void on(const Tick& tick);
+
+  void learn(std::optional<Instant> lease_end);
+  void kill_node();
+  void end_work(Instant limit);
+  void watch_work();
+  void release_when_free();
+  [[nodiscard]] std::optional<Instant> node_hangs_at() const;
+  [[nodiscard]] bool node_is_gone() const { return node_killed_ || node_ended_; }
+  [[nodiscard]] Instant work_limit() const;
+  [[nodiscard]] std::optional<Instant> work_is_killed_at() const;
+  [[nodiscard]] std::optional<Instant> wake_at() const;
+  [[nodiscard]] std::optional<Instant> work_is_dead_by() const;
+
+  Instant now_;
+  std::optional<Instant> woken_at_;  ///< When the Tick of this step was due.
+
+  std::optional<Silence> silence_;  ///< None while the node starts, and has said nothing yet.
+  Duration promise_ = promise_default;
+  std::optional<Instant> lease_end_;
+  bool saving_ = false;
+  bool node_killed_ = false;
+  bool node_ended_ = false;
+  bool owes_ = true;  ///< The voters have to be told of the node's death.
+
+  Stage work_ = Stage::none;
+  Duration grace_{0};
+  std::optional<Duration> last_hook_;  ///< How long the last hook may take. None once it has begun.
+  bool is_warm_ = false;     ///< The command goes on after the last hook, which must end in time.
+  bool makes_room_ = false;  ///< The command was killed early, to leave time for the last hook.
+  Instant work_limit_;       ///< When a command that has to end, or the last hook, is killed.
+  Instant work_killed_at_;   ///< When SIGKILL was sent for the last time.
+  Instant work_may_live_until_;  ///< The end of the last lease that the node has told.
+
+  Instant held_until_;
+  std::size_t voters_ = 0;
+  std::size_t answers_ = 0;
+  std::size_t settled_ = 0;
+  bool is_forced_ = false;
+  std::optional<Instant> release_began_;
+
+  Effects out_;  ///< The orders of the present step so far.
+};
+
+}  // namespace duckduckgoose::keeper

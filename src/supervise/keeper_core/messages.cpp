@@ -1,0 +1,143 @@
+#include "supervise/keeper_core/messages.hpp"
+
+#include <cstring>
+#include <type_traits>
+#include <utility>
+
+#include "base/ensure.hpp"
+
+namespace duckduckgoose::keeper {
+
+namespace {
+
+// Node and keeper are the same program, and one is the other's child. So values are sent as they
+// lie in memory.
+
+template <class T>
+concept Plain = std::is_trivially_copyable_v<T>;
+
+template <Plain T>
+void put(std::string& to, const T& value) {
+  to.append(reinterpret_cast<const char*>(&value), sizeof value);
+}
+
+void put(std::string& to, std::string_view text) {
+  put(to, text.size());
+  to += text;
+}
+
+void put(std::string& to, const Proof& proof) {
+  put(to, std::string_view{proof.request});
+  put(to, std::string_view{proof.answer});
+  for (const std::vector<std::string>& places : proof.voters) {
+    put(to, places.size());
+    for (const std::string& place : places) put(to, std::string_view{place});
+  }
+}
+
+void put(std::string& to, const StartWarmCommand& standby) {
+  for (const std::string& entry : standby.environment) put(to, std::string_view{entry});
+}
+
+void put(std::string& to, const BeginWork& begin) {
+  put(to, begin.work);
+  put(to, std::string_view{begin.why_it_ends});
+  put(to, StartWarmCommand{begin.environment});
+}
+
+void put(std::string& to, const StopWork& end) {
+  put(to, end.work);
+  put(to, std::string_view{end.why});
+}
+
+void put(std::string& to, const StatusText& says) { put(to, std::string_view{says.message}); }
+
+template <Plain T>
+bool get(std::string_view& from, T& value) {
+  if (from.size() < sizeof value) return false;
+  std::memcpy(&value, from.data(), sizeof value);
+  from.remove_prefix(sizeof value);
+  return true;
+}
+
+bool get(std::string_view& from, std::string& text) {
+  std::size_t bytes = 0;
+  if (!get(from, bytes) || from.size() < bytes) return false;
+  text = from.substr(0, bytes);
+  from.remove_prefix(bytes);
+  return true;
+}
+
+bool get(std::string_view& from, Proof& proof) {
+  if (!get(from, proof.request) || !get(from, proof.answer)) return false;
+  while (!from.empty()) {
+    std::vector<std::string>& places = proof.voters.emplace_back();
+    std::size_t count = 0;
+    if (!get(from, count)) return false;
+    while (places.size() < count) {
+      if (!get(from, places.emplace_back())) return false;
+    }
+  }
+  return true;
+}
+
+bool get(std::string_view& from, StartWarmCommand& standby) {
+  while (!from.empty()) {
+    if (!get(from, standby.environment.emplace_back())) return false;
+  }
+  return true;
+}
+
+bool get(std::string_view& from, BeginWork& begin) {
+  StartWarmCommand rest;
+  const bool ok = get(from, begin.work) && get(from, begin.why_it_ends) && get(from, rest);
+  begin.environment = std::move(rest.environment);
+  return ok;
+}
+
+bool get(std::string_view& from, StopWork& end) {
+  return get(from, end.work) && get(from, end.why);
+}
+
+bool get(std::string_view& from, StatusText& says) { return get(from, says.message); }
+
+/// The number of the alternative, then its value.
+template <class Variant>
+std::string encoded(const Variant& value) {
+  std::string bytes(1, static_cast<char>(value.index()));
+  std::visit([&](const auto& it) { put(bytes, it); }, value);
+  ensure(bytes.size() <= message_bytes_max);
+  return bytes;
+}
+
+template <class Variant, std::size_t Index = 0>
+std::optional<Variant> decoded(std::size_t index, std::string_view bytes) {
+  if constexpr (Index == std::variant_size_v<Variant>) {
+    return std::nullopt;
+  } else {
+    if (index != Index) return decoded<Variant, Index + 1>(index, bytes);
+    std::variant_alternative_t<Index, Variant> value{};
+    if (!get(bytes, value) || !bytes.empty()) return std::nullopt;
+    return Variant{std::move(value)};
+  }
+}
+
+template <class Variant>
+std::optional<Variant> decoded(std::string_view bytes) {
+  if (bytes.empty()) return std::nullopt;
+  return decoded<Variant>(static_cast<unsigned char>(bytes.front()), bytes.substr(1));
+}
+
+}  // namespace
+
+std::string encode(const FromNode& message) { return encoded(message); }
+std::string encode(const FromKeeper& message) { return encoded(message); }
+
+std::optional<FromNode> decode_from_node(std::string_view bytes) {
+  return decoded<FromNode>(bytes);
+}
+std::optional<FromKeeper> decode_from_keeper(std::string_view bytes) {
+  return decoded<FromKeeper>(bytes);
+}
+
+}  // namespace duckduckgoose::keeper

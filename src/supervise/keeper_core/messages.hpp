@@ -1,0 +1,122 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "supervise/keeper_core/keeper_core.hpp"
+#include "supervise/keeper_core/vip_timing.hpp"
+
+/// The messages between a node and its keeper. Each one is a datagram on a socketpair.
+namespace duckduckgoose::keeper {
+
+/// How to prove the node's death, and to whom. The keeper resolves no names and knows no protocol,
+/// so the node prepares the request to the last byte. A newer Proof replaces the older one.
+struct Proof {
+  std::string request;  ///< The bytes that are sent to each voter.
+  std::string answer;   ///< Stands in the answer of a voter that has taken the proof.
+  /// The places where each voter may be reached: sockaddrs, as connect(2) takes them.
+  std::vector<std::vector<std::string>> voters;
+  bool operator==(const Proof&) const = default;
+};
+
+/// The node's state in one sentence, for the service manager. The first one also says that the node
+/// is ready.
+struct StatusText {
+  std::string message;
+  bool operator==(const StatusText&) const = default;
+};
+
+/// The programs that a goose can start. The keeper knows their command lines; the node says when to
+/// start them.
+enum class ProgramKind : std::uint8_t {
+  on_goose,  ///< The hook that runs first.
+  command,
+  on_duck,  ///< The last hook. The keeper starts it when all other programs are dead.
+  health,
+};
+inline constexpr std::size_t program_kinds = 4;
+
+/// The goose is about to start programs. From here on the keeper watches them.
+struct BeginWork {
+  WorkBegan work;
+  /// Tells the last hook why the tenure ends, unless StopWork has another reason.
+  std::string why_it_ends;
+  std::vector<std::string> environment;  ///< "NAME=value" each, for all programs.
+};
+/// Starts this program.
+struct StartProgram {
+  ProgramKind part{};
+};
+/// Starts the command as a standby, also if there is no work (--warm).
+struct StartWarmCommand {
+  std::vector<std::string> environment;
+};
+/// Kills this program if it runs, because it takes too long.
+struct KillProgram {
+  ProgramKind part{};
+};
+
+/// The command has to end, and the last hook to run.
+struct StopWork {
+  EndWork work;
+  std::string why;  ///< Tells the last hook why the tenure ends.
+};
+
+/// All messages of a node.
+using FromNode =
+    std::variant<Beat, Saving, Saved, Held, Proof, StatusText, BeginWork, TakeAddresses,
+                 StartProgram, StartWarmCommand, KillProgram, StopWork, CleanExit>;
+
+/// An operator wants the node to stop.
+struct StopRequested {};
+/// This machine has the addresses. `ok` is false if the kernel has refused one; then it has none
+/// of them.
+struct AddressResult {
+  bool ok = true;
+};
+/// Another machine of the network says that it has one of the addresses, too.
+struct AddressElsewhere {
+  std::size_t index = 0;                  ///< Of the address, in the order of --vip.
+  std::array<std::uint8_t, 6> machine{};  ///< Its hardware address.
+};
+/// The neighbours were asked who else has the addresses, and had time to answer.
+struct AddressProbed {
+  std::optional<AddressElsewhere> other{};  ///< None: no other machine has one.
+};
+/// A program that the node has started is over: it has ended, and all that it started is dead.
+struct ProgramExited {
+  ProgramKind part{};
+  int exit_code = 0;  ///< As in a shell: 128 and the signal's number, if a signal has ended it.
+  bool left_others = false;  ///< Processes that it had started still lived, and were killed.
+  /// The last hook was killed, because it took so long.
+  std::optional<Duration> killed_after{};
+  Instant at{};  ///< When all of it was dead.
+};
+/// The tenure is over, and the command has to end. Either the node has asked for that, or the
+/// keeper has decided it.
+struct WorkStopping {};
+/// All programs are dead but the last hook, which runs now. It may take longer than the lease.
+struct LastHookBegan {};
+/// A process was sent SIGKILL again and again, and still lives.
+struct WorkUnkillable {};
+/// All messages of a keeper. The node may release its lease only when it has read WorkEnded.
+using FromKeeper = std::variant<StopRequested, AddressResult, AddressProbed, ProgramExited,
+                                WorkStopping, LastHookBegan, WorkUnkillable, WorkEnded>;
+
+/// No message is longer. The longest ones have the environment of a command.
+inline constexpr std::size_t message_bytes_max = 128U * 1024U;
+
+[[nodiscard]] std::string encode(const FromNode& message);
+[[nodiscard]] std::string encode(const FromKeeper& message);
+
+/// None if `bytes` are nothing that encode() makes.
+[[nodiscard]] std::optional<FromNode> decode_from_node(std::string_view bytes);
+[[nodiscard]] std::optional<FromKeeper> decode_from_keeper(std::string_view bytes);
+
+}  // namespace duckduckgoose::keeper

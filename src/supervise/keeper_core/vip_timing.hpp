@@ -1,0 +1,83 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+
+#include "base/types.hpp"
+
+/// How long a machine answers at the address of the goose (--vip) if no process is left to remove
+/// it. See docs/address.md.
+///
+/// A guarded address is closed before the lease ends. Any other one goes at the end of a lifetime,
+/// which the keeper renews.
+namespace duckduckgoose::keeper {
+
+/// A kernel counts lifetimes in whole seconds, and is mostly late by not more than this.
+inline constexpr Duration kernel_is_late = std::chrono::milliseconds{1250};
+inline constexpr std::chrono::seconds lifetime_min{1};
+inline constexpr std::chrono::seconds lifetime_if_guarded{3};
+
+/// Each time a guarded address is opened, it stays open for so long. The time is short also with a
+/// long promise, because the keeper can only open the address while more is left of the lease.
+[[nodiscard]] constexpr Duration address_open_for(Duration promise) {
+  return std::min<Duration>(promise / 2, lifetime_if_guarded);
+}
+
+/// So much must be left of the lease to open or to renew an address. It is little, because the
+/// command goes on while the lease runs low: a store may be away for 30 s of 60.
+///
+/// The kernel may begin to count a little late, and its clock may be 8 % slow while somebody
+/// corrects the wall clock. Without a guard the shortest lifetime has to fit.
+[[nodiscard]] constexpr Duration lease_needed_to_renew(Duration promise, bool is_guarded) {
+  constexpr Duration counts_late = std::chrono::milliseconds{100};
+  const Duration needed = is_guarded ? address_open_for(promise) * 108 / 100 + counts_late
+                                     : lifetime_min + kernel_is_late;
+  return std::min(promise * 4 / 5, needed);
+}
+
+/// When so much is left of the lease, the keeper renews the address once more, out of turn. So the
+/// address stays almost until the command is killed, even if the keeper wakes a little late.
+[[nodiscard]] constexpr Duration lease_at_last_renewal(Duration promise, bool is_guarded) {
+  return lease_needed_to_renew(promise, is_guarded) +
+         std::min<Duration>(promise / 50, std::chrono::milliseconds{100});
+}
+
+/// The lifetime that the keeper gives while `left` is left of the lease. A guarded address needs
+/// one only in case that somebody removes the rules.
+[[nodiscard]] constexpr std::chrono::seconds address_lifetime(Duration left, bool is_guarded) {
+  if (is_guarded) return lifetime_if_guarded;
+  return std::max(lifetime_min, std::chrono::floor<std::chrono::seconds>(left - kernel_is_late));
+}
+/// The lifetime is not renewed more often than this.
+[[nodiscard]] constexpr Duration renew_address_after(bool is_guarded) {
+  return is_guarded ? std::chrono::seconds{1} : std::chrono::milliseconds{200};
+}
+
+/// A guarded address is not opened more often than this.
+[[nodiscard]] constexpr Duration open_address_every(Duration promise) {
+  return std::min(promise / 12, renew_address_after(true));
+}
+
+/// How long an address without a guard mostly stays after the end of the lease.
+[[nodiscard]] constexpr Duration address_outlives_lease(Duration promise) {
+  return std::max<Duration>(Duration{0}, lifetime_min + kernel_is_late - promise * 4 / 5);
+}
+/// The longest time that a kernel has ever needed.
+inline constexpr Duration address_outlives_lease_max = std::chrono::seconds{6};
+
+/// Gives this machine the addresses of the goose (--vip), as soon as no other one has them.
+struct TakeAddresses {
+  /// Before this time another machine may have them, even if no process is left there.
+  Instant free_at{};
+  /// After that time, and before this one, the neighbours say if one has them.
+  Instant surely_free_at{};
+};
+
+/// For a machine that fell silent: its lease ended at `lease_end`, and its promise was `promise`.
+[[nodiscard]] constexpr TakeAddresses take_addresses_after(Instant lease_end, Duration promise) {
+  return {.free_at = lease_end + address_outlives_lease(promise),
+          .surely_free_at = lease_end + address_outlives_lease_max};
+}
+
+}  // namespace duckduckgoose::keeper

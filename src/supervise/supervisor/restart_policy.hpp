@@ -1,0 +1,137 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/types.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::supervise {
+
+/// Counts how the work fails on this machine, and says when another machine should try. Work that
+/// starts gets some time first: its health checks fail until it is ready. Without that time a slow
+/// program would be killed on each machine in turn, and run nowhere.
+///
+/// The first start has --start-timeout. If the work comes back without a success, it gets twice as
+/// much. So a broken machine costs little time, and a slow program starts in the end.
+///
+/// A command that ends by itself starts again after 1 s, and twice as long after each further
+/// failure that comes soon, up to 30 s.
+class RestartPolicy {
+ public:
+  static constexpr int checks_max = 3;    ///< So many checks in a row may fail, and no more.
+  static constexpr int failures_max = 3;  ///< The same for a command that fails soon.
+  static constexpr Duration soon = std::chrono::seconds{10};
+  static constexpr Duration backoff_min = std::chrono::seconds{1};
+  static constexpr Duration backoff_max = std::chrono::seconds{30};
+  /// The time is not doubled beyond this, or beyond --start-timeout if that is longer.
+  static constexpr Duration start_time_max = std::chrono::seconds{90};
+
+  /// `start_timeout`: 0 if nothing has to start before a check can succeed.
+  RestartPolicy(bool has_checks, Duration start_timeout)
+      : has_checks_{has_checks},
+        shortest_{start_timeout},
+        longest_{shortest_ == Duration{0} ? shortest_ : std::max(shortest_, start_time_max)},
+        start_time_{shortest_} {}
+
+  /// The work comes to this machine, perhaps not for the first time.
+  void turn_begins() {
+    came_back();
+    starts_since_.reset();
+  }
+
+  void hook_starts(Instant now) {
+    starts_since_ = now;
+    owes_hook_ = true;
+  }
+  void hook_succeeded(Instant now) {
+    owes_hook_ = false;
+    if (!has_checks_) succeeded(now);
+  }
+
+  /// The command starts, also again. If it has ended before its first success, the time goes on:
+  /// otherwise a command that ends again and again would never move.
+  void command_starts(Instant now) {
+    command_since_ = now;
+    if (has_checks_ && !starts_since_) starts_since_ = now;
+  }
+  /// True: another machine should try, because the command fails again and again.
+  [[nodiscard]] bool command_ended(Instant now, int exit_code) {
+    const bool is_failure = exit_code != 0 && now - command_since_ < soon;
+    backoff_ = is_failure && has_failed_ ? std::min(2 * backoff_, backoff_max) : backoff_min;
+    has_failed_ = is_failure;
+    failures_ = is_failure ? failures_ + 1 : 0;
+    return failures_ >= failures_max;
+  }
+  /// How long the next start waits.
+  [[nodiscard]] Duration backoff() const { return backoff_; }
+
+  /// True: another machine should try, because of this check.
+  [[nodiscard]] bool check_ended(Instant now, bool ok) {
+    if (ok) {
+      failed_checks_ = 0;
+      succeeded(now);
+      return false;
+    }
+    const int most = is_starting(now) ? checks_max - 1 : checks_max + 1;
+    failed_checks_ = std::min(failed_checks_ + 1, most);
+    return failed_checks_ == checks_max;
+  }
+  /// "1 of 3 times", and if that does not matter yet, for how long.
+  [[nodiscard]] std::string failed_checks_text(Instant now) const {
+    return std::to_string(failed_checks_) + " of " + std::to_string(checks_max) + " times" +
+           (is_starting(now) ? "; it may fail for " + wire::format_duration(start_time_) +
+                                   " after the start (--start-timeout)"
+                             : "");
+  }
+
+  /// The time for the on-goose hook, and then for the first check that succeeds.
+  [[nodiscard]] Duration start_time() const { return start_time_; }
+
+  /// Another machine tries now.
+  void moved() {
+    backoff_ = backoff_min;
+    has_failed_ = false;
+    failures_ = 0;
+  }
+  /// No other machine can try, so the work stays here, and the pauses stay as long as they are. The
+  /// command was not killed for this, so the next machine that comes may try at once. A hook starts
+  /// anew.
+  void stayed() {
+    failures_ = 0;
+    failed_checks_ = 0;
+    if (owes_hook_) came_back();
+  }
+
+ private:
+  [[nodiscard]] bool is_starting(Instant now) const {
+    return starts_since_ && now - *starts_since_ < start_time_;
+  }
+  void came_back() {
+    failed_checks_ = 0;
+    if (starts_since_) start_time_ = std::min(2 * start_time_, longest_);
+  }
+  /// A start that needed long may need as long again, and a little more.
+  void succeeded(Instant now) {
+    if (!starts_since_) return;
+    const Duration took = now - *std::exchange(starts_since_, std::nullopt);
+    start_time_ = std::clamp(2 * took, shortest_, longest_);
+  }
+
+  bool has_checks_;
+  Duration shortest_;
+  Duration longest_;
+  Duration start_time_;
+  std::optional<Instant> starts_since_;  ///< None: the work has succeeded, or does not run.
+  bool owes_hook_ = false;               ///< The on-goose hook has not succeeded yet.
+  Instant command_since_;
+  int failed_checks_ = 0;  ///< In a row, since the work came to this machine or stayed there.
+  Duration backoff_ = backoff_min;
+  bool has_failed_ = false;  ///< The command has failed when it ended last.
+  int failures_ = 0;         ///< Of the command in a row, since the same time.
+};
+
+}  // namespace duckduckgoose::supervise

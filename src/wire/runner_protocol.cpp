@@ -1,0 +1,184 @@
+#include "wire/runner_protocol.hpp"
+
+#include <array>
+
+#include "wire/described_names.hpp"
+#include "wire/typed_json.hpp"
+
+namespace duckduckgoose {
+
+namespace names {
+
+BOOST_DESCRIBE_STRUCT(RunnerHello, (), (versions, version, run, name, priority, hook, alone))
+BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused))
+BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes))
+BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
+
+}  // namespace names
+
+namespace wire {
+
+namespace {
+
+bool has_name(names::ClaimState is) {
+  return is == names::ClaimState::runs || is == names::ClaimState::leaves;
+}
+
+struct RunnerRequestText {
+  std::uint64_t number = 0;
+  names::ClaimState is = names::ClaimState::waits;
+  std::optional<Token> token;
+  std::optional<ClusterId> cluster_id;
+  std::optional<Duration> left_us;
+  bool frees_vip = false;
+  Duration stop{0};
+};
+BOOST_DESCRIBE_STRUCT(RunnerRequestText, (),
+                      (number, is, token, cluster_id, left_us, frees_vip, stop))
+static_assert(json::arity<names::RunnerRequest>() == 7);
+
+std::optional<std::string> flaw_in(const RunnerRequestText& text) {
+  if (!has_name(text.is) || (text.token && text.cluster_id && text.left_us)) return {};
+  return "has no token, cluster_id and left_us of its turn";
+}
+
+struct RunnerResponseText {
+  std::uint64_t number = 0;
+  std::optional<Token> token;
+  std::optional<Duration> lasts_us;
+  std::optional<Duration> promise_us;
+  std::optional<ClusterId> cluster_id;
+  bool late = false;
+  bool end = false;
+  std::string goose;
+  std::string why;
+};
+BOOST_DESCRIBE_STRUCT(RunnerResponseText, (),
+                      (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why))
+static_assert(json::arity<names::RunnerResponse>() == 9);
+
+std::optional<std::string> flaw_in(const RunnerResponseText& text) {
+  const bool has_token = text.token.has_value();
+  if (has_token == text.lasts_us.has_value() && has_token == text.promise_us.has_value() &&
+      has_token == text.cluster_id.has_value()) {
+    return {};
+  }
+  return "has not all or none of token, lasts_us, promise_us and cluster_id";
+}
+
+constexpr std::array<std::string_view, 3> runner_types{"runner", "ask", "report"};
+constexpr std::array<std::string_view, 3> node_types{"node", "answer", "call"};
+
+}  // namespace
+
+namespace json {
+
+template <>
+inline constexpr std::string_view other_key<&names::RunnerHello::versions> = "protocol";
+template <>
+inline constexpr std::string_view other_key<&names::NodeHello::versions> = "protocol";
+template <>
+inline constexpr bool is_range<&names::RunnerHello::versions> = true;
+template <>
+inline constexpr bool is_range<&names::NodeHello::versions> = true;
+template <>
+inline constexpr bool mostly_usual<&names::RunnerHello::hook> = true;
+template <>
+inline constexpr bool mostly_usual<&names::RunnerHello::alone> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Report::notes> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerRequestText::frees_vip> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerRequestText::stop> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerResponseText::late> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerResponseText::end> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerResponseText::goose> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerResponseText::why> = true;
+
+template <>
+struct Mirror<names::RunnerRequest> {
+  using Text = RunnerRequestText;
+  static Text text_of(const names::RunnerRequest& it) {
+    return {it.number,
+            it.is,
+            it.token,
+            it.cluster_id,
+            has_name(it.is) ? std::optional{it.left} : std::nullopt,
+            it.frees_vip,
+            it.stop};
+  }
+  static names::RunnerRequest value_of(const Text& text) {
+    const Duration left = has_name(text.is) ? *text.left_us : Duration{0};
+    return {text.number, text.is, text.token, text.cluster_id, left, text.frees_vip, text.stop};
+  }
+};
+
+template <>
+struct Mirror<names::RunnerResponse> {
+  using Text = RunnerResponseText;
+  static Text text_of(const names::RunnerResponse& it) {
+    return {it.number,
+            it.token,
+            it.token ? std::optional{it.lasts} : std::nullopt,
+            it.token ? std::optional{it.promise} : std::nullopt,
+            it.cluster_id,
+            it.late,
+            it.end,
+            it.goose,
+            it.why};
+  }
+  static names::RunnerResponse value_of(const Text& text) {
+    return {text.number,
+            text.token,
+            text.lasts_us.value_or(Duration{0}),
+            text.promise_us.value_or(Duration{0}),
+            text.cluster_id,
+            text.late,
+            text.end,
+            text.goose,
+            text.why};
+  }
+};
+
+}  // namespace json
+
+namespace {
+
+std::string runner_line(const auto& it) {
+  return json::write_one_of<RunnerMessage>(runner_types, it) + '\n';
+}
+std::string node_line(const auto& it) {
+  return json::write_one_of<NodeMessage>(node_types, it) + '\n';
+}
+
+}  // namespace
+
+std::expected<RunnerMessage, WireError> decode_runner_message(std::string_view text) {
+  const auto line = json::parse_typed(text, line_bytes_max, "a line");
+  if (!line) return std::unexpected(line.error());
+  return json::read_one_of<RunnerMessage>(runner_types, *line);
+}
+
+std::expected<NodeMessage, WireError> decode_node_message(std::string_view text) {
+  const auto line = json::parse_typed(text, line_bytes_max, "a line");
+  if (!line) return std::unexpected(line.error());
+  return json::read_one_of<NodeMessage>(node_types, *line);
+}
+
+std::string encode_line(const names::RunnerHello& it) { return runner_line(it); }
+std::string encode_line(const names::RunnerRequest& it) { return runner_line(it); }
+std::string encode_line(names::Report it) {
+  while (!it.notes.empty() && runner_line(it).size() > line_bytes_max) it.notes.pop_back();
+  return runner_line(it);
+}
+std::string encode_line(const names::NodeHello& it) { return node_line(it); }
+std::string encode_line(const names::RunnerResponse& it) { return node_line(it); }
+std::string encode_line(const names::RunnerWakeup& it) { return node_line(it); }
+
+}  // namespace wire
+}  // namespace duckduckgoose

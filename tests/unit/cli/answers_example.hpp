@@ -1,0 +1,63 @@
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "cli/doctor/answers.hpp"
+
+/// The answers of three healthy nodes, for the tests of `status --all`.
+namespace duckduckgoose::cli::test {
+
+inline constexpr NodeId a{0xa1b2c3d4e5f60718};
+inline constexpr NodeId b{0xb1b2c3d4e5f60718};
+inline constexpr NodeId c{0xc1b2c3d4e5f60718};
+
+inline wire::MemberStatus member(NodeId id, std::string address) {
+  return {.id = id,
+          .address = std::move(address),
+          .voter = true,
+          .mode = id == b ? wire::Mode::goose : wire::Mode::duck,
+          .connected = true,
+          .version = "0.2.0"};
+}
+
+inline NodeAnswer answer(NodeId id, const std::string& address) {
+  wire::Status status;
+  status.id = id;
+  status.address = address;
+  status.cluster_id = ClusterId{7};
+  status.mode = id == b ? wire::Mode::goose : wire::Mode::duck;
+  status.role = id == b ? wire::ShownRole::leader : wire::ShownRole::follower;
+  status.token = Token{1795478400123};
+  status.goose = wire::GooseStatus{.id = b, .address = "b:4001"};
+  status.members = {member(a, "a:4001"), member(b, "b:4001"), member(c, "c:4001")};
+  status.voters = status.voters_connected = 3;
+  status.tolerates = 1;
+  status.cause = "a:4001 handed over to b:4001";
+  status.cause_code = "handover";
+  status.since_ms = 48000;
+  status.promise_ms = 1000;
+  status.containment = "cgroup";
+  status.job = {{"command=3f2a", "vip=10.0.0.5"}};
+  status.secure = true;
+  status.version = "0.2.0";
+  return {.id = id,
+          .address = address,
+          .body = "{}\n",
+          .status = std::move(status),
+          .clock_ahead = Duration{0}};
+}
+
+/// b is the goose, and a was asked first.
+inline Answers three_nodes() {
+  return {.nodes = {answer(a, "a:4001"), answer(b, "b:4001"), answer(c, "c:4001")}, .asked = a};
+}
+
+inline void silence(NodeAnswer& node, NoAnswer silence, std::string error) {
+  node.silence = silence;
+  node.error = std::move(error);
+  node.status.reset();
+  node.clock_ahead.reset();
+}
+
+}  // namespace duckduckgoose::cli::test

@@ -1,0 +1,71 @@
+#include "cli/commands/fault_tolerance.hpp"
+
+#include <gtest/gtest.h>
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr std::uint64_t silent = 9;  ///< The id of the voter that does not answer, if there is one.
+
+/// The status of a goose with this many voters and observers. One voter may be silent.
+wire::Status status_with(std::uint64_t voters, std::uint64_t observers, bool is_one_silent) {
+  wire::Status status;
+  for (std::uint64_t i = 1; i <= voters; ++i) {
+    const bool is_silent = is_one_silent && i == voters;
+    status.members.push_back(
+        {.id = NodeId{is_silent ? silent : i}, .voter = true, .connected = !is_silent});
+  }
+  for (std::uint64_t i = 1; i <= observers; ++i) {
+    status.members.push_back({.id = NodeId{100 + i}, .connected = true});
+  }
+  const std::uint64_t connected = voters - (is_one_silent ? 1 : 0);
+  const std::uint64_t majority = majority_of(voters);
+  status.voters = voters;
+  status.voters_connected = connected;
+  status.observers = observers;
+  status.tolerates = connected > majority ? connected - majority : 0;
+  return status;
+}
+
+struct Evidence {
+  const char* what;
+  std::uint64_t voters;
+  std::uint64_t observers;
+  std::uint64_t gone;
+  FaultTolerance expected;
+  bool is_risky = false;
+  bool is_one_silent = false;
+};
+
+// As the goose chooses its voters (docs/membership.md): their number is odd, and observers take
+// free places.
+TEST(FaultTolerance, of_a_removal) {
+  for (const Evidence& it : {
+           Evidence{"five without one are three", 5, 0, 2, {2, 1}},
+           Evidence{"an observer takes its place", 5, 1, 2, {2, 2}},
+           Evidence{"three without one are one", 3, 0, 2, {1, 0}, true},
+           Evidence{"not with an observer", 3, 1, 2, {1, 1}},
+           Evidence{"of three with a silent one a live one", 3, 0, 2, {0, 0}, true, true},
+           Evidence{"of three with a silent one that one", 3, 0, silent, {0, 0}, true, true},
+           Evidence{"of five with a silent one that one", 5, 0, silent, {1, 1}, false, true},
+           Evidence{"the only voter hands over to an observer", 1, 1, 1, {0, 0}, true},
+           Evidence{"the last node, which stays", 1, 0, 1, {0, 0}},
+           Evidence{"an observer of one voter", 1, 1, 101, {0, 0}},
+           Evidence{"an observer of three", 3, 1, 101, {1, 1}},
+           Evidence{"a node that was removed before", 3, 0, 77, {1, 1}},
+       }) {
+    const wire::Status status = status_with(it.voters, it.observers, it.is_one_silent);
+    EXPECT_EQ(survival_without(status, NodeId{it.gone}), it.expected) << it.what;
+    EXPECT_EQ(is_risky(status, NodeId{it.gone}), it.is_risky) << it.what;
+  }
+}
+
+TEST(FaultTolerance, is_one_sentence) {
+  EXPECT_EQ(to_text({2, 1}), "The cluster survived 2 failures before, and survives 1 now.");
+  EXPECT_EQ(to_text({1, 0}), "The cluster survived 1 failure before, and survives none now.");
+  EXPECT_EQ(to_text({1, 1}), "The cluster survives 1 failure, as before.");
+  EXPECT_EQ(to_text({0, 0}), "The cluster survives no failure, as before.");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,139 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "answers_example.hpp"
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/findings.hpp"
+
+/// The findings about nodes that do not answer, although others may have links to them, and about
+/// names whose runners wait on cordoned machines.
+namespace duckduckgoose::cli {
+namespace {
+
+using test::b;
+using test::c;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+/// "WHAT [on HOSTS] $ COMMAND"
+std::vector<std::string> told(const Answers& answers) {
+  std::vector<std::string> texts;
+  for (const wire::Finding& it : findings_in(answers)) {
+    texts.push_back(it.what + (it.on.empty() ? "" : " [on " + few_of(it.on) + "]") +
+                    (it.command ? " $ " + *it.command : ""));
+  }
+  return texts;
+}
+
+/// c does not answer a question from the machine of a.
+Answers asked_on_a(NoAnswer silence, const std::string& error) {
+  Answers answers = test::three_nodes();
+  answers.nodes[0].door = "localhost:4001";
+  test::silence(answers.nodes[2], silence, error);
+  return answers;
+}
+
+TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
+  for (const auto& [silence, error] :
+       {std::pair{NoAnswer::silent, "does not answer"},
+        std::pair{NoAnswer::refused, "refused the connection: nobody listens there"}}) {
+    EXPECT_THAT(
+        told(asked_on_a(silence, error)),
+        ElementsAre("c:4001 lets nobody in at TCP port 4001, although the node here has a "
+                    "link to it: look at its firewall, DUCK_LISTEN and DUCK_PORT [on c] $ nft "
+                    "list ruleset; ss -ltn"));
+  }
+  EXPECT_THAT(told(asked_on_a(NoAnswer::stuck, "takes connections, but does not answer")),
+              ElementsAre("c:4001 takes connections, but does not answer, although the node here "
+                          "has a link to it: the network is slow, or loses large packets $ ping -s "
+                          "1400 c"));
+}
+
+TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
+  Answers answers = asked_on_a(NoAnswer::silent, "does not answer");
+  test::silence(answers.nodes[1], NoAnswer::silent, "does not answer");
+  EXPECT_THAT(told(answers),
+              ElementsAre("each of b:4001, c:4001 has a link to the node here, but takes no new "
+                          "connection at TCP port 4001. No other machine does: look at the "
+                          "firewall here, and then at theirs $ nft list ruleset"));
+}
+
+TEST(Reach, of_a_goose_that_hangs_says_that_its_command_may_still_run) {
+  Answers answers = test::three_nodes();
+  test::silence(answers.nodes[2], NoAnswer::stuck, "takes connections, but does not answer");
+  const auto tenure = [](NodeId goose, std::string why) {
+    return wire::PastTenure{.goose = {.id = goose}, .cause_code = std::move(why)};
+  };
+  answers.tenures = {tenure(test::b, "promise_ran_out"), tenure(test::c, "founded")};
+  EXPECT_THAT(told(answers),
+              ElementsAre("c:4001 takes connections, but does not answer. It was the "
+                          "goose, and its command may still run [on c] $ systemctl restart "
+                          "duckduckgoose"));
+  answers.tenures[0].cause_code = "proof_of_death";
+  EXPECT_THAT(told(answers), testing::Not(testing::Contains(testing::HasSubstr("may still run"))));
+}
+
+// A link to a dead machine looks healthy to a node without a vote, because it asks for no signs of
+// life.
+TEST(Reach, of_a_dead_machine_is_not_what_watching_nodes_believe) {
+  Answers answers = asked_on_a(NoAnswer::silent, "does not answer");
+  const std::string dead =
+      "c:4001 does not answer: its machine or network is down, or its firewall lets nobody in $ "
+      "ping c";
+  answers.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
+  wire::MemberStatus watcher = test::member(NodeId{0xd}, "d:4001");
+  watcher.voter = false;
+  for (const std::size_t i : {0U, 1U, 3U}) answers.nodes[i].status->members.push_back(watcher);
+  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
+  EXPECT_THAT(told(answers), ElementsAre(dead));
+  // The goose has not heard it for long, but does not give it up yet.
+  answers.nodes[0].status->members[2].connected = false;
+  answers.nodes[1].status->members[2].connected = true;
+  answers.nodes[1].status->members[2].heard_ms = 1500;
+  EXPECT_THAT(told(answers), ElementsAre(dead));
+}
+
+wire::SharedName on_b(std::string name) {
+  return {.name = std::move(name),
+          .goose = wire::GooseStatus{.id = b, .address = "b:4001"},
+          .runners = 1};
+}
+
+TEST(Reach, of_names_is_cut_by_machines_that_cannot_do_their_work) {
+  Answers answers = test::three_nodes();
+  answers.names = {on_b("mail"),
+                   {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
+  answers.nodes[2].figures.ill_names = {"mail", "web"};
+  EXPECT_THAT(told(answers),
+              ElementsAre("b:4001 has no machine for the name web: c:4001: its on-duck hook fails",
+                          "c:4001 cannot do the work of the name mail $ duckduckgoose status "
+                          "--name mail c:4001"));
+}
+
+TEST(Reach, of_names_is_cut_by_a_forgotten_cordon) {
+  Answers answers = test::three_nodes();
+  answers.nodes[2].status->members[2].cordoned = true;
+  answers.names = {on_b("mail"), {.name = "web"}};
+  for (wire::SharedName& it : answers.names) it.waiting = {{.id = c, .address = "c:4001"}};
+  EXPECT_THAT(told(answers), ElementsAre("b:4001 has no machine for the name web: c:4001 is "
+                                         "cordoned $ duckduckgoose uncordon c:4001",
+                                         "b:4001 is the only machine for the name mail, because "
+                                         "c:4001 is cordoned $ duckduckgoose uncordon c:4001"));
+  answers.nodes[2].status->members[2].cordoned.reset();
+  answers.names.pop_back();
+  EXPECT_THAT(told(answers), IsEmpty());
+}
+
+// Two builds of one release differ behind the plus sign, which earlier programs do not show.
+TEST(Version, is_older_without_the_time_of_its_build) {
+  Answers answers = test::three_nodes();
+  for (NodeAnswer& it : answers.nodes) it.status->version = "0.1.0+20261223.145539";
+  for (const std::string old : {"0.1.0", "0.1.0+20261222.235959"}) {
+    answers.nodes[2].status->version = old;
+    ASSERT_EQ(findings_in(answers).size(), 1U);
+    EXPECT_THAT(findings_in(answers).front().nodes, ElementsAre("c:4001")) << old;
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

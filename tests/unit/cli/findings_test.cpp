@@ -1,0 +1,415 @@
+#include "cli/doctor/findings.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <functional>
+
+#include "answers_example.hpp"
+#include "cli/client/status_text.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using test::a;
+using test::b;
+using test::c;
+using testing::Contains;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+/// "CODE: WHAT [on HOSTS] $ COMMAND"
+std::string text_of_finding(const wire::Finding& it) {
+  std::string text = it.code + ": " + it.what;
+  if (!it.on.empty()) text += " [on " + few_of(it.on) + "]";
+  return it.command ? text + " $ " + *it.command : text;
+}
+
+std::vector<std::string> texts_in(const Answers& answers) {
+  std::vector<std::string> texts;
+  for (const wire::Finding& it : findings_in(answers)) texts.push_back(text_of_finding(it));
+  return texts;
+}
+
+/// One trouble in a healthy cluster of a, b and c, and the only finding that it leads to.
+struct Trouble {
+  std::string name;
+  std::function<void(wire::Status& of_a, wire::Status& of_b, wire::Status& of_c)> make;
+  std::string finding;
+};
+
+void PrintTo(const Trouble& it, std::ostream* out) { *out << it.name; }
+
+void no_goose(wire::Status& status, std::string code, std::string cause) {
+  status.mode = wire::Mode::duck;
+  status.goose.reset();
+  status.token.reset();
+  status.cause_code = std::move(code);
+  status.cause = std::move(cause);
+}
+
+class OneTrouble : public testing::TestWithParam<Trouble> {};
+
+TEST_P(OneTrouble, is_found_with_its_remedy) {
+  Answers answers = test::three_nodes();
+  GetParam().make(*answers.nodes[0].status, *answers.nodes[1].status, *answers.nodes[2].status);
+  EXPECT_THAT(texts_in(answers), ElementsAre(GetParam().finding));
+}
+
+const std::vector<Trouble> troubles{
+    {"two_geese",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       of_c.mode = wire::Mode::goose;
+       of_c.token = Token{5};
+       of_c.goose->id = c;
+     },
+     "two_geese: c:4001 also answers that it is the goose, beside b:4001, which has the higher "
+     "token: was a machine copied? [on c] $ systemctl stop duckduckgoose"},
+    {"no_goose_while_electing",
+     [](auto& of_a, auto& of_b, auto& of_c) {
+       for (auto* it : {&of_a, &of_b, &of_c}) no_goose(*it, "electing", "an election is under way");
+     },
+     "no_goose: a:4001 knows no goose: an election is under way $ duckduckgoose wait"},
+    {"no_goose_because_of_one_node",
+     [](auto& of_a, auto& of_b, auto& of_c) {
+       for (auto* it : {&of_a, &of_b}) no_goose(*it, "promised", "may not vote yet");
+       no_goose(of_c, "undying", "a process survives SIGKILL");
+     },
+     "no_goose: c:4001 knows no goose: a process survives SIGKILL [on c] $ journalctl -u "
+     "duckduckgoose -n 30"},
+    {"no_goose_without_a_majority",
+     [](auto& of_a, auto& of_b, auto& of_c) {
+       for (auto* it : {&of_a, &of_b, &of_c}) {
+         no_goose(*it, "no_majority", "2 of 3 voters unreachable: d (refused), e (no answer)");
+       }
+     },
+     "no_goose: a:4001 knows no goose: 2 of 3 voters unreachable"},
+    {"no_goose_if_the_majority_may_be_lost",
+     [](auto& of_a, auto& of_b, auto& of_c) {
+       for (auto* it : {&of_a, &of_b, &of_c}) {
+         no_goose(*it, "no_majority",
+                  "2 of 3 voters unreachable: d (refused); if they never come back, do this");
+       }
+     },
+     "no_goose: a:4001 knows no goose: 2 of 3 voters unreachable; if they never come back, do "
+     "this"},
+    {"work_undone", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.undone = {{"command"}}; },
+     "work_undone: b:4001 is the goose without a command, so nobody does that work $ "
+     "duckduckgoose handover a:4001"},
+    {"vip_trouble",
+     [](auto& /*a*/, auto& of_b, auto& /*c*/) {
+       of_b.vip_trouble = "another machine has 10.0.0.5 too: remove the address there";
+     },
+     "vip_trouble: b:4001 says: another machine has 10.0.0.5 too: remove the address there"},
+    {"other_cluster", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.cluster_id = ClusterId{8}; },
+     "other_cluster: c:4001 is in another cluster default, 0000000000000008 [on c] $ systemctl "
+     "stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose"},
+    {"removed",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       no_goose(of_c, "removed", "an operator has removed it");
+       of_c.role = wire::ShownRole::removed;
+     },
+     "not_a_member: c:4001 is in no cluster: an operator has removed it [on c] $ systemctl stop "
+     "duckduckgoose"},
+    {"names_no_goose",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       no_goose(of_c, "no_majority", "2 of 3 voters unreachable");
+       of_c.members[0].connected = of_c.members[1].connected = false;
+     },
+     "disagrees: c:4001 knows no goose: 2 of 3 voters unreachable [on c] $ ping b"},
+    {"names_another_goose",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       of_c.token = Token{5};
+       of_c.goose = wire::GooseStatus{.id = a, .address = "a:4001"};
+     },
+     "disagrees: c:4001 names another goose, a:4001 [on c] $ ping b"},
+    {"old_secret",
+     [](auto& of_a, auto& of_b, auto& of_c) {
+       of_a.members[2].key = of_b.members[2].key = wire::KeyStanding::old;
+       of_c.members[0].key = of_c.members[1].key = wire::KeyStanding::old;
+     },
+     "other_secret: c:4001 has another secret than the others $ scp -p "
+     "/etc/duckduckgoose/secret c:/etc/duckduckgoose/"},
+    {"no_secret", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.secure = false; },
+     "other_secret: c:4001 has no secret, and the others have one $ scp -p "
+     "/etc/duckduckgoose/secret c:/etc/duckduckgoose/"},
+    {"cut_link",
+     [](auto& of_a, auto& /*b*/, auto& of_c) {
+       of_a.members[2].connected = of_c.members[0].connected = false;
+       of_a.members[2].trouble = "no route to host";
+     },
+     "cut_off: a:4001 has no link to c:4001: no route to host [on a] $ duckduckgoose status "
+     "c:4001"},
+    {"unhealthy",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       of_c.healthy = false;
+       of_c.cause = "a:4001 died; this node stays a duck, because its on-goose hook fails";
+     },
+     "unhealthy: c:4001 cannot do its work: this node stays a duck, because its on-goose hook "
+     "fails [on c] $ journalctl -u duckduckgoose -n 30"},
+    {"unhealthy_hook",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       of_c.healthy = false;
+       of_c.cause = "the on-duck hook of this node failed";
+     },
+     "unhealthy: c:4001 cannot do its work: the on-duck hook of this node failed [on c] $ "
+     "journalctl -u duckduckgoose -n 30"},
+    {"all_ducks_are_cordoned",
+     [](auto& of_a, auto& /*b*/, auto& of_c) {
+       of_a.members[0].cordoned = true;
+       of_c.role = wire::ShownRole::witness;
+       of_c.job.reset();
+     },
+     "no_successor: a:4001 is cordoned, and no other node can follow the goose $ duckduckgoose "
+     "uncordon a:4001"},
+    {"short_lease", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.lease_slack_ms = 299; },
+     "short_lease: b:4001 nearly lost its lease within the last hour: 299 ms were left of 1.0 s $ "
+     "duckduckgoose set promise 2000ms"},
+    {"fatal_host",
+     [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::FatalHost{"rack1", 2}; },
+     "fatal_host: rack1 has 2 of 3 votes: if that machine fails, there is no goose. Start a node "
+     "on another one $ DUCK_JOIN=b:4001 duckduckgoose"},
+    {"old_version", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.version = "0.1.10"; },
+     "other_version: c:4001 runs version 0.1.10, and a:4001 runs 0.2.0 [on c] $ apt install "
+     "./duckduckgoose_*.deb && systemctl restart duckduckgoose"},
+    {"other_command",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.job = {{"command=77b0", "vip=10.0.0.5"}}; },
+     "other_job: c:4001 was started with another job than a:4001: compare a command [on c] $ "
+     "systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
+    {"no_job",
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       of_c.job.reset();
+       of_c.containment = "none";
+     },
+     "other_job: c:4001 was started with another job than a:4001: compare a command, --vip "
+     "10.0.0.5 [on c] $ systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
+};
+
+INSTANTIATE_TEST_SUITE_P(Findings, OneTrouble, testing::ValuesIn(troubles),
+                         [](const auto& it) { return it.param.name; });
+
+TEST(Findings, are_none_in_a_healthy_cluster) {
+  Answers answers = test::three_nodes();
+  EXPECT_THAT(texts_in(answers), IsEmpty());
+  answers.nodes[0].status->lease_slack_ms = 0;  // it was the goose before
+  answers.nodes[2].status->members[2].cordoned = true;
+  EXPECT_THAT(texts_in(answers), IsEmpty()) << "a can still follow the goose";
+  answers.nodes[2].status->job.reset();  // an earlier program does not tell it
+  EXPECT_THAT(texts_in(answers), IsEmpty());
+}
+
+TEST(Findings, say_how_to_start_a_node_that_does_not_run) {
+  Answers answers = test::three_nodes();
+  for (const std::size_t i : {0U, 2U}) {
+    test::silence(answers.nodes[i], NoAnswer::refused, "refused the connection");
+  }
+  answers.asked = b;
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("unreachable: each of a:4001, c:4001 refused the connection [on a, c] $ "
+                          "systemctl start duckduckgoose"));
+}
+
+TEST(Findings, know_the_nodes_of_this_machine) {
+  Answers answers = test::three_nodes();
+  answers.nodes[2].address = "localhost:4001";
+  test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("unreachable: localhost:4001 refused the connection $ DUCK_PORT=4001 "
+                          "duckduckgoose"));
+  for (const std::uint16_t port :
+       {std::uint16_t{4001}, std::uint16_t{4100}}) {  // the usual one, and that of its settings
+    answers.service_port = port;
+    answers.nodes[2].address = "localhost:" + std::to_string(port);
+    EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: " + answers.nodes[2].address +
+                                               " refused the connection $ systemctl start "
+                                               "duckduckgoose"));
+  }
+}
+
+TEST(Findings, tell_a_dead_machine_from_a_cut_network) {
+  Answers answers = test::three_nodes();
+  test::silence(answers.nodes[2], NoAnswer::silent, "does not answer");
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("unreachable: c:4001 does not answer; other nodes reach it, this machine "
+                          "does not $ ping c"));
+  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("unreachable: c:4001 does not answer: its machine or network is down, or "
+                          "its firewall lets nobody in $ ping c"));
+  answers.nodes[2].silence = NoAnswer::stuck;
+  EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: c:4001 does not answer [on c] $ "
+                                             "systemctl restart duckduckgoose"));
+}
+
+// With two machines nobody knows which of them has lost its network. The other one may be dead.
+TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
+  Answers answers = test::three_nodes();
+  answers.nodes.pop_back();
+  answers.nodes[0].door = "localhost:4001";
+  answers.nodes[0].status->members.pop_back();
+  answers.nodes[0].status->members[1].connected = false;
+  test::silence(answers.nodes[1], NoAnswer::silent, "does not answer");
+  EXPECT_THAT(
+      texts_in(answers),
+      Contains(testing::HasSubstr("b:4001 does not answer: its machine or network is down")));
+}
+
+TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
+  Answers answers = test::three_nodes();
+  answers.nodes[0].door = "localhost:4001";
+  answers.nodes[0].status->cause_code = "no_majority";
+  answers.nodes[0].status->goose.reset();
+  for (const std::size_t i : {1U, 2U}) {
+    test::silence(answers.nodes[i], NoAnswer::silent, "does not answer");
+  }
+  EXPECT_THAT(texts_in(answers).back(),
+              "unreachable: each of b:4001, c:4001 is out of reach. This machine reaches no other "
+              "one, so look at its own network $ ip -br address; ip route");
+}
+
+TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
+  Answers answers = test::three_nodes();
+  answers.nodes[0].door = "localhost:4001";
+  for (const std::size_t i : {1U, 2U}) {
+    test::silence(answers.nodes[i], NoAnswer::other_secret, "shows another certificate");
+  }
+  EXPECT_THAT(texts_in(answers).back(),
+              "other_secret: each of b:4001, c:4001 has another secret than this machine. So copy "
+              "theirs, and restart the node here $ scp -p b:/etc/duckduckgoose/secret "
+              "/etc/duckduckgoose/");
+}
+
+TEST(Findings, name_a_node_with_another_secret_once) {
+  Answers answers = test::three_nodes();
+  test::silence(answers.nodes[2], NoAnswer::other_secret, "shows a certificate of another secret");
+  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("other_secret: c:4001 has another secret than this machine: copy this "
+                          "one, and restart the node there $ scp -p /etc/duckduckgoose/secret "
+                          "c:/etc/duckduckgoose/"));
+}
+
+TEST(Findings, name_slow_disks_machines_and_networks) {
+  Answers answers = test::three_nodes();
+  answers.nodes[0].figures.saves = {.all = 9, .slow = 3};
+  answers.nodes[1].figures.round_trips = {{a, 99ms}, {c, 250ms}};
+  answers.nodes[2].figures.timers = {.all = 20, .slow = 2};
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre(
+          "slow_disk: a:4001 has a slow disk: of its saves since its start 3 of 9 took longer than "
+          "100 ms $ duckduckgoose cordon a:4001",
+          "slow_answers: c:4001 took 250 ms to answer the goose: its machine or "
+          "the network is slow $ ping c",
+          "busy: c:4001 is on a busy machine: of its timers since its start 2 of 20 took longer "
+          "than 100 ms $ duckduckgoose cordon c:4001"));
+  answers.nodes[0].figures.saves = {.all = 9, .slow = 1};
+  answers.nodes[1].figures.round_trips.clear();
+  answers.nodes[2].figures.timers = {.all = 21, .slow = 2};
+  EXPECT_THAT(texts_in(answers), IsEmpty());
+}
+
+TEST(Findings, compare_a_clock_with_most_others) {
+  Answers answers = test::three_nodes();
+  answers.nodes[0].clock_ahead = 60s;  // the clock of this machine is the slow one
+  answers.nodes[1].clock_ahead = 61s;
+  answers.nodes[2].clock_ahead = 20s;
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("wrong_clock: c:4001 has a clock that is 40 s slow, so the times in its "
+                          "log are wrong [on c] $ timedatectl set-ntp true"));
+}
+
+TEST(Findings, begin_with_the_worst) {
+  Answers answers = test::three_nodes();
+  answers.nodes[0].status->version = "0.1.0";
+  answers.nodes[1].status->undone = {{"command"}};
+  test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
+  std::vector<std::string> codes;
+  for (const wire::Finding& it : findings_in(answers)) codes.push_back(it.code);
+  EXPECT_THAT(codes, ElementsAre("work_undone", "unreachable", "other_version"));
+}
+
+TEST(Findings, name_a_node_without_links_once_and_not_each_link) {
+  Answers answers = test::three_nodes();
+  answers.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
+  for (NodeAnswer& it : answers.nodes) {
+    it.status->members.push_back(test::member(NodeId{0xd}, "d:4001"));
+    if (it.id != NodeId{0xd}) it.status->members[3].connected = false;
+  }
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("cut_off: d:4001 has no link to a:4001, b:4001, c:4001: no answer [on d] "
+                          "$ duckduckgoose status a:4001"));
+}
+
+TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
+  Answers answers = test::three_nodes();
+  const auto on_c = [](std::string name) {
+    return wire::SharedName{.name = std::move(name),
+                            .goose = wire::GooseStatus{.id = c, .address = "c:4001"},
+                            .runners = 1};
+  };
+  for (const char* const name : {"mail", "web", "report", "stock"}) {
+    answers.names.push_back(on_c(name));
+  }
+  answers.names[2].goose.reset();
+  answers.names[2].free_in_ms = 900;
+  answers.names[3].free_in_ms = 700;
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("name_nowhere: b:4001 has no machine for the name report: no machine has "
+                          "claimed it yet; free in 900 ms $ duckduckgoose wait --name report",
+                          "name_nowhere: b:4001 has no machine for the name stock: its machine "
+                          "c:4001 is silent; free in 700 ms $ duckduckgoose wait --name stock",
+                          "name_alone: c:4001 is the only machine for the names mail, web: start "
+                          "their runners on another one with `systemctl enable --now "
+                          "duckduckgoose@NAME`"));
+  for (wire::SharedName& it : answers.names) it = on_c(it.name);
+  for (wire::SharedName& it : answers.names) it.waiting = {{a, "a:4001"}};
+  EXPECT_THAT(texts_in(answers), IsEmpty());
+}
+
+TEST(Findings, name_machines_that_cannot_do_the_work_of_a_name) {
+  Answers answers = test::three_nodes();
+  answers.nodes[1].figures.ill_names = {"mail"};
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("name_unhealthy: b:4001 cannot do the work of the name mail $ "
+                          "duckduckgoose status --name mail b:4001"));
+}
+
+// An operator has typed `recover` on c, although a and b were alive.
+TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
+  Answers answers = test::three_nodes();
+  wire::Status& of_c = *answers.nodes[2].status;
+  of_c.cluster_id = ClusterId{8};
+  of_c.mode = wire::Mode::goose;
+  answers.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
+  EXPECT_EQ(texts_in(answers).front(),
+            "other_cluster: c:4001 is the goose of another cluster default, 0000000000000008, "
+            "beside b:4001, so each of them does the work: stop it, type `duckduckgoose reset` "
+            "there, and start it again [on c] $ systemctl stop duckduckgoose; duckduckgoose reset; "
+            "systemctl start duckduckgoose");
+}
+
+// The goose was cut off for a moment.
+TEST(Findings, suggest_no_longer_promise_because_a_lease_was_lost) {
+  Answers answers = test::three_nodes();
+  answers.nodes[1].status->lease_slack_ms = 0;
+  EXPECT_THAT(texts_in(answers), IsEmpty());
+}
+
+// Each machine has a service for each of two clusters. Nobody knows the name of the second one.
+TEST(Findings, suggest_no_command_for_the_service_of_another_cluster) {
+  Answers answers = test::three_nodes();
+  NodeAnswer& second = answers.nodes[2];
+  second.address = second.status->address = "c:4002";
+  second.status->cluster_id = ClusterId{8};
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("other_cluster: c:4002 is in another cluster default, 0000000000000008"));
+  test::silence(second, NoAnswer::stuck, "takes connections, but does not answer");
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("unreachable: c:4002 takes connections, but does not answer"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

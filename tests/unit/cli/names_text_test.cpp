@@ -1,0 +1,152 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "cli/client/names.hpp"
+#include "cli/commands/spread.hpp"
+
+/// Other tests have machines called a, b and c as well.
+namespace duckduckgoose::cli::test_of_names {
+namespace {
+
+using testing::ElementsAre;
+using testing::EndsWith;
+using testing::IsEmpty;
+
+const wire::WaitingNode a{NodeId{0x9f3c1a7be204d856}, "a:4001"};
+const wire::WaitingNode b{NodeId{0xb1b2c3d4e5f60718}, "b:4001"};
+const wire::WaitingNode c{NodeId{0xc1b2c3d4e5f60718}, "c:4001"};
+
+const Colorizer plain{false};
+
+wire::SharedName on(const wire::WaitingNode& machine, std::string name,
+                    std::vector<wire::WaitingNode> waiting) {
+  return {
+      .name = std::move(name),
+      .goose =
+          wire::GooseStatus{
+              .id = machine.id, .address = machine.address, .since = std::nullopt, .heard_ms = 12},
+      .token = Token{1795478400127002},
+      .since_ms = 3 * 3600 * 1000,
+      .runners = waiting.size() + 1,
+      .waiting = std::move(waiting)};
+}
+
+/// The goose has not heard from the machine of this name for 800 ms.
+wire::SharedName silent(const wire::WaitingNode& machine, std::string name) {
+  wire::SharedName it = on(machine, std::move(name), {b, c});
+  it.goose->heard_ms = 800;
+  it.free_in_ms = 1100;
+  it.runners = 2;
+  return it;
+}
+
+TEST(NamesText, is_the_table_in_the_docs) {
+  EXPECT_THAT(
+      names_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
+      ElementsAre("  NAME    ON      TOKEN             FOR     RUNNERS  TROUBLE",
+                  "  mail    c:4001  1795478400127002  3 h     3",
+                  "  report  -       -                 800 ms  2        its machine a:4001 is "
+                  "silent; free in 1.1 s"));
+}
+
+// The command of mail ends soon, and that of web has ended.
+TEST(NamesText, says_why_the_goose_gives_no_names) {
+  wire::SharedName mail = on(c, "mail", {});
+  mail.cause = "the goose b:4001 is of an older release";
+  const wire::SharedName web{.name = "web", .cause = mail.cause, .runners = 1, .waiting = {c}};
+  EXPECT_THAT(names_lines({mail, web}, plain),
+              ElementsAre("  NAME  ON      TOKEN             FOR  RUNNERS  TROUBLE",
+                          "  mail  c:4001  1795478400127002  3 h  1        " + *mail.cause,
+                          "  web   -       -                 -    1        " + *mail.cause));
+  EXPECT_THAT(staying_lines({mail}, c.id), IsEmpty());
+}
+
+TEST(NamesText, of_a_cluster_without_names_is_empty) {
+  EXPECT_THAT(names_lines({}, plain), IsEmpty());
+}
+
+TEST(NamesText, says_that_a_machine_has_had_a_name_since_before_the_goose) {
+  wire::SharedName mail = on(c, "mail", {});
+  mail.longer = true;
+  EXPECT_THAT(names_lines({mail}, plain).back(), EndsWith("  over 3 h  1"));
+}
+
+TEST(NamesText, shows_no_control_characters_of_another_program) {
+  wire::SharedName mail = on(c, "ma\x1b[31mil", {});
+  mail.goose->address = "c\n:4001";
+  EXPECT_THAT(names_lines({mail}, plain).back(), testing::StartsWith("  ma?[31mil  c?:4001"));
+}
+
+TEST(NameText, names_the_machine_and_those_that_wait) {
+  wire::NameStatus status;
+  status.name = "mail";
+  status.token = Token{1795478400127002};
+  status.goose = wire::GooseStatus{.id = c.id, .address = c.address};
+  status.since_ms = 48000;
+  const wire::SharedName two = on(c, "mail", {a, b});
+  EXPECT_THAT(name_lines(status, &two, plain),
+              ElementsAre("mail is on c:4001 for 48 s, token 1795478400127002",
+                          "a:4001, b:4001 wait for it"));
+  wire::SharedName moving = on(c, "mail", {a});
+  moving.leaves = true;
+  EXPECT_EQ(name_lines(status, &moving, plain)[1],
+            "it leaves c:4001 as soon as its command there has ended");
+  EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as its command there has ended"));
+  const wire::SharedName none = on(c, "mail", {});
+  EXPECT_EQ(name_lines(status, &none, plain).back(), "no other machine waits for it");
+  wire::SharedName many = on(c, "mail", {a});
+  many.runners = 70;
+  EXPECT_EQ(name_lines(status, &many, plain).back(), "a:4001 and 68 more wait for it");
+  EXPECT_EQ(name_lines(status, nullptr, plain).size(), 1U) << "the goose cannot be asked";
+}
+
+TEST(NameText, says_why_no_machine_has_it) {
+  wire::NameStatus status;
+  status.name = "report";
+  status.cause = "its machine a:4001 is silent; free in 1.1 s";
+  EXPECT_THAT(name_lines(status, nullptr, plain),
+              ElementsAre("report is on no machine: its machine a:4001 is silent; free in 1.1 s"));
+  status.cause.clear();
+  EXPECT_THAT(name_lines(status, nullptr, plain), ElementsAre("report is on no machine"));
+}
+
+TEST(Cordon, names_what_stays_because_no_other_machine_waits) {
+  const std::vector names{on(a, "alone", {}), on(a, "mail", {b}), on(b, "web", {})};
+  EXPECT_THAT(staying_lines(names, a.id),
+              ElementsAre("alone stays on a:4001, because no other machine waits for it"));
+  EXPECT_THAT(staying_lines(names, c.id), IsEmpty());
+}
+
+// The machine that was set up first has all names.
+TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
+  std::vector<wire::SharedName> names;
+  for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) names.push_back(on(a, name, {b, c}));
+  Barred barred;
+  std::vector<std::string> steps;
+  while (const auto move = next_move(names, barred)) {
+    steps.push_back(move->name + " " + *move->from.address + " " + *move->to.address);
+    ASSERT_LE(steps.size(), names.size());
+    barred.moved.insert(move->name);
+    for (wire::SharedName& it : names) {
+      if (it.name == move->name) it = on(move->to, it.name, {a, move->to == b ? c : b});
+    }
+  }
+  EXPECT_THAT(steps, ElementsAre("n1 a:4001 b:4001", "n2 a:4001 c:4001", "n3 a:4001 b:4001"));
+  EXPECT_EQ(shares_text(names), "a:4001 has 2 names, b:4001 has 2 names, c:4001 has 1 name");
+}
+
+TEST(Spread, moves_a_name_only_to_a_machine_that_waits_for_it) {
+  const std::vector names{on(a, "n1", {}), on(a, "n2", {}), on(a, "n3", {b}), on(c, "n4", {})};
+  const auto move = next_move(names, {});
+  ASSERT_TRUE(move);
+  EXPECT_EQ(*move, (Move{"n3", a, b}));
+  EXPECT_EQ(next_move(names, {.moved = {"n3"}}), std::nullopt) << "no name moves twice";
+  EXPECT_EQ(next_move(names, {.preferred = {{"n3", b.id}}}), std::nullopt);
+}
+
+TEST(Spread, leaves_names_alone_whose_machine_is_silent) {
+  EXPECT_EQ(next_move({silent(a, "n1"), silent(a, "n2")}, {}), std::nullopt);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli::test_of_names

@@ -1,0 +1,283 @@
+#include "cli/dispatch/parse.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+
+#include "cli/args/closest.hpp"
+#include "cli/dispatch/completion.hpp"
+#include "cli/dispatch/help.hpp"
+#include "cli/dispatch/table.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+
+Expected<ParsedCommand> parsed(const std::vector<std::string>& words) {
+  return parse(words, Environment{{}});
+}
+
+TEST(Parse, without_words_runs_a_node) {
+  const auto call = parsed({});
+  ASSERT_TRUE(call);
+  EXPECT_EQ(call->command.name, "");
+}
+
+TEST(Parse, finds_command_options_and_argument) {
+  const auto call = parsed({"remove", "--timeout=2s", "9f3c", "--json"});
+  ASSERT_TRUE(call);
+  EXPECT_EQ(call->command.name, "remove");
+  EXPECT_THAT(call->arguments, ElementsAre("9f3c"));
+  EXPECT_TRUE(call->values.has_flag(Opt::json));
+  EXPECT_FALSE(call->values.has_flag(Opt::quiet));
+  EXPECT_EQ(call->values.find(Opt::timeout)->text, "2s");
+}
+
+TEST(Parse, takes_the_short_forms) {
+  EXPECT_EQ(parsed({"demo", "-n", "5"})->values.find(Opt::nodes)->text, "5");
+  EXPECT_EQ(parsed({"demo", "-n5"})->values.find(Opt::nodes)->text, "5");
+  EXPECT_TRUE(parsed({"status", "-h"})->values.has_flag(Opt::help));
+  EXPECT_EQ(parsed({"--version"})->command.name, "version");
+}
+
+// CLI11 would read brackets as a list of values.
+TEST(Parse, leaves_values_as_they_are) {
+  EXPECT_EQ(parsed({"--listen", "[::1]"})->values.find(Opt::listen)->text, "[::1]");
+  EXPECT_EQ(parsed({"--data=[a,b]"})->values.find(Opt::data)->text, "[a,b]");
+  EXPECT_EQ(parsed({"--data", "a b"})->values.find(Opt::data)->text, "a b");
+}
+
+TEST(Parse, knows_commands_in_capital_letters) {
+  EXPECT_EQ(parsed({"STATUS"})->command.name, "status");
+}
+
+TEST(Parse, takes_a_setting_as_people_write_it) {
+  using Words = std::vector<std::string>;
+  for (const Words& typed :
+       {Words{"promise", "2 s"}, Words{"promise", "2", "s"}, Words{"promise=2 s"},
+        Words{"promise", "=", "2", "s"}, Words{"promise:", "2 s"}}) {
+    Words words{"set"};
+    words.insert(words.end(), typed.begin(), typed.end());
+    words.insert(words.end(), {"--node", "a:1"});
+    const auto call = parsed(words);
+    ASSERT_TRUE(call) << call.error().message;
+    EXPECT_EQ(call->arguments, (Words{"promise", "2 s"}));
+    EXPECT_EQ(call->values.find(Opt::node)->text, "a:1");
+  }
+  EXPECT_TRUE(parsed({"set", "promise", "2s", "-h"})->values.has_flag(Opt::help));
+}
+
+struct Wrong {
+  std::vector<std::string> words;
+  const char* said;
+};
+
+class WrongUse : public testing::TestWithParam<Wrong> {};
+
+TEST_P(WrongUse, is_refused_with_2_and_a_hint) {
+  const auto call = parsed(GetParam().words);
+  ASSERT_FALSE(call);
+  EXPECT_EQ(call.error().exit_code, exit_code::usage);
+  EXPECT_THAT(call.error().message, HasSubstr(GetParam().said));
+  EXPECT_THAT(call.error().message, Not(HasSubstr("\n")));
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Parse, WrongUse,
+    testing::Values(Wrong{{"stauts"}, "did you mean \"status\"?"},
+                    Wrong{{"frobnicate"}, "see `duckduckgoose --help`"}, Wrong{{""}, "no command"},
+                    Wrong{{"--prot", "1"}, "did you mean --port?"},
+                    Wrong{{"status", "--port", "1"}, "`duckduckgoose status` has no option"},
+                    Wrong{{"--colour", "3"}, "has no option \"--colour\""},
+                    Wrong{{"--port"}, "--port needs a value: --port PORT"},
+                    Wrong{{"--port="}, "--port needs a value"},
+                    Wrong{{"--port", "1", "--port", "2"}, "--port is given twice"},
+                    Wrong{{"status", "--json", "--json"}, "--json is given twice"},
+                    Wrong{{"status", "--json=yes"}, "--json takes no value"},
+                    Wrong{{"status", "x", "y"}, "does not take \"y\""},
+                    Wrong{{"leave", "x"}, "--node x"},
+                    Wrong{{"--port", "1", "status"}, "the command comes first"},
+                    Wrong{{"--node", "a:1", "status"}, "duckduckgoose status --node"},
+                    Wrong{{"--witness", "yes"}, "leave out \"yes\""},
+                    Wrong{{"only", "true"}, "write -- before the command"},
+                    Wrong{{"--join", "a:4001", "b:4001"}, "--join a:4001,b:4001"},
+                    Wrong{{"DUCK_PORT=1"}, "DUCK_PORT=1 duckduckgoose"},
+                    Wrong{{"DUCK_HOST=a b"}, "DUCK_HOST='a b' duckduckgoose"},
+                    Wrong{{"leave", "x;y"}, "--node 'x;y' would"},
+                    Wrong{{"handover", "mail", "b"}, "`duckduckgoose handover --name NAME NODE`"},
+                    Wrong{{"only", "mail", "--", "x"}, "--name before the name"},
+                    Wrong{{"history", "-5"}, "has no option \"-5\""},
+                    Wrong{{"remove"}, "needs a NODE"}, Wrong{{"remove", ""}, "needs a NODE"},
+                    Wrong{{"remove", "a", "b"}, "does not take \"b\""},
+                    Wrong{{"status", "--", "x"}, "takes nothing after `--`"},
+                    Wrong{{"completion"}, "needs a SHELL"}));
+
+std::string answer_to(const std::vector<std::string>& words) {
+  const auto call = parsed(words);
+  return call ? "" : call.error().message;
+}
+
+TEST(ForeignWords, lead_to_the_command_that_does_the_same) {
+  const std::map<std::string, std::vector<std::vector<std::string>>> meant{
+      {"handover --name",
+       {{"move", "mail", "b"},
+        {"failover"},
+        {"switchover"},
+        {"promote"},
+        {"demote"},
+        {"Move"},
+        {"resource", "move", "mail", "b"},
+        {"standby", "switchover"},
+        {"move-leader"}}},
+      {"`duckduckgoose status`", {{"leader"}, {"ps"}, {"info"}, {"cluster", "show"}, {"resource"}}},
+      {"status --all", {{"health"}, {"endpoint", "health"}}},
+      {"`duckduckgoose members`", {{"ls"}, {"list"}, {"member", "list"}, {"raft", "list-peers"}}},
+      {"`duckduckgoose cordon`", {{"maintenance"}, {"drain"}, {"node", "standby", "a"}}},
+      {"systemctl stop", {{"stop"}}},
+      {"systemctl start", {{"start"}}},
+      {"did you mean \"status\"?", {{"cluster", "status"}}}};
+  for (const auto& [said, lines] : meant) {
+    for (const auto& words : lines) {
+      EXPECT_THAT(answer_to(words), HasSubstr(said)) << words.front();
+    }
+  }
+}
+
+TEST(Hints, never_lead_to_what_takes_something_away_for_good) {
+  for (const char* typed :
+       {"move", "leader", "remov", "removed", "leav", "leaves", "rest", "resets", "recovery",
+        "recove", "delete", "rm", "destroy", "lave", "revert"}) {
+    EXPECT_THAT(answer_to({typed, "b"}),
+                Not(testing::ContainsRegex("[\" ](remove|leave|reset|recover)[\"`?]")))
+        << typed;
+  }
+  EXPECT_THAT(answer_to({"node", "remove", "b"}), HasSubstr("members"));
+  EXPECT_THAT(answer_to({"--secure"}), Not(HasSubstr("--insecure")));
+  EXPECT_THAT(answer_to({"leave", "--name", "b"}), Not(HasSubstr("--node")));
+  EXPECT_THAT(answer_to({"leave", "b"}), HasSubstr("for ever"));
+}
+
+// Chats, wikis and word processors make one long dash of two.
+TEST(LongDash, is_named_before_every_option_of_every_command) {
+  for (const Command& command : all_commands()) {
+    for (const Opt opt : command.options) {
+      const std::string flag{spec_of(opt).flag};
+      for (const char* dash : {"\u2014", "\u2013", "\u2212", "\u2010\u2010", "-\u2013", "\u2015"}) {
+        for (const char* value : {"", "=5"}) {
+          std::vector<std::string> words{dash + flag.substr(2) + value, "5"};
+          if (!command.name.empty()) words.emplace(words.begin(), command.name);
+          EXPECT_THAT(answer_to(words), testing::EndsWith("; type " + flag)) << words.front();
+        }
+      }
+    }
+  }
+  EXPECT_THAT(answer_to({"only", "\u2014", "true"}), testing::EndsWith("type --"));
+  EXPECT_THAT(answer_to({"history", "\u2013n5"}), testing::EndsWith("type -n"));
+  EXPECT_THAT(answer_to({"status", "\u2014al"}), testing::EndsWith("type --all"));
+  EXPECT_THAT(answer_to({"set", "\u2014promise", "2s"}), testing::EndsWith("type --promise"));
+  const auto text = parsed({"handover", "--because", "\u2014 a new disk"});
+  ASSERT_TRUE(text);
+  EXPECT_EQ(text->values.find(Opt::because)->text, "\u2014 a new disk");
+}
+
+TEST(CurlyQuotes, are_named_if_they_cut_a_text) {
+  EXPECT_THAT(answer_to({"handover", "--because", "\u201ca", "new", "disk\u201d"}),
+              HasSubstr("type \""));
+  EXPECT_THAT(answer_to({"handover", "--because=\u2018a", "disk\u2019"}), HasSubstr("type '"));
+  EXPECT_EQ(answer_to({"handover", "--because", "\u201ca new disk\u201d"}), "");
+  EXPECT_EQ(answer_to({"set", "promise", "\u201c2", "s\u201d"}), "");
+  EXPECT_THAT(answer_to({"status\u00a0--all"}), HasSubstr("one word for the shell"));
+  EXPECT_THAT(answer_to({"status", "--all\u00a0--json"}), HasSubstr("one word for the shell"));
+}
+
+TEST(Commands, have_names_and_options_of_their_own) {
+  std::set<std::string_view> names;
+  for (const Command& command : all_commands()) {
+    EXPECT_TRUE(names.insert(command.name).second) << command.name;
+    EXPECT_NE(command.run, nullptr) << command.name;
+    const std::set<Opt> options{command.options.begin(), command.options.end()};
+    EXPECT_EQ(options.size(), command.options.size()) << command.name;
+    EXPECT_EQ(options.contains(Opt::timeout), command.timeout != Duration{0}) << command.name;
+  }
+}
+
+class EveryCommand : public testing::TestWithParam<const Command*> {};
+
+TEST_P(EveryCommand, has_a_help_with_its_options_and_examples) {
+  const Command& command = *GetParam();
+  const std::string help = help_text(command);
+  EXPECT_THAT(help, HasSubstr("Usage: " + words_of(command)));
+  EXPECT_THAT(command.examples, Not(IsEmpty()));
+  for (const Example& example : command.examples) {
+    EXPECT_THAT(help, HasSubstr(std::string{example.line}));
+  }
+  for (const Opt opt : command.options) {
+    EXPECT_THAT(help, HasSubstr(std::string{spec_of(opt).flag}));
+  }
+}
+
+// The parser accepts each command line that the help shows.
+TEST_P(EveryCommand, has_examples_that_can_be_typed) {
+  for (const Example& example : GetParam()->examples) {
+    const std::string_view begin = "duckduckgoose ";
+    if (!example.line.starts_with(begin)) continue;
+    std::vector<std::string> words;
+    std::string word;
+    for (const char c : std::string{example.line.substr(begin.size())} + " ") {
+      if (c != ' ') {
+        word += c;
+        continue;
+      }
+      words.push_back(std::exchange(word, {}));
+    }
+    const auto stop = std::find_if(words.begin(), words.end(), [](const std::string& one) {
+      return one == "&&" || one == "|";
+    });
+    words.erase(stop, words.end());
+    const auto call = parsed(words);
+    EXPECT_TRUE(call) << example.line << ": " << call.error().message;
+  }
+}
+
+TEST_P(EveryCommand, is_completed_in_every_shell) {
+  const Command& command = *GetParam();
+  for (const char* shell : {"bash", "zsh", "fish"}) {
+    const auto script = completion_script(shell);
+    ASSERT_TRUE(script);
+    EXPECT_THAT(*script, HasSubstr(std::string{command.name}));
+    for (const Opt opt : command.options) {
+      EXPECT_THAT(*script, HasSubstr(std::string{spec_of(opt).flag.substr(2)})) << shell;
+    }
+  }
+}
+
+std::vector<const Command*> pointers() {
+  std::vector<const Command*> commands;
+  for (const Command& command : all_commands()) commands.push_back(&command);
+  return commands;
+}
+
+INSTANTIATE_TEST_SUITE_P(Commands, EveryCommand, testing::ValuesIn(pointers()),
+                         [](const auto& one) {
+                           std::string name{one.param->name};
+                           std::erase(name, '-');
+                           return name.empty() ? "node" : name;
+                         });
+
+TEST(Completion, exists_only_for_known_shells) { EXPECT_FALSE(completion_script("csh")); }
+
+TEST(Closest, is_empty_if_no_word_is_similar) {
+  EXPECT_EQ(closest("handovre", {"handover", "help"}), "handover");
+  EXPECT_EQ(closest("watch", {"wait", "version"}), "");
+  EXPECT_EQ(closest("", {"", "demo"}), "");
+  EXPECT_EQ(closest(std::string(100000, 'a'), {"wait"}), "");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,40 @@
+#include <gtest/gtest.h>
+
+#include "cli/commands/record_commands.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(RecordText, says_where_a_name_is_and_why) {
+  struct Evidence {
+    elector::LeaseRecord record;
+    std::string text;
+  };
+  const std::vector<Evidence> cases{
+      {{.holder = "b.1", .wait = 60s}, "mail is on b since 1970-01-01 00:00:00"},
+      {{.holder = "b.1", .wait = 60s, .why = "was-silent", .from = "a.1"},
+       "mail is on b since 1970-01-01 00:00:00, because a was silent"},
+      {{.why = "was-stopped", .from = "a.1"}, "mail is on no machine, because a was stopped"},
+      {{.wait = 5s, .heir = "b.1", .why = "handed-over", .from = "a.1"},
+       "mail moves to b, because a handed over"},
+      {{.wait = 60s},
+       "the record of mail is new, so all machines wait for 60 s: an earlier holder may still "
+       "run"}};
+  setenv("TZ", "UTC", 1);
+  for (const Evidence& it : cases) {
+    EXPECT_EQ(record_text("mail", {.version = "x", .record = it.record}), it.text);
+  }
+}
+
+TEST(RecordText, says_that_there_is_no_record) {
+  EXPECT_EQ(record_text("mail", {}),
+            "the store has no record of mail: the first `duckduckgoose run --elector` writes one");
+  EXPECT_EQ(record_text("mail", {.version = "hello"}),
+            "the store has no record of mail, but other text: the first `duckduckgoose run "
+            "--elector` writes one");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

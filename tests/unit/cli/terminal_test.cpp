@@ -1,0 +1,56 @@
+#include "cli/args/terminal.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace duckduckgoose::cli {
+namespace {
+
+using testing::ElementsAre;
+
+TEST(Folded, breaks_a_line_between_words) {
+  EXPECT_THAT(folded("one two three", 13, 2), ElementsAre("one two three"));
+  EXPECT_THAT(folded("one two three", 12, 2), ElementsAre("one two", "  three"));
+  EXPECT_THAT(folded("  one  two three four", 7, 3),
+              ElementsAre("  one", "   two", "   three", "   four"));
+  EXPECT_THAT(folded("", 12, 2), ElementsAre(""));
+}
+
+TEST(Folded, keeps_a_long_word_whole) {
+  EXPECT_THAT(folded("a http://a.example/path b", 10, 1),
+              ElementsAre("a", " http://a.example/path", " b"));
+}
+
+TEST(Folded, counts_no_colours) {
+  const std::string red = Colorizer{true}(Style::red, "two");
+  EXPECT_THAT(folded("one " + red + " three", 7, 0), ElementsAre("one " + red, "three"));
+  EXPECT_EQ(width_of(red), 3U);
+  EXPECT_EQ(width_of("Gänse"), 5U);
+}
+
+TEST(Colorizer, writes_no_control_characters_of_its_words) {
+  EXPECT_EQ(Colorizer{false}(Style::bold, "a\nb\x1b[31mc\x7f\xc2\x9b"), "a?b?[31mc??");
+  EXPECT_EQ(Colorizer{true}(Style::bold, "\x1b[8m"), "\x1b[1m?[8m\x1b[0m");
+}
+
+TEST(ShellWord, is_text_for_a_shell_whatever_it_has) {
+  EXPECT_EQ(shell_word("localhost:4001"), "localhost:4001");
+  EXPECT_EQ(shell_word("a;b $(c)"), "'a;b $(c)'");
+  EXPECT_EQ(shell_word("it's"), "'it'\\''s'");
+  EXPECT_EQ(shell_word(""), "''");
+}
+
+TEST(Table, continues_the_last_cell_in_further_lines) {
+  Table table;
+  table.add({{.text = "NODE"}, {.text = "WHY"}});
+  table.add({{.text = "a:4001"}, {.text = "one two three four five six seven"}});
+  EXPECT_THAT(table.lines(Colorizer{false}),
+              ElementsAre("NODE    WHY", "a:4001  one two three four five six seven"));
+  EXPECT_THAT(table.lines(Colorizer{false}, 38),
+              ElementsAre("NODE    WHY", "a:4001  one two three four five six", "        seven"));
+  EXPECT_THAT(table.lines(Colorizer{false}, 30),
+              ElementsAre("NODE    WHY", "a:4001", "    one two three four five", "    six seven"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,169 @@
+#include "cli/config/unit.hpp"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <map>
+
+#include "cli/config/unit_notes.hpp"
+#include "os/process/cgroup.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+std::string refusal_of(const UnitProperties& more) {
+  UnitProperties unit{{"Id", "web.service"}, {"LoadState", "loaded"}, {"Type", "forking"}};
+  for (const auto& [key, value] : more) unit[key] = value;
+  return why_no_unit_for_names(unit);
+}
+
+TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
+  EXPECT_EQ(refusal_of({}), "");
+  EXPECT_EQ(refusal_of({{"TriggeredBy", "web.socket"}}),
+            "web.service is started by web.socket, and not by its name: type `systemctl mask --now "
+            "web.socket`, or write CMD= and the program");
+}
+
+TEST(Unit, is_not_told_to_mask_a_socket_that_it_requires) {
+  for (const char* const key : {"Requires", "BindsTo"}) {
+    const std::string refusal =
+        refusal_of({{"TriggeredBy", "web.timer web.socket"}, {key, "sysinit.target web.socket"}});
+    EXPECT_TRUE(refusal.contains("does not require web.socket")) << refusal;
+    EXPECT_FALSE(refusal.contains("mask")) << refusal;
+  }
+}
+
+TEST(Unit, has_the_time_to_stop_that_systemd_gives_it) {
+  using namespace std::chrono_literals;
+  EXPECT_EQ(stop_timeout_in("5s"), 5s);
+  EXPECT_EQ(stop_timeout_in("1min 30s"), 90s);
+  EXPECT_EQ(stop_timeout_in("2min 1s 500ms"), 121500ms);
+  EXPECT_EQ(stop_timeout_in("1h"), 4min);
+  EXPECT_EQ(stop_timeout_in("infinity"), 4min);
+}
+
+TEST(Unit, has_processes) {
+  const std::string refusal =
+      refusal_of({{"Id", "postgresql.service"},
+                  {"Type", "oneshot"},
+                  {"ConsistsOf", "other.service postgresql@15-main.service"}});
+  EXPECT_TRUE(refusal.ends_with(": write UNIT=postgresql@15-main.service")) << refusal;
+  EXPECT_NE(refusal_of({{"Type", "oneshot"}}).find("write CMD="), std::string::npos);
+  EXPECT_NE(refusal_of({{"RemainAfterExit", "yes"}}).find("write CMD="), std::string::npos);
+}
+
+TEST(Unit, is_one_that_systemd_knows) {
+  EXPECT_NE(refusal_of({{"LoadState", "not-found"}}).find("/etc/systemd/system"),
+            std::string::npos);
+  EXPECT_EQ(refusal_of({{"LoadState", "masked"}}),
+            "web.service is masked: `systemctl status web.service` says more");
+}
+
+// Slices lie in each other as their names say: systemd.slice(5).
+TEST(Unit, has_its_control_group_below_its_slices) {
+  const auto end_of = [](std::string_view slice) {
+    const std::string root = os::Cgroup::of_unit("-.slice", "").path();
+    return os::Cgroup::of_unit(slice, "web.service").path().substr(root.size());
+  };
+  EXPECT_EQ(end_of("-.slice"), "web.service");
+  EXPECT_EQ(end_of("system.slice"), "system.slice/web.service");
+  EXPECT_EQ(end_of("a-b-c.slice"), "a.slice/a-b.slice/a-b-c.slice/web.service");
+}
+
+/// A systemd that knows web.service and these units. All others are loaded, and pull in nothing.
+struct FakeSystemd {
+  std::map<std::string, UnitProperties> units{
+      {"default.target", {{"Id", "multi-user.target"}, {"Wants", "cron.service"}}}};
+
+  std::vector<std::string> notes(UnitProperties web) {
+    web.emplace("Id", "web.service");
+    units[web["Id"]] = web;
+    const auto ask = [this](const std::vector<std::string>& names) {
+      std::vector<UnitProperties> all;
+      for (const std::string& name : names) {
+        all.push_back(units[name]);
+        all.back().insert({{"Id", name}, {"LoadState", "loaded"}});
+      }
+      return std::optional{all};
+    };
+    return notes_on_dependencies(web, ask).value();
+  }
+
+  /// The only note, up to the end of its first sentence.
+  std::string note(const UnitProperties& web) {
+    const auto all = notes(web);
+    EXPECT_LE(all.size(), 1U);
+    return all.empty() ? "" : all.front().substr(0, all.front().find(". "));
+  }
+};
+
+TEST(UnitNotes, say_how_to_disable_the_unit) {
+  FakeSystemd it;
+  EXPECT_EQ(it.note({{"UnitFileState", "disabled"}}), "");
+  EXPECT_EQ(it.note({{"UnitFileState", "enabled"}}),
+            "web.service is enabled: type `systemctl disable --now web.service`");
+  EXPECT_EQ(it.note({{"Id", "postgresql@15-my-db.service"}, {"UnitFileState", "enabled-runtime"}}),
+            "postgresql@15-my-db.service is enabled by /etc/postgresql/15/my-db/start.conf: write "
+            "manual there, and type `systemctl daemon-reload`");
+  EXPECT_TRUE(it.note({{"UnitFileState", "enabled-runtime"}, {"WantedBy", "vpn.service"}})
+                  .contains("for vpn.service by a link below /run/systemd"));
+}
+
+TEST(UnitNotes, name_the_units_of_the_boot_that_start_it) {
+  FakeSystemd it;
+  EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"WantedBy", "idle.service"}}), "");
+  EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"RequiredBy", "cron.service idle.service"}}),
+            "web.service is started at boot by cron.service: take it out of their dependencies");
+  EXPECT_TRUE(it.note({{"UnitFileState", "generated"}, {"WantedBy", "multi-user.target"}})
+                  .contains("disable --now"));
+}
+
+TEST(UnitNotes, name_all_that_it_pulls_in) {
+  FakeSystemd it;
+  it.units["stack.target"] = {{"Wants", "redis.service"}};
+  it.units["redis.service"] = {{"Requires", R"("srv-a\\x2db.mount" web.service)"}};
+  EXPECT_EQ(
+      it.note({{"Requires", "stack.target"}, {"BindsTo", "a.service"}, {"Upholds", "b.path"}}),
+      R"(web.service pulls in a.service, b.path, redis.service, srv-a\x2db.mount)");
+  EXPECT_EQ(it.note({{"Wants", "1.mount 2.mount 3.mount 4.mount 5.mount 6.mount 7.mount 8.mount"}}),
+            "web.service pulls in 1.mount, 2.mount, 3.mount, 4.mount, 5.mount, 6.mount and 2 more");
+}
+
+TEST(UnitNotes, leave_out_what_runs_anyway_or_never) {
+  FakeSystemd it;
+  it.units["cron.service"] = {{"Requires", "var.mount"}};
+  it.units["network-online.target"] = {{"Wants", "wait-online.service"}};
+  it.units["-.mount"] = {{"Perpetual", "yes"}};
+  it.units["tmp.mount"] = {{"LoadState", "not-found"}};
+  it.units["db.service"] = {{"DropInPaths", "/run/db.service.d/" + drop_in_of("db")}};
+  EXPECT_EQ(it.note({{"Requires", "-.mount var.mount system.slice db.service dev-sda.device"},
+                     {"Wants", "tmp.mount network-online.target wait-online.service"}}),
+            "");
+}
+
+TEST(UnitNotes, name_what_the_boot_starts_only_through_this_unit) {
+  FakeSystemd it;
+  it.units["default.target"]["Wants"] = "www.service";
+  it.units["www.service"] = {{"Id", "web.service"}, {"Requires", "srv.mount"}};
+  EXPECT_EQ(it.note({{"Names", "web.service www.service"}, {"Requires", "srv.mount"}}),
+            "web.service pulls in srv.mount");
+}
+
+TEST(UnitNotes, are_unknown_if_systemd_does_not_answer) {
+  const auto silent = [](const auto&) { return std::nullopt; };
+  EXPECT_FALSE(notes_on_dependencies({{"Wants", "a.service"}}, silent));
+  EXPECT_FALSE(notes_on_dependencies({{"WantedBy", "a.service"}}, silent));
+}
+
+TEST(UnitNotes, tell_of_a_main_process_in_another_group) {
+  const UnitProperties web{{"Id", "web.service"}, {"PAMName", "login"}};
+  EXPECT_EQ(note_on_main_process(web, ""), "");
+  EXPECT_EQ(note_on_main_process(web, "1:cpu:/\n0::/system.slice/web.service\n"), "");
+  EXPECT_EQ(note_on_main_process(web, "0::/system.slice/web.service/workers\n"), "");
+  EXPECT_NE(note_on_main_process(web, "0::/system.slice/my-web.service\n"), "");
+  const std::string note = note_on_main_process(web, "0::/user.slice/session-3.scope\n");
+  EXPECT_TRUE(note.contains("(session-3.scope)") && note.contains("PAMName=")) << note;
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

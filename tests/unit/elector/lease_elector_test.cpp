@@ -1,0 +1,434 @@
+#include "elector/lease_elector.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "raft/lease.hpp"
+
+namespace duckduckgoose::elector {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration wait = 60s;
+constexpr Token clock_now{1000};
+
+Instant at(Duration time) { return Instant{} + 1h + time; }
+
+/// A store that does each write at once, and the machines that use it.
+class Room : public testing::Test {
+ protected:
+  static LeaseElector start(const std::string& me, const std::string& former = "") {
+    return LeaseElector{{.me = me, .former = former, .wait = wait}};
+  }
+  void put(LeaseRecord record) {
+    record.nonce = ++nonce_;
+    store_ = {.version = std::to_string(nonce_), .record = std::move(record)};
+  }
+  std::optional<LeaseRecord> writes(LeaseElector& claim, Duration now) {
+    const auto swap = claim.write(at(now), clock_now, ++nonce_);
+    if (!swap) return std::nullopt;
+    EXPECT_EQ(swap->version, store_.version) << "it replaces what it has read";
+    store_ = {.version = std::to_string(nonce_), .record = swap->record};
+    return swap->record;
+  }
+  /// What was written. Nothing: this differs from all other records.
+  static LeaseRecord in(const std::optional<LeaseRecord>& written) {
+    return written.value_or(LeaseRecord{.holder = "-", .wait = -1s, .asks = "-", .heir = "-"});
+  }
+  /// One read, and a write if one is due.
+  std::optional<LeaseRecord> acts(LeaseElector& claim, Duration now) {
+    claim.read(at(now), store_);
+    return writes(claim, now);
+  }
+  /// Reads and writes until there is nothing more to write.
+  void settles(LeaseElector& claim, Duration now) {
+    for (int i = 0; i < 9 && acts(claim, now); ++i) continue;
+  }
+
+  LeaseElector a_ = start("a.1");
+  LeaseElector b_ = start("b.1");
+  ReadResult store_;
+  std::uint64_t nonce_ = 0;
+};
+
+struct Taking {
+  LeaseRecord record;
+  Duration seen_for;
+  bool may;
+  const char* why;
+};
+
+TEST_F(Room, is_taken_only_if_no_other_command_can_run) {
+  const LeaseRecord held{.holder = "b.1", .token = Token{7}, .wait = 60s};
+  const std::vector<Taking> cases{
+      {{.token = Token{7}}, 0s, true, "it is free"},
+      {held, 0s, false, "the command of b may run"},
+      {held, 60s - 1us, false, "the clock of b may be slow"},
+      {held, 60s, true, "b was silent for the wait"},
+      {{.holder = "b.1", .token = Token{7}, .wait = 90s}, 60s, false, "b counts on its own wait"},
+      {{.holder = "b.1", .token = Token{7}, .wait = 5s}, 5s, true, "b counts on its own wait"},
+      {{.token = Token{7}, .wait = 60s}, 59s, false, "an earlier holder may still run"},
+      {{.token = Token{7}, .wait = 5s, .heir = "b.1"}, 4s, false, "b is the heir"},
+      {{.token = Token{7}, .wait = 5s, .heir = "b.1"}, 5s, true, "the heir did not come"},
+      {{.token = Token{7}, .wait = 5s, .heir = "a.2"}, 0s, true, "a is the heir"},
+      {{.holder = "b.1", .token = Token{7}, .wait = 60s, .heir = "a.2"},
+       0s,
+       false,
+       "the command of b has not ended yet"},
+      {{.holder = "a.2", .token = Token{7}, .wait = 60s}, 0s, true, "a late write of this start"},
+      {{.holder = "a.1", .token = Token{7}, .wait = 60s},
+       0s,
+       true,
+       "all of the last start is dead"},
+      {{.holder = "a.0", .token = Token{7}, .wait = 60s},
+       0s,
+       false,
+       "nobody knows about that start"},
+  };
+  for (const Taking& it : cases) {
+    LeaseElector claim = start("a.2", "a.1");
+    put(it.record);
+    claim.read(at(0s), store_);
+    claim.read(at(it.seen_for), store_);
+    const auto record = writes(claim, it.seen_for);
+    EXPECT_EQ(record && record->holder == "a.2", it.may) << to_text(it.record) << ": " << it.why;
+    EXPECT_FALSE(claim.until()) << "only a read counts";
+  }
+}
+
+TEST_F(Room, is_not_taken_while_its_holder_writes) {
+  put({});
+  for (Duration now = 0s; now < 3 * wait; now += 30s) {
+    settles(a_, now);
+    EXPECT_FALSE(acts(b_, now));
+  }
+}
+
+TEST_F(Room, is_not_taken_by_a_machine_that_does_not_want_it) {
+  put({});
+  a_.wants(false);
+  EXPECT_FALSE(acts(a_, 0s));
+  a_.wants(true);
+  EXPECT_TRUE(acts(a_, 0s));
+}
+
+// E2
+TEST_F(Room, gives_a_turn_that_counts_from_before_the_write) {
+  put({});
+  acts(a_, 0s);
+  a_.read(at(20s), store_);
+  EXPECT_EQ(a_.until(), at(minus_clock_drift(wait)));
+  acts(a_, 20s);
+  a_.read(at(30s), store_);
+  EXPECT_EQ(a_.until(), at(20s + minus_clock_drift(wait)));
+}
+
+TEST_F(Room, gives_no_turn_if_the_answer_comes_too_late) {
+  put({});
+  acts(a_, 0s);
+  a_.read(at(minus_clock_drift(wait)), store_);
+  EXPECT_FALSE(a_.until());
+}
+
+TEST_F(Room, revives_no_turn_whose_time_was_over) {
+  put({});
+  settles(a_, 0s);
+  acts(a_, 10s);
+  a_.read(at(minus_clock_drift(wait)), store_);
+  EXPECT_EQ(a_.until(), at(minus_clock_drift(wait)));
+  EXPECT_FALSE(writes(a_, minus_clock_drift(wait))) << "the command may not be dead yet";
+  a_.turn_is_over("late");
+  a_.read(at(minus_clock_drift(wait)), store_);
+  EXPECT_FALSE(a_.until());
+}
+
+TEST_F(Room, gives_no_turn_to_a_machine_that_stops_meanwhile) {
+  put({});
+  acts(a_, 0s);
+  EXPECT_TRUE(a_.may_hold(at(0s)));
+  a_.wants(false);
+  const auto freed = acts(a_, 1s);
+  EXPECT_FALSE(a_.until());
+  ASSERT_TRUE(freed);
+  EXPECT_EQ(freed->wait, 0s);
+  a_.read(at(1s), store_);
+  EXPECT_FALSE(a_.may_hold(at(1s)));
+}
+
+// A write that got no answer may still arrive for some time.
+TEST_F(Room, is_watched_by_a_machine_that_stops_until_its_write_cannot_arrive) {
+  put({});
+  const ReadResult free = store_;
+  acts(a_, 0s);
+  a_.wants(false);
+  a_.read(at(1s), free);
+  EXPECT_TRUE(a_.may_hold(at(1s)));
+  a_.read(at(2s), free);
+  EXPECT_FALSE(a_.may_hold(at(2s)));
+}
+
+// E4
+TEST_F(Room, gets_a_token_that_is_higher_than_all_others) {
+  struct Case {
+    std::uint64_t seen, clock, token;
+  };
+  constexpr std::uint64_t in_the_year_3000 = 32'503'680'000'000'000;
+  for (const auto& [seen, clock, token] :
+       {Case{7, 1000, 1000}, Case{1000, 1000, 1001}, Case{5000, 1000, 5001},
+        Case{7, in_the_year_3000, token_max.value / 2}}) {
+    put({.token = Token{seen}});
+    LeaseElector claim = start("a.1");
+    claim.read(at(0s), store_);
+    const auto swap = claim.write(at(0s), Token{clock}, 1);
+    EXPECT_EQ(swap->record.token, Token{token});
+    EXPECT_TRUE(parse_record(to_text(swap->record)));
+  }
+}
+
+TEST_F(Room, keeps_its_token_for_the_whole_turn) {
+  put({});
+  settles(a_, 0s);
+  EXPECT_EQ(in(acts(a_, 6s)).token, clock_now);
+  EXPECT_EQ(a_.token(), clock_now);
+}
+
+// E5
+TEST_F(Room, is_freed_when_all_processes_are_dead) {
+  put({});
+  settles(a_, 0s);
+  a_.wants(false);
+  EXPECT_EQ(in(acts(a_, 6s)).holder, "a.1") << "the command is still ending";
+  a_.turn_is_over("stopped");
+  const auto freed = acts(a_, 7s);
+  EXPECT_EQ(freed,
+            (LeaseRecord{.token = clock_now, .nonce = nonce_, .why = "stopped", .from = "a.1"}));
+  EXPECT_EQ(in(acts(b_, 7s)).holder, "b.1");
+  EXPECT_FALSE(acts(a_, 7s)) << "the record is not its own any more";
+}
+
+// The last write of the turn arrives after the record was freed for the first time.
+TEST_F(Room, is_freed_until_it_does_not_name_the_holder) {
+  put({});
+  settles(a_, 0s);
+  a_.read(at(6s), store_);
+  const auto late = a_.write(at(6s), clock_now, 77);
+  a_.turn_is_over("ended");
+  a_.read(at(7s), store_);
+  EXPECT_TRUE(a_.write(at(7s), clock_now, 78));
+  store_ = {.version = "77", .record = late->record};
+  EXPECT_EQ(in(acts(a_, 7s)).wait, 0s);
+}
+
+// E6
+TEST_F(Room, is_replaced_by_an_empty_record_if_nobody_can_trust_it) {
+  const ReadResult older{.version = "old", .record = LeaseRecord{.token = Token{6}, .nonce = 1}};
+  for (const ReadResult& bad : {ReadResult{}, ReadResult{.version = "hello"}, older}) {
+    put({.holder = "b.1", .token = Token{7}, .wait = 60s});
+    LeaseElector claim = start("a.1");
+    claim.read(at(0s), store_);
+    store_ = bad;
+    const auto empty = acts(claim, 1s);
+    EXPECT_EQ(empty, (LeaseRecord{.token = Token{7}, .wait = 60s, .nonce = nonce_})) << bad.version;
+    EXPECT_FALSE(acts(claim, 60s)) << "an earlier holder may still run";
+    claim.read(at(61s), store_);
+    EXPECT_EQ(in(writes(claim, 120s)).holder, "a.1");
+  }
+}
+
+TEST_F(Room, gets_its_holder_back_after_it_was_lost) {
+  put({});
+  settles(a_, 0s);
+  store_ = {};
+  EXPECT_EQ(in(acts(a_, 1s)).holder, "") << "a candidate may do the same at this time";
+  EXPECT_EQ(in(acts(a_, 1s)).holder, "a.1");
+  a_.read(at(1s), store_);
+  EXPECT_EQ(a_.until(), at(1s + minus_clock_drift(wait)));
+  EXPECT_EQ(a_.token(), clock_now);
+}
+
+// E7
+TEST_F(Room, is_handed_over) {
+  put({});
+  settles(a_, 0s);
+  settles(b_, 0s);
+  a_.seeks_heir(anybody);
+  EXPECT_EQ(in(acts(a_, 1s)).asks, anybody);
+  EXPECT_FALSE(a_.has_heir());
+  const LeaseRecord asked = *store_.record;
+  const auto told = acts(b_, 2s);
+  LeaseRecord expected = asked;
+  expected.asks = "";
+  expected.heir = "b.1";
+  expected.nonce = nonce_;
+  EXPECT_EQ(*told, expected) << "the heir changes nothing else";
+  EXPECT_FALSE(acts(b_, 2s)) << "the command of the holder runs";
+  EXPECT_FALSE(acts(a_, 2s));
+  EXPECT_TRUE(a_.has_heir());
+  EXPECT_EQ(in(acts(a_, 7s)).heir, "b.1") << "the holder goes on until its command has ended";
+  a_.turn_is_over("handover");
+  const auto freed = acts(a_, 8s);
+  EXPECT_EQ(freed->heir, "b.1");
+  EXPECT_EQ(freed->wait, heirs_time);
+  EXPECT_FALSE(acts(a_, 8s)) << "it is for the heir";
+  EXPECT_EQ(in(acts(b_, 8s)).holder, "b.1");
+  b_.read(at(8s), store_);
+  EXPECT_FALSE(b_.is_late());
+}
+
+TEST_F(Room, has_only_the_heir_that_was_asked) {
+  put({});
+  settles(a_, 0s);
+  a_.seeks_heir("c");
+  acts(a_, 1s);
+  EXPECT_FALSE(acts(b_, 1s));
+  LeaseElector c = start("c.1");
+  EXPECT_EQ(in(acts(c, 1s)).heir, "c.1");
+}
+
+TEST_F(Room, stays_with_its_holder_if_nobody_comes) {
+  put({});
+  settles(a_, 0s);
+  a_.seeks_heir(anybody);
+  acts(a_, 1s);
+  a_.seeks_heir("");
+  EXPECT_EQ(in(acts(a_, 6s)).asks, "");
+  EXPECT_FALSE(acts(b_, 6s));
+}
+
+TEST_F(Room, is_handed_over_if_an_operator_asks_for_it) {
+  put({});
+  settles(a_, 0s);
+  LeaseRecord asked = *store_.record;
+  asked.asks = "b";
+  put(asked);
+  a_.read(at(1s), store_);
+  EXPECT_EQ(a_.sought_heir(), "b");
+  a_.seeks_heir("");
+  a_.read(at(6s), store_);
+  EXPECT_EQ(a_.sought_heir(), "") << "each request is heard once";
+  put(asked);
+  a_.read(at(7s), store_);
+  EXPECT_EQ(a_.sought_heir(), "b");
+}
+
+TEST_F(Room, is_handed_over_if_the_heir_was_quicker_than_its_holder) {
+  put({});
+  settles(a_, 0s);
+  LeaseRecord asked = *store_.record;
+  asked.asks = anybody;
+  put(asked);
+  acts(b_, 1s);
+  a_.read(at(1s), store_);
+  EXPECT_TRUE(a_.has_heir());
+}
+
+// E8
+TEST_F(Room, ends_a_turn_when_another_machine_has_it) {
+  struct Case {
+    LeaseRecord record;
+    bool ends;
+    const char* why;
+  };
+  const std::uint64_t mine = clock_now.value;
+  const std::vector<Case> cases{
+      {{.holder = "b.1", .token = Token{mine + 1}, .wait = wait}, true, "b has a turn"},
+      {{.holder = "b.1", .token = Token{mine}, .wait = wait},
+       true,
+       "another elector has written it"},
+      {{.token = Token{mine + 1}, .wait = wait}, true, "another machine has had a turn"},
+      {{.token = Token{mine}, .wait = wait}, false, "somebody has cleared the holder"},
+      {{.holder = "b.1", .token = Token{mine - 1}, .wait = wait}, false, "this is an old answer"},
+  };
+  for (const Case& it : cases) {
+    LeaseElector claim = start("a.1");
+    put({});
+    settles(claim, 0s);
+    put(it.record);
+    claim.read(at(1s), store_);
+    EXPECT_EQ(claim.until() == at(1s), it.ends) << it.why;
+    EXPECT_EQ(!writes(claim, 1s), it.ends) << it.why;
+  }
+}
+
+// So the machine may still have the addresses of the last turn.
+TEST_F(Room, says_if_the_last_holder_fell_silent) {
+  struct Case {
+    LeaseRecord record;
+    Duration seen_for;
+    bool is_late;
+    const char* why;
+  };
+  const std::vector<Case> cases{
+      {{.why = "stopped", .from = "b.1"}, 0s, false, "stopped"},
+      {{.holder = "b.1", .wait = 60s, .why = "stopped", .from = "c.1"}, 60s, true, "was-silent"},
+      {{.wait = 60s}, 60s, true, ""},
+      {{.wait = 5s, .heir = "c.1", .why = "handover", .from = "b.1"}, 5s, false, "handover"},
+      {{.holder = "a.0", .wait = 60s}, 0s, false, "has-restarted"},
+  };
+  for (const Case& it : cases) {
+    LeaseElector claim = start("a.1", "a.0");
+    put(it.record);
+    claim.read(at(0s), store_);
+    settles(claim, it.seen_for);
+    EXPECT_TRUE(claim.until());
+    EXPECT_EQ(claim.is_late(), it.is_late) << to_text(it.record);
+    EXPECT_EQ(store_.record->why, it.why);
+  }
+}
+
+// The first write arrives, but its sender does not read it in time.
+TEST_F(Room, says_so_also_if_the_first_write_was_late) {
+  put({.holder = "b.1", .wait = 60s});
+  a_.read(at(0s), store_);
+  a_.read(at(60s), store_);
+  writes(a_, 60s);
+  settles(a_, 120s);
+  EXPECT_TRUE(a_.until());
+  EXPECT_TRUE(a_.is_late());
+  EXPECT_EQ(store_.record->why, "was-silent");
+}
+
+TEST_F(Room, is_written_again_only_if_the_last_write_was_lost) {
+  put({});
+  const ReadResult free = store_;
+  acts(a_, 0s);
+  a_.read(at(1s), free);
+  EXPECT_FALSE(a_.write(at(2s - 1us), clock_now, 5));
+  EXPECT_EQ(a_.write(at(2s), clock_now, 5)->record.nonce, 5U) << "the first may still arrive";
+  store_ = {.version = "7", .record = LeaseRecord{.nonce = 7}};
+  EXPECT_TRUE(acts(a_, 2s)) << "another write was earlier, so that one cannot arrive";
+}
+
+TEST_F(Room, is_written_again_at_once_if_an_earlier_write_was_late) {
+  put({});
+  settles(a_, 0s);
+  a_.read(at(10s), store_);
+  const auto late = a_.write(at(10s), clock_now, ++nonce_);
+  a_.read(at(16s), store_);
+  EXPECT_TRUE(a_.write(at(16s), clock_now, ++nonce_));
+  ASSERT_TRUE(late);
+  put(late->record);
+  EXPECT_TRUE(acts(a_, 17s)) << "the turn still counts from the first second";
+}
+
+TEST_F(Room, is_read_in_time) {
+  a_.read(at(0s), {});
+  EXPECT_EQ(a_.read_at(at(0s), true), at(2s)) << "it waits for its first write";
+  put({});
+  settles(a_, 0s);
+  EXPECT_EQ(a_.read_at(at(1s), false), at(6s)) << "the next write is due";
+  EXPECT_EQ(a_.read_at(at(7s), false), at(9s)) << "the store gives no answers";
+  a_.seeks_heir(anybody);
+  EXPECT_EQ(a_.read_at(at(1s), true), at(3s));
+
+  settles(b_, 1s);
+  EXPECT_EQ(b_.read_at(at(1s), true), at(7s));
+  EXPECT_EQ(b_.read_at(at(1s), false), at(3s));
+  EXPECT_EQ(b_.read_at(at(60s), true), at(61s)) << "then it may take the record";
+}
+
+}  // namespace
+}  // namespace duckduckgoose::elector

@@ -1,0 +1,89 @@
+#include "elector/lease_record.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+namespace duckduckgoose::elector {
+namespace {
+
+using namespace std::chrono_literals;
+
+const std::string shortest = "holder=,token=0,wait_ms=0,nonce=0000000000000000";
+
+TEST(RecordText, has_all_that_the_record_has) {
+  const LeaseRecord record{.holder = "mail-1.4f1e9a20",
+                           .token = Token{1798030987246611},
+                           .wait = 60s,
+                           .nonce = 0x9f3c1a7be204d856,
+                           .asks = "any",
+                           .heir = "mail-2.0badcafe",
+                           .why = "silent",
+                           .from = "mail-3.12345678"};
+  EXPECT_EQ(to_text(record),
+            "holder=mail-1.4f1e9a20,token=1798030987246611,wait_ms=60000,nonce=9f3c1a7be204d856,"
+            "asks=any,heir=mail-2.0badcafe,why=silent,from=mail-3.12345678");
+  EXPECT_EQ(parse_record(to_text(record)), record);
+  EXPECT_EQ(to_text({}), shortest);
+  EXPECT_EQ(parse_record(shortest), LeaseRecord{});
+}
+
+TEST(RecordText, takes_keys_of_later_releases_and_of_the_store) {
+  EXPECT_EQ(parse_record("version=81,mood=a=b," + shortest + ",x="), LeaseRecord{});
+}
+
+// A wait that gets shorter by that could end before the turn of the holder.
+TEST(RecordText, rounds_the_wait_up) {
+  EXPECT_EQ(parse_record(to_text({.wait = 5s + 1us}))->wait, 5001ms);
+}
+
+TEST(RecordText, is_never_longer_than_the_limit) {
+  const std::string start = name_of_start(std::string(300, 'm'), std::string(32, 'f'));
+  const LeaseRecord longest{.holder = start,
+                            .token = token_max,
+                            .wait = record_wait_max,
+                            .nonce = ~std::uint64_t{0},
+                            .asks = word_of(std::string(300, 'm')),
+                            .heir = start,
+                            .why = word_of(std::string(300, 'w')),
+                            .from = start};
+  const std::string version = ",version=" + std::to_string(~std::uint64_t{0});
+  EXPECT_LE(to_text(longest).size() + version.size(), record_bytes_max);
+  EXPECT_EQ(parse_record(to_text(longest) + version), longest);
+}
+
+TEST(RecordText, is_refused_if_it_is_no_record) {
+  const std::vector<std::string> texts{
+      "",
+      "hello",
+      ",",
+      shortest + ",",                            // a pair is missing
+      shortest + ",x",                           // a sign is missing
+      shortest + "\n",                           // more than a number
+      shortest + ",token=1",                     // two tokens
+      shortest + ",why=a b",                     // a character that a shell would take
+      shortest + ",x=" + std::string(500, 'x'),  // longer than the limit
+      "token=1,wait_ms=1,nonce=1",
+      "holder=,wait_ms=1,nonce=1",
+      "holder=,token=1,nonce=1",
+      "holder=,token=1,wait_ms=1",
+      "holder=,token=-1,wait_ms=1,nonce=1",
+      "holder=,token=,wait_ms=1,nonce=1",
+      "holder=,token=9007199254740993,wait_ms=1,nonce=1",  // see Strong
+      "holder=,token=1,wait_ms=86400001,nonce=1",          // more than a day
+      "holder=,token=1,wait_ms=1.5,nonce=1",
+      "holder=,token=1,wait_ms=1,nonce=xyz",
+      "holder=,token=1,wait_ms=1,nonce=10000000000000000",
+  };
+  for (const std::string& text : texts) EXPECT_FALSE(parse_record(text)) << text;
+}
+
+TEST(NameOfStart, differs_for_each_start_and_names_the_machine) {
+  EXPECT_EQ(name_of_start("mail-1", "4f1e9a20c3"), "mail-1.4f1e9a20");
+  EXPECT_EQ(name_of_start("büro 1", "4f1e9a20"), "b--ro-1.4f1e9a20");
+  EXPECT_EQ(machine_of("a.example.4f1e9a20"), "a.example");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::elector

@@ -1,0 +1,177 @@
+#include "elector/script.hpp"
+
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::elector {
+namespace {
+
+using namespace std::chrono_literals;
+
+const LeaseRecord record{.holder = "a.1", .token = Token{7}, .wait = 60s, .nonce = 5};
+constexpr Duration long_enough = 60s;
+
+/// A script of the test, for which `$F` is a folder.
+class Scripts : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_NE(mkdtemp(folder_.data()), nullptr); }
+  void TearDown() override {
+    script_.reset();
+    std::filesystem::remove_all(folder_);
+  }
+
+  void start(const std::string& text, Duration limit = long_enough) {
+    const std::string path = folder_ + "/script";
+    std::ofstream{path} << "#!/bin/sh\nF=" << folder_ << "\n" << text << "\n";
+    chmod(path.c_str(), S_IRWXU);
+    const ScriptFile file{.words = {path}, .name = "mail", .run_id = "script-test", .limit = limit};
+    auto lines = start_script(file);
+    ASSERT_TRUE(lines) << lines.error();
+    script_.emplace(loop_, *std::move(lines), limit,
+                    StoreListener{.say = [this](const std::string& it) { said_.push_back(it); },
+                                  .on_dead = [this] { loop_.stop(); }});
+  }
+  std::optional<ReadResult> read() {
+    std::optional<ReadResult> shown;
+    script_->read([&](const std::optional<ReadResult>& read_result) {
+      shown = read_result;
+      loop_.stop();
+    });
+    loop_.run();
+    return shown;
+  }
+  void swap(const std::string& version) {
+    script_->swap({.version = version, .record = record}, [this] { loop_.stop(); });
+    loop_.run();
+  }
+  [[nodiscard]] std::string text_of(const std::string& name) const {
+    std::ostringstream text;
+    text << std::ifstream{folder_ + "/" + name}.rdbuf();
+    return text.str();
+  }
+  /// Runs the loop until this is true.
+  void until(const std::function<bool()>& is_true) {
+    while (!is_true()) {
+      const net::Timer timer = loop_.timer_at(net::Loop::now() + 1ms, [this] { loop_.stop(); });
+      loop_.run();
+    }
+  }
+
+  std::string folder_ = testing::TempDir() + "ddg-script-XXXXXX";
+  net::Loop loop_;
+  std::vector<std::string> said_;
+  std::optional<Script> script_;
+};
+
+TEST_F(Scripts, read_and_replace_the_record) {
+  start(R"sh(case $1 in
+    read) cat $F/$DUCK_NAME 2>/dev/null; exit 0 ;;
+    swap) [ "$(cat $F/mail 2>/dev/null)" != "$2" ] || echo "$3" >$F/mail ;;
+    esac)sh");
+  EXPECT_EQ(read(), ReadResult{}) << "there is no record";
+  swap("");
+  EXPECT_EQ(read(), (ReadResult{.version = to_text(record), .record = record}));
+  swap("another one");
+  EXPECT_EQ(read()->record, record);
+  EXPECT_EQ(said_, std::vector<std::string>{});
+}
+
+TEST_F(Scripts, get_each_version_as_they_have_printed_it) {
+  const std::string odd = " it's \"odd\" $(x) \\ \n\n* ";
+  start("[ $1 = read ] && exec cat $F/odd; printf %s \"$2\" >$F/old");
+  std::ofstream{folder_ + "/odd"} << odd << "\n";
+  EXPECT_EQ(read(), ReadResult{.version = odd});
+  swap(odd);
+  EXPECT_EQ(text_of("old"), odd);
+}
+
+TEST_F(Scripts, know_how_much_time_they_have) {
+  start("echo $DUCK_TIMEOUT_MS");
+  EXPECT_EQ(read(), ReadResult{.version = "60000"});
+}
+
+TEST_F(Scripts, give_no_answer_if_they_fail) {
+  start(R"(echo holder=; printf 'no such table\nLINE 1: x\n        ^\n' >&2; exit 3)");
+  EXPECT_FALSE(read());
+  EXPECT_EQ(said_.back(),
+            "the script has failed to read the record: exit code 3: no such table LINE 1: x ^");
+  swap("");
+  EXPECT_EQ(said_.size(), 2U);
+}
+
+TEST_F(Scripts, give_no_answer_if_they_cannot_be_run) {
+  start("");
+  std::filesystem::remove(folder_ + "/script");
+  EXPECT_FALSE(read());
+  EXPECT_NE(said_.back().find("there is no program"), std::string::npos) << said_.back();
+}
+
+TEST_F(Scripts, give_no_answer_if_they_print_too_much) {
+  for (const char* const text :
+       {"head -c 501 /dev/zero | tr '\\0' x", "head -c 3 /dev/zero", "seq 1000000"}) {
+    start(text);
+    EXPECT_FALSE(read()) << text;
+    EXPECT_EQ(said_.back(), "the script prints something that is no record");
+  }
+}
+
+TEST_F(Scripts, are_killed_after_their_time_with_all_that_they_have_started) {
+  start("setsid sleep 1000 & echo $! >$F/daemon; while :; do echo x; done", 200ms);
+  EXPECT_FALSE(read());
+  EXPECT_EQ(said_.back(),
+            "the script has failed to read the record: it took longer than 200ms and was killed. "
+            "The store is slow, or the script has a wrong address, port or certificate for it");
+  EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
+}
+
+TEST_F(Scripts, leave_no_process_behind_when_they_end) {
+  start("setsid sleep 1000 >/dev/null & echo $! >$F/daemon");
+  EXPECT_TRUE(read());
+  EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
+}
+
+TEST_F(Scripts, report_changes) {
+  start(
+      "echo changed; while [ ! -e $F/go ]; do sleep 0.01; done; echo changed; "
+      "while [ ! -e $F/end ]; do sleep 0.01; done");
+  int changes = 0;
+  EXPECT_FALSE(script_->is_watched());
+  script_->watch([&] { ++changes; });
+  until([&] { return changes == 1; });
+  EXPECT_TRUE(script_->is_watched());
+  std::ofstream{folder_ + "/go"} << "";
+  until([&] { return changes == 2; });
+  std::ofstream{folder_ + "/end"} << "";
+  until([&] { return !script_->is_watched(); });
+  EXPECT_EQ(changes, 2);
+}
+
+TEST_F(Scripts, need_not_report_changes) {
+  start("[ $1 = read ]");
+  script_->watch([] { ADD_FAILURE(); });
+  EXPECT_TRUE(read());
+  EXPECT_FALSE(script_->is_watched());
+}
+
+TEST_F(Scripts, tell_if_nobody_runs_them_any_more) {
+  start("");
+  for (const pid_t child : os::children_of(getpid())) kill(child, SIGKILL);
+  loop_.run();
+  EXPECT_FALSE(read());
+  EXPECT_EQ(said_.back(), "the script has failed to read the record: its process does not answer");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::elector

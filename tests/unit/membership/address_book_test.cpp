@@ -1,0 +1,252 @@
+#include "membership/address_book.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "membership/profile.hpp"
+
+namespace duckduckgoose::membership {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::IsEmpty;
+using Strings = std::vector<std::string>;
+using Ids = std::vector<NodeId>;
+
+constexpr ClusterId ours{1};
+constexpr ClusterId theirs{2};
+constexpr ClusterId none{};
+constexpr NodeId n1{1};
+constexpr NodeId n2{2};
+constexpr NodeId n4{4};
+constexpr NodeId n5{5};
+constexpr Instant now{1h};
+
+/// The record of n4, which does not vote. n1 and n2 do, and there was a goose.
+Record observer() {
+  Record record;
+  record.node.id = n4;
+  record.cluster.id = ours;
+  record.config.stamp = {Term{3}, 1};
+  record.config.promise = 1s;
+  record.config.members = {{n1, "a:4001", true}, {n2, "b:4001", true}};
+  record.addresses = {"10.0.0.9:4001"};
+  return record;
+}
+
+/// What n4 knows.
+AddressBook known_to_n4() { return {observer(), "d:4001", {"a:4001", "D:4001", "old:4001"}}; }
+
+/// The addresses that are dialled whatever node is there.
+Strings addresses_in(const std::vector<DialTarget>& goals) {
+  Strings found;
+  for (const DialTarget& it : goals) {
+    if (!it.id) found.push_back(it.address);
+  }
+  return found;
+}
+
+// A name may have led to the wrong machine. Then one of the two nodes has a wrong address.
+TEST(AddressBook, dials_its_own_address_if_another_node_says_that_it_is_there) {
+  AddressBook known = known_to_n4();
+  const AddressBook::Situation all_linked{.linked = {n1, n2}, .reached = {n1, n2}};
+  EXPECT_THAT(addresses_in(known.goals(all_linked)), IsEmpty());
+  known.greeted(n5, "D:4001");
+  EXPECT_THAT(addresses_in(known.goals(all_linked)), ElementsAre("d:4001"));
+  known.verified_address();
+  EXPECT_THAT(addresses_in(known.goals(all_linked)), IsEmpty());
+}
+
+TEST(AddressBook, are_searched_for_as_long_as_others_may_know_more) {
+  struct Case {
+    std::string what;
+    AddressBook::Situation now;
+    Strings addresses;
+  };
+  const Strings hints{"old:4001", "10.0.0.9:4001", "10.0.0.7:4001"};
+  const std::vector<Case> cases{
+      {"all voters are linked", {.linked = {n1, n2}}, {}},
+      // n5 may have become a voter and the goose meanwhile.
+      {"there is no goose all the same", {.linked = {n1, n2}, .is_lost = true}, hints},
+      {"a voter is missing", {.linked = {n1}}, hints},
+      // n4 was cut off until all others had left, and the record knows who came after them.
+      {"no voter is linked", {}, {"old:4001", "10.0.0.9:4001", "10.0.0.7:4001", "10.0.0.8:4001"}},
+      {"this node may be in a wrong cluster",
+       {.linked = {n1, n2}, .must_ask_join = true},
+       {"old:4001"}},
+  };
+  for (const Case& it : cases) {
+    AddressBook known = known_to_n4();
+    known.introduced("10.0.0.7:4001");
+    known.note(n5, "10.0.0.8:4001");
+    known.save_address_of(n5);
+    EXPECT_EQ(addresses_in(known.goals(it.now)), it.addresses) << it.what;
+  }
+}
+
+TEST(AddressBook, are_the_voters_first_of_all) {
+  EXPECT_THAT(known_to_n4().goals({.linked = {n1, n2}}),
+              ElementsAre(DialTarget{"a:4001", n1}, DialTarget{"b:4001", n2}));
+}
+
+TEST(AddressBook, are_dialled_at_the_address_of_a_displaced_voter) {
+  AddressBook known = known_to_n4();
+  known.proved(n5, "a:4001", {});
+  EXPECT_THAT(addresses_in(known.goals({})), ElementsAre("a:4001", "old:4001", "10.0.0.9:4001"));
+}
+
+// The name of n1 may lead nowhere after a restart of the name server.
+TEST(AddressBook, are_dialled_at_the_numeric_address_where_a_voter_was_met) {
+  AddressBook known = known_to_n4();
+  known.met(n1, {"10.0.0.1:4001"});
+  EXPECT_THAT(addresses_in(known.goals({.linked = {n2}})),
+              ElementsAre("10.0.0.1:4001", "old:4001", "10.0.0.9:4001"));
+}
+
+TEST(AddressBook, forget_introductions_that_a_newer_configuration_has_made_useless) {
+  AddressBook known = known_to_n4();
+  EXPECT_TRUE(known.introduced("10.0.0.7:4001"));
+  EXPECT_FALSE(known.introduced("10.0.0.7:4001"));
+  Configuration next = observer().config;
+  next.stamp.version = 2;
+  EXPECT_EQ(known.set_configuration(next), observer().config);
+  EXPECT_THAT(addresses_in(known.goals({.linked = {n1, n2}})), IsEmpty());
+  EXPECT_THAT(addresses_in(known.goals({.linked = {n1}})),
+              ElementsAre("old:4001", "10.0.0.9:4001"));
+}
+
+TEST(AddressBook, keep_the_latest_introductions) {
+  AddressBook known = known_to_n4();
+  for (std::size_t i = 0; i <= AddressBook::addresses_max; ++i) {
+    known.introduced("10.0.1." + std::to_string(i) + ":1");
+  }
+  const Strings found = addresses_in(known.goals({.linked = {n1}}));
+  EXPECT_EQ(found.size(), AddressBook::addresses_max + 2);
+  EXPECT_THAT(found, testing::Not(testing::Contains("10.0.1.0:1")));
+}
+
+TEST(AddressBook, are_introduced_to_each_other) {
+  struct Case {
+    std::string what;
+    NodeId linked;
+    std::string address;
+    std::vector<Introduction> introductions;
+  };
+  const std::vector<Case> cases{
+      {"a node without a vote hears of the voters, by name and number",
+       n5,
+       "e:4001",
+       {{n5, "a:4001"}, {n5, "10.0.0.1:4001"}, {n5, "b:4001"}}},
+      {"a voter hears of the other one", n2, "b:4001", {{n2, "a:4001"}, {n2, "10.0.0.1:4001"}}},
+      {"the others hear where a voter is that has moved",
+       n2,
+       "c:4001",
+       {{n2, "a:4001"}, {n2, "10.0.0.1:4001"}, {n1, "c:4001"}, {n5, "c:4001"}}},
+  };
+  for (const Case& it : cases) {
+    AddressBook known = known_to_n4();
+    known.met(n1, {"10.0.0.1:4001"});
+    EXPECT_EQ(known.introductions(it.linked, it.address, {n1, n2, n5}), it.introductions)
+        << it.what;
+  }
+}
+
+TEST(AddressBook, are_displaced_if_another_node_answers_at_their_address) {
+  struct Case {
+    std::string what;
+    AddressBook::Answer answer;
+    bool is_reached;
+    bool is_displaced;
+  };
+  const std::vector<Case> cases{
+      {"the voter itself", {n1, n1, ours}, false, false},
+      {"the voter in another cluster", {n1, n1, theirs}, false, true},
+      {"a new node", {n1, n4, none}, false, true},
+      {"another node of the cluster", {n1, n2, ours}, false, true},
+      {"another node, but the voter is linked", {n1, n4, none}, true, false},
+  };
+  for (const Case& it : cases) {
+    AddressBook known = known_to_n4();
+    EXPECT_EQ(known.answered(it.answer, ours, it.is_reached), it.is_displaced) << it.what;
+    EXPECT_EQ(known.displaced(), it.is_displaced ? Ids{n1} : Ids{}) << it.what;
+  }
+}
+
+TEST(AddressBook, are_not_displaced_any_more_when_they_are_back) {
+  AddressBook known = known_to_n4();
+  EXPECT_TRUE(known.answered({n1, n4, none}, ours, false));
+  known.proved(n5, "b:4001", {});
+  EXPECT_EQ(known.displaced(), (Ids{n1, n2}));
+  EXPECT_FALSE(known.answered({n1, n1, ours}, ours, false));
+  const auto before = known.greeted(n2, "c:4001");
+  EXPECT_THAT(known.displaced(), IsEmpty());
+  known.refused(n2, before);
+  EXPECT_EQ(known.displaced(), Ids{n2}) << "the core has refused n2";
+  EXPECT_EQ(known.address_of(n2), "b:4001");
+}
+
+TEST(AddressBook, are_not_displaced_by_a_node_that_shares_their_address_while_they_are_reached) {
+  AddressBook known = known_to_n4();
+  known.proved(n5, "a:4001", {n1});
+  EXPECT_THAT(known.displaced(), IsEmpty());
+}
+
+// The nodes that answer may be the voters of a newer configuration.
+TEST(AddressBook, show_that_their_cluster_has_ended) {
+  AddressBook lost = known_to_n4();
+  lost.answered({n1, n1, theirs}, ours, false);
+  EXPECT_FALSE(lost.has_cluster_ended(observer(), false, now));
+  lost.answered({n2, n4, none}, ours, false);
+  EXPECT_TRUE(lost.has_cluster_ended(observer(), false, now)) << "no node of it is left";
+
+  AddressBook replaced = known_to_n4();
+  replaced.answered({n1, NodeId{8}, ours}, ours, false);
+  replaced.answered({n2, NodeId{9}, ours}, ours, false);
+  EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now));
+  EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now + 9999ms));
+  EXPECT_TRUE(replaced.has_cluster_ended(observer(), false, now + 10s));
+  EXPECT_FALSE(replaced.has_cluster_ended(observer(), true, now + 10s)) << "there is a goose";
+  EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now + 11s)) << "counts anew";
+}
+
+TEST(AddressBook, are_saved_with_their_addresses) {
+  AddressBook known = known_to_n4();
+  EXPECT_EQ(known.to_save(), Strings{"10.0.0.9:4001"});
+  known.met(n1, {"10.0.0.1:4001"});
+  known.note(n5, "e:4001");
+  known.choose_addresses({n1, n5});
+  EXPECT_EQ(known.to_save(), (Strings{"a:4001", "b:4001", "10.0.0.1:4001", "e:4001"}));
+}
+
+TEST(AddressBook, forget_the_node_noted_longest_ago_but_no_voter) {
+  AddressBook known = known_to_n4();
+  known.note(n5, "first:1");
+  const NodeId second{6};
+  known.note(second, "second:1");
+  known.note(n5, "first:2");
+  known.note(n4, "d:4001");
+  for (std::uint64_t id = 7; id <= AddressBook::nodes_max + 2; ++id) {
+    known.note(NodeId{id}, "other:1");
+  }
+  EXPECT_EQ(known.address_of(n1), "a:4001");
+  EXPECT_EQ(known.address_of(n5), "first:2");
+  EXPECT_EQ(known.address_of(second), "");
+  EXPECT_EQ(known.name_of(second), "00000000");
+}
+
+TEST(AddressBook, have_a_name_unless_their_address_is_numeric) {
+  for (const char* const name : {"a:1", "duck1.example.org:4001", "10.example:1"}) {
+    EXPECT_TRUE(has_name(name)) << name;
+  }
+  for (const char* const number : {"10.0.0.1:4001", "[fd00::1]:4001", "localhost:4001", ""}) {
+    EXPECT_FALSE(has_name(number)) << number;
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::membership

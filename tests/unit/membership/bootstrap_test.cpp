@@ -1,0 +1,360 @@
+#include "membership/bootstrap.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <array>
+#include <initializer_list>
+#include <string>
+#include <utility>
+
+namespace duckduckgoose::membership {
+namespace {
+
+using namespace std::chrono_literals;
+
+Record fresh_record() {
+  Record record;
+  record.node = {.id = NodeId{7}, .born = 1'795'478'400'000, .may_lead = true};
+  return record;
+}
+
+Record record_of(const std::string& cluster) {
+  Record record = fresh_record();
+  record.cluster = {.name = cluster, .id = ClusterId{99}};
+  return record;
+}
+
+Record fresh_witness() {
+  Record record = fresh_record();
+  record.node.may_lead = false;
+  return record;
+}
+
+/// As the enumerators of RefuseReason.
+const std::array<std::string, 3> reasons{"options: ", "protocol: ", "settings: "};
+
+std::string word_of(const Decision& decision) {
+  struct Word {
+    std::string operator()(const Resume& /*resume*/) const { return "resume"; }
+    std::string operator()(const FoundAlone& it) const { return "found " + it.cluster; }
+    std::string operator()(const AskTargets& it) const {
+      std::string word = "ask for " + it.cluster + " at";
+      for (const std::string& target : it.targets) word += " " + target;
+      if (!it.bootstrap) return word;
+      word += " and found it at";
+      for (const std::string& slot : it.bootstrap->slots) word += " " + slot;
+      return word;
+    }
+    std::string operator()(const Refuse& it) const {
+      return reasons.at(static_cast<std::size_t>(it.reason)) + it.message;
+    }
+  };
+  return std::visit(Word{}, decision);
+}
+
+struct Beginning {
+  const char* what = "";
+  Record record;
+  Start start;
+  const char* expected = "";  ///< How the decision begins.
+};
+
+void check(std::initializer_list<Beginning> table) {
+  for (const Beginning& line : table) {
+    EXPECT_THAT(word_of(decide_start(line.record, line.start)), testing::StartsWith(line.expected))
+        << line.what;
+  }
+}
+
+// A record with a cluster is always resumed, whatever DUCK_JOIN says.
+TEST(Start, resumes_a_record_with_a_cluster) {
+  check({
+      {"bare", record_of("pond"), {}, "resume"},
+      {"told to join", record_of("pond"), {.join = {"a:4001"}}, "resume"},
+      {"of the same name", record_of("pond"), {.cluster = "pond"}, "resume"},
+      {"beyond loopback", record_of("pond"), {.loopback_only = false}, "resume"},
+      {"of another name",
+       record_of("pond"),
+       {.cluster = "lake"},
+       "settings: --cluster lake: the data here belong to cluster pond"},
+      {"init",
+       record_of("pond"),
+       {.init = true},
+       "settings: init: this node is in cluster pond already"},
+  });
+}
+
+// Three hosts were each tried alone first. If each resumed its own cluster, there would be three
+// geese.
+TEST(Start, refuses_to_join_other_hosts_with_a_cluster_of_one_known_on_loopback) {
+  Record alone = fresh_record();
+  const Enrolled founded = found_alone(alone, "pond", "localhost:4001");
+  alone.cluster = founded.cluster;
+  alone.config = founded.config;
+  Record in_company = alone;
+  in_company.config.add({NodeId{8}, "localhost:4002", true});
+  Record observer = alone;
+  observer.node.id = NodeId{8};
+  const Start told{.join = {"a:4001", "b:4001"},
+                   .data = "/d",
+                   .joins_other_host = true,
+                   .known_on_loopback = true};
+  Start on_this_host = told;
+  on_this_host.joins_other_host = false;
+  Start known_elsewhere = told;
+  known_elsewhere.known_on_loopback = false;
+  check({
+      {"alone", alone, told,
+       "settings: --join a:4001, b:4001: the data in /d are a cluster of this node alone, at "
+       "localhost:4001; run `duckduckgoose reset --data /d` to let it join the others, or start it "
+       "without --join"},
+      {"nodes on this host", alone, on_this_host, "resume"},
+      {"recovered, or founded with init", alone, known_elsewhere, "resume"},
+      {"with another voter", in_company, told, "resume"},
+      {"an observer", observer, told, "resume"},
+  });
+}
+
+// Without settings a node founds a cluster of one, but only if it listens on loopback alone. With
+// `init` it does so wherever it listens.
+TEST(Start, founds_alone_on_loopback_or_when_told_to) {
+  check({
+      {"bare", fresh_record(), {}, "found default"},
+      {"named", fresh_record(), {.cluster = "pond"}, "found pond"},
+      {"beyond loopback",
+       fresh_record(),
+       {.loopback_only = false},
+       "settings: a node that other machines can reach does not found a cluster by itself: run "
+       "`duckduckgoose init` once, on the first node, and start the others with --join HOST:PORT"},
+      {"init", fresh_record(), {.loopback_only = false, .init = true}, "found default"},
+      {"init and join",
+       fresh_record(),
+       {.join = {"a:1", "b:2"}, .init = true},
+       "options: init founds a cluster, and --join a:1, b:2 joins one"},
+      {"a witness", fresh_witness(), {}, "settings: a witness never leads"},
+      {"a witness, init", fresh_witness(), {.init = true}, "settings: a witness never leads"},
+  });
+}
+
+// The settings of three hosts were lost. If each node founded a cluster alone, there would be three
+// geese.
+TEST(Start, founds_nothing_alone_if_the_node_belongs_to_a_cluster) {
+  const Start told{.needs_cluster = "write it"};
+  const auto with = [&told](auto change) {
+    Start start = told;
+    change(start);
+    return start;
+  };
+  const char* const refusal = "settings: no setting names the cluster of this node: write it";
+  check({
+      {"bare", fresh_record(), told, refusal},
+      {"beyond loopback", fresh_record(), with([](Start& it) { it.loopback_only = false; }),
+       refusal},
+      {"expect without join", fresh_record(), with([](Start& it) { it.expect = 3; }), refusal},
+      {"a witness", fresh_witness(), told, refusal},
+      {"init", fresh_record(), with([](Start& it) { it.init = true; }), "found default"},
+      {"join", fresh_record(), with([](Start& it) { it.join = {"a:1"}; }), "ask for default at"},
+      {"data of a cluster", record_of("pond"), told, "resume"},
+  });
+}
+
+// A fresh node with --join asks every target.
+TEST(Start, asks_every_target) {
+  check({
+      {"one", fresh_record(), {.join = {"a:4001"}}, "ask for default at a:4001"},
+      {"two, named",
+       fresh_record(),
+       {.cluster = "pond", .join = {"a:1", "b:2"}},
+       "ask for pond at a:1 b:2"},
+      {"beyond loopback",
+       fresh_record(),
+       {.join = {"a:1"}, .loopback_only = false},
+       "ask for default at a:1"},
+      {"a witness", fresh_witness(), {.join = {"a:1"}}, "ask for default at a:1"},
+  });
+}
+
+// --expect N needs the addresses of all N nodes in --join.
+TEST(Start, founds_with_all_nodes_that_join_names) {
+  check({
+      {"three",
+       fresh_record(),
+       {.cluster = "pond", .join = {"b:1", "a:1", "c:1"}, .expect = 3},
+       "ask for pond at b:1 a:1 c:1 and found it at a:1 b:1 c:1"},
+      {"a witness",
+       fresh_witness(),
+       {.join = {"b:1", "a:1", "c:1"}, .expect = 3},
+       "ask for default at b:1 a:1 c:1 and found it at a:1 b:1 c:1"},
+      {"no addresses",
+       fresh_record(),
+       {.expect = 3},
+       "options: --expect 3 needs the addresses of all 3 in --join, and it has none"},
+      {"too few",
+       fresh_record(),
+       {.join = {"a:1", "b:1"}, .expect = 3},
+       "options: --expect 3 needs the addresses of all 3 in --join, and it has 2: a:1, b:1"},
+      {"one twice",
+       fresh_record(),
+       {.join = {"a:1", "b:1", "a:1"}, .expect = 3},
+       "options: --expect 3: --join names a:1 twice"},
+      {"even",
+       fresh_record(),
+       {.join = {"a:1", "b:1"}, .expect = 2},
+       "options: --expect 2: a cluster is founded by an odd number of nodes, at most 5"},
+      {"too many", fresh_record(), {.expect = 7}, "options: --expect 7: a cluster is founded by"},
+      {"init",
+       fresh_record(),
+       {.expect = 3, .init = true},
+       "options: init founds a cluster of one"},
+      {"a record", record_of("pond"), {.join = {"a:1"}, .expect = 3}, "resume"},
+  });
+}
+
+TEST(FoundAlone, makes_a_cluster_of_one_of_durable_data) {
+  const Enrolled founded = found_alone(fresh_record(), "pond", "localhost:4001", 100ms);
+  EXPECT_EQ(founded.cluster.name, "pond");
+  EXPECT_NE(founded.cluster.id, ClusterId{});
+  EXPECT_EQ(founded.config.stamp, (ConfigVersion{Term{0}, 1}));
+  EXPECT_EQ(founded.config.token_base, fresh_record().node.born);
+  Record founder = fresh_record();
+  EXPECT_FALSE(was_just_recovered(founder));
+  EXPECT_FALSE(may_be_recovered(founder));
+  founder.config = founded.config;
+  EXPECT_FALSE(was_just_recovered(founder));
+  EXPECT_FALSE(may_be_recovered(founder));
+  EXPECT_EQ(founded.config.promise, 100ms);
+  EXPECT_EQ(founded.config.members, (std::vector{Member{NodeId{7}, "localhost:4001", true}}));
+  EXPECT_TRUE(founded.config.removed.empty());
+}
+
+// If a crash interrupts the founding, the next start founds the same cluster. A node without its
+// data founds another one.
+TEST(FoundAlone, derives_the_id_of_the_cluster_from_id_and_birth) {
+  const auto id_of = [](const Record& record) {
+    return found_alone(record, "pond", "a:1").cluster.id;
+  };
+  Record started = fresh_record();
+  started.starts = 9;
+  started.saves = 30;
+  EXPECT_EQ(id_of(started), id_of(fresh_record()));
+  Record wiped = fresh_record();
+  wiped.node.id = NodeId{8};
+  EXPECT_NE(id_of(wiped), id_of(fresh_record()));
+  Record later = fresh_record();
+  later.node.born += 1;
+  EXPECT_NE(id_of(later), id_of(fresh_record()));
+}
+
+std::vector<Founder> three_founders() {
+  return {{"a:1", {NodeId{9}, 100, true}},
+          {"b:1", {NodeId{3}, 300, false}},
+          {"c:1", {NodeId{5}, 200, true}}};
+}
+
+const BootstrapConfig bootstrap{"pond", {"a:1", "b:1", "c:1"}, 100ms, {}};
+
+// All founders write version 1, term 0, and the newest `born` as the token base.
+TEST(FoundTogether, makes_the_cluster_from_the_answers_that_all_founders_got) {
+  const Enrolled founded = found_together(bootstrap, three_founders());
+  EXPECT_EQ(founded.cluster.name, "pond");
+  EXPECT_EQ(founded.config.stamp, (ConfigVersion{Term{0}, 1}));
+  EXPECT_EQ(founded.config.token_base, 300U);
+  EXPECT_EQ(founded.config.promise, 100ms);
+  EXPECT_EQ(founded.config.members,
+            (std::vector<Member>{
+                {NodeId{3}, "b:1", false}, {NodeId{5}, "c:1", true}, {NodeId{9}, "a:1", true}}));
+}
+
+// The id of the cluster is a hash of everything that it is founded on.
+TEST(FoundTogether, derives_the_id_of_the_cluster_from_all_of_it) {
+  const ClusterId id = found_together(bootstrap, three_founders()).cluster.id;
+  EXPECT_NE(id, ClusterId{});
+  EXPECT_EQ(found_together(bootstrap, three_founders()).cluster.id, id);
+  std::vector<std::pair<BootstrapConfig, std::vector<Founder>>> others(
+      8, {bootstrap, three_founders()});
+  others[0].first.cluster = "lake";
+  others[1].first.promise = 101ms;
+  others[2].first.limits.voters = 3;
+  others[3].first.limits.shrink_after += 1ms;
+  others[4].second[1].slot = "b:2";
+  others[5].second[1].node.id = NodeId{4};
+  others[6].second[1].node.born = 301;
+  others[7].second[1].node.may_lead = true;
+  for (const auto& [other, founders] : others)
+    EXPECT_NE(found_together(other, founders).cluster.id, id);
+}
+
+// The cluster never had a goose, and so many disks are lost that it can have no majority any more.
+TEST(Stillborn, is_a_cluster_that_never_had_a_goose_and_has_lost_its_majority) {
+  Record record = fresh_record();
+  record.cluster = {"pond", ClusterId{99}};
+  record.config = found_together(bootstrap, three_founders()).config;
+  record.node.id = NodeId{3};
+  EXPECT_FALSE(can_never_have_leader(record, {}));
+  EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}}));
+  EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{77}}));
+  EXPECT_TRUE(can_never_have_leader(record, {NodeId{5}, NodeId{9}}));
+  record.config.stamp.term = Term{1};
+  EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{9}})) << "it had a goose";
+}
+
+// An operator has said that the majority is lost for ever.
+TEST(Recovered, is_a_node_alone_in_a_new_cluster_with_larger_tokens) {
+  Record record = fresh_record();
+  record.cluster = {"pond", ClusterId{99}};
+  record.config = found_together(bootstrap, three_founders()).config;
+  record.config.token_base = 1'000'000;
+  record.config.mark_removed(NodeId{44}, RemovedBy::operator_);
+  record.node = {.id = NodeId{3}, .born = 999'000};
+  record.saves = 8;
+  record.term = Term{50};
+  record.voted_for = NodeId{5};
+  record.promise_max = 700ms;
+  const Record alone = recovered(record, 7);
+  EXPECT_EQ(alone.cluster.name, "pond");
+  EXPECT_NE(alone.cluster.id, ClusterId{99});
+  EXPECT_EQ(alone.config.members, (std::vector{Member{NodeId{3}, "b:1"}})) << "a cordon ends";
+  EXPECT_EQ(alone.config.stamp, (ConfigVersion{Term{0}, 1}));
+  EXPECT_EQ(alone.config.token_base, 1'000'053U + (1U << 20U)) << "elections it has not heard of";
+  EXPECT_EQ(recovered(record, 5'000'000'000).config.token_base, 5'000'000'003U);
+  EXPECT_TRUE(alone.config.removed.empty());
+  EXPECT_EQ(alone.config.promise, bootstrap.promise);
+  EXPECT_EQ(alone.term, Term{0});
+  EXPECT_FALSE(alone.voted_for);
+  EXPECT_EQ(alone.promise_max, 700ms) << "it waits for what it has promised";
+  EXPECT_EQ(alone.saves, 9U);
+  EXPECT_TRUE(was_just_recovered(alone));
+  Record later = alone;
+  later.config.stamp = {Term{3}, 2};
+  later.config.add({NodeId{4}, "c:1"});
+  EXPECT_TRUE(may_be_recovered(later));
+  EXPECT_FALSE(may_be_recovered(record));
+  record.node.born = 2'000'000;
+  EXPECT_TRUE(may_be_recovered(recovered(record, 7))) << "it joined later";
+}
+
+TEST(Recovered, nodes_of_one_cluster_give_different_tokens) {
+  Record record = fresh_record();
+  record.config = found_together(bootstrap, three_founders()).config;
+  record.node.id = NodeId{3};
+  const Record one = recovered(record, 7);
+  record.node.id = NodeId{5};
+  EXPECT_NE(recovered(record, 7).config.token(Term{1}), one.config.token(Term{1}));
+}
+
+TEST(Stillborn, is_what_an_observer_leaves_when_all_voters_are_gone) {
+  Record record = fresh_record();
+  EXPECT_FALSE(can_never_have_leader(record, {}));
+  record.cluster = {"pond", ClusterId{99}};
+  record.config = found_together(bootstrap, three_founders()).config;
+  record.config.stamp.term = Term{4};
+  EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{9}}));
+  EXPECT_TRUE(can_never_have_leader(record, {NodeId{3}, NodeId{5}, NodeId{9}}));
+  record.config.mark_removed(record.node.id, RemovedBy::operator_);
+  EXPECT_FALSE(can_never_have_leader(record, {NodeId{3}, NodeId{5}, NodeId{9}}))
+      << "an operator's word";
+}
+
+}  // namespace
+}  // namespace duckduckgoose::membership

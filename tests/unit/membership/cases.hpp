@@ -1,0 +1,56 @@
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "test_cluster.hpp"
+
+/// Tables of cases for reconcile().
+namespace duckduckgoose::membership {
+
+/// One line of a table: the voters, the observers (pond.hpp says how they are written), and the
+/// change that must follow, with its reason. "" means that no change follows.
+struct Case {
+  const char* what;
+  const char* voters;
+  const char* observers;
+  const char* expected;
+  int limit = 5;
+  std::vector<std::uint64_t> removals = {};  ///< The nodes that an operator wants to remove.
+  std::vector<std::uint64_t> removed = {};
+  const char* former = nullptr;  ///< The voters before the change in flight, if there is one.
+};
+
+inline TestCluster pond_of(const Case& line) {
+  TestCluster made = cluster(line.voters, line.observers);
+  made.config.limits.voters = line.limit;
+  for (const NodeId id : ids(line.removed)) made.config.mark_removed(id, RemovedBy::upkeep);
+  made.leader_view.removals = ids(line.removals);
+  if (line.former != nullptr) {
+    made.leader_view.in_flight = InFlight{cluster(line.former, "").config.members};
+  }
+  return made;
+}
+
+inline std::string change_word(const std::optional<Reconciliation>& upkeep) {
+  if (!upkeep) return "";
+  std::string by;
+  if (const auto* drop = std::get_if<DropVoter>(&upkeep->edit); drop != nullptr && drop->removed) {
+    by = *drop->removed == RemovedBy::upkeep ? " by upkeep" : " by operator";
+  }
+  return to_text(upkeep->edit, Numbers{}) + by + ": " + std::string{to_text(upkeep->why)};
+}
+
+inline void expect_changes(std::initializer_list<Case> table) {
+  for (const Case& line : table) {
+    const TestCluster made = pond_of(line);
+    EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), line.expected) << line.what;
+  }
+}
+
+}  // namespace duckduckgoose::membership

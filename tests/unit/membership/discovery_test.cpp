@@ -1,0 +1,373 @@
+#include "membership/discovery.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+namespace duckduckgoose::membership {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+
+const Record::Node me{.id = NodeId{7}, .born = 1'795'478'400'000, .may_lead = true};
+
+TargetAnswer member(const std::string& target, std::uint64_t id,
+                    ConfigVersion stamp = {Term{3}, 4}) {
+  TargetAnswer answer{.target = target,
+                      .node = {NodeId{id}, id, true},
+                      .cluster = {"pond", ClusterId{99}},
+                      .config = {}};
+  answer.config.stamp = stamp;
+  answer.config.members = {{NodeId{1}, "a:1", true}, {NodeId{2}, "b:1", true}};
+  answer.knows_leader = true;
+  return answer;
+}
+
+TargetAnswer in_cluster(TargetAnswer answer, const std::string& name, ClusterId id) {
+  answer.cluster = {name, id};
+  return answer;
+}
+
+TargetAnswer fresh(const std::string& target, std::uint64_t id) {
+  const Record::Node node = id == me.id.value ? me : Record::Node{NodeId{id}, id, true};
+  return {.target = target, .node = node, .cluster = {"pond", {}}, .config = {}};
+}
+
+std::string word_of(const Choice& choice) {
+  if (const auto* join = std::get_if<Join>(&choice)) return join->message;
+  if (const auto* again = std::get_if<AskAgain>(&choice)) return "again: " + again->message;
+  const auto& refuse = std::get<Refuse>(choice);
+  return (refuse.reason == RefuseReason::protocol ? "protocol: " : "settings: ") + refuse.message;
+}
+
+/// Plays one round.
+Choice decide(Discovery& search, const std::vector<Heard>& heard) {
+  search.begin_round();
+  for (const Heard& it : heard) search.on_answer(it);
+  EXPECT_TRUE(search.is_complete());
+  return search.decide();
+}
+
+Choice choose(const std::vector<Heard>& heard) {
+  AskTargets ask{"pond", {}, {}};
+  for (const Heard& it : heard) {
+    ask.targets.push_back(std::visit([](const auto& one) { return one.target; }, it));
+  }
+  Discovery search{me, ask};
+  return decide(search, heard);
+}
+
+std::string choice_of(const std::vector<Heard>& heard) { return word_of(choose(heard)); }
+
+// If any target is in a cluster of the wanted name, the node joins that one, and founds none.
+TEST(Join, joins_the_cluster_of_its_name) {
+  EXPECT_EQ(choice_of({member("a:1", 1)}), "joins cluster pond through a:1");
+  EXPECT_EQ(choice_of({fresh("c:1", 3), TargetSilent{"b:1", "refused"}, member("a:1", 1)}),
+            "joins cluster pond through a:1");
+  EXPECT_EQ(choice_of({in_cluster(member("c:1", 3), "lake", ClusterId{5}), member("a:1", 1)}),
+            "joins cluster pond through a:1");
+}
+
+TEST(Join, takes_the_newest_configuration_that_it_was_told) {
+  const Choice choice = choose({member("a:1", 1, {Term{3}, 9}), member("b:1", 2, {Term{4}, 1}),
+                                member("c:1", 3, {Term{2}, 20})});
+  ASSERT_TRUE(std::holds_alternative<Join>(choice));
+  const Enrolled& enrolled = std::get<Join>(choice).enrolled;
+  EXPECT_EQ(enrolled.cluster, (Record::Cluster{"pond", ClusterId{99}}));
+  EXPECT_EQ(enrolled.config.stamp, (ConfigVersion{Term{4}, 1}));
+  EXPECT_EQ(std::get<Join>(choice).message, "joins cluster pond through b:1");
+}
+
+// The node joins even if that cluster has lost its majority, and then says so.
+TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
+  TargetAnswer answer = member("a:1", 1);
+  answer.knows_leader = false;
+  EXPECT_EQ(choice_of({answer}),
+            "joins cluster pond through a:1, which knows no goose now; one needs a majority of "
+            "2 voters");
+}
+
+// The exception is a cluster that never had a leader and does not name this node.
+TEST(Join, does_not_join_a_never_led_cluster_that_does_not_name_it) {
+  TargetAnswer never_led = member("a:1", 1, {Term{0}, 1});
+  EXPECT_EQ(choice_of({never_led}),
+            "again: waits for a node of cluster pond: a:1 (its cluster never had a goose)");
+  EXPECT_EQ(choice_of({never_led, in_cluster(member("b:1", 2), "pond", ClusterId{98})}),
+            "joins cluster pond through b:1");
+  never_led.config.members.push_back({NodeId{7}, "g:1", true});
+  EXPECT_EQ(choice_of({never_led}), "joins cluster pond through a:1");
+}
+
+const std::string how_to_found =
+    "; to found a cluster give --expect (DUCK_EXPECT) to all its nodes, or type `duckduckgoose "
+    "init` on one";
+
+// Only observers of that cluster are left. They start over under new ids, too. If they joined each
+// other, they would wait for a goose for ever.
+TEST(Join, does_not_join_a_cluster_of_which_all_voters_are_gone) {
+  const TargetAnswer observer = member("c:1", 3);
+  EXPECT_EQ(choice_of({fresh("a:1", 11), fresh("b:1", 12), observer}),
+            "again: waits for a node of cluster pond: a:1 (in no cluster yet), b:1 (in no cluster "
+            "yet), c:1 (its cluster has no voter left)" +
+                how_to_found);
+  EXPECT_EQ(choice_of({fresh("a:1", 11), TargetSilent{"b:1", "refused"}, observer}),
+            "joins cluster pond through c:1");
+  EXPECT_EQ(choice_of({fresh("a:1", 11), member("b:1", 2), observer}),
+            "joins cluster pond through b:1");
+}
+
+TEST(Discovery, comes_back_to_a_cluster_that_it_has_left_only_if_that_has_a_goose) {
+  TargetAnswer answer = member("a:1", 1);
+  answer.knows_leader = false;
+  Discovery search{me, {"pond", {"a:1"}, {}, answer.cluster.id}};
+  EXPECT_EQ(word_of(decide(search, {answer})),
+            "again: waits for a node of cluster pond: a:1 (its cluster has no voter left)");
+  answer.knows_leader = true;
+  EXPECT_EQ(word_of(decide(search, {answer})), "joins cluster pond through a:1");
+}
+
+// A node with --join asks again for ever, and says what it waits for.
+TEST(Join, waits_for_a_node_that_is_in_the_cluster) {
+  EXPECT_EQ(
+      choice_of(
+          {TargetSilent{"a:1", "connection refused"}, TargetSilent{"b:1", "no answer for 5 s"}}),
+      "again: waits for a node of cluster pond: a:1 (connection refused), b:1 (no answer for 5 s)");
+  EXPECT_EQ(choice_of({fresh("a:1", 1)}),
+            "again: waits for a node of cluster pond: a:1 (in no cluster yet)" + how_to_found);
+  EXPECT_EQ(choice_of({fresh("a:1", 7)}),
+            "again: waits for a node of cluster pond: a:1 (this node itself)");
+}
+
+// Waiting for a node of another version is useless. But a silent one may be upgraded already.
+TEST(Join, ends_if_no_target_speaks_its_protocol) {
+  const TargetSilent newer{"a:1", "upgrade this node first", true};
+  EXPECT_EQ(choice_of({newer}), "protocol: a:1: upgrade this node first");
+  EXPECT_EQ(choice_of({newer, in_cluster(member("b:1", 2), "lake", ClusterId{5})}),
+            "protocol: a:1: upgrade this node first");
+  EXPECT_EQ(choice_of({newer, member("b:1", 2)}), "joins cluster pond through b:1");
+  EXPECT_EQ(choice_of({newer, TargetSilent{"b:1", "refused"}}),
+            "again: waits for a node of cluster pond: b:1 (refused); a:1: upgrade this node first");
+}
+
+TEST(Join, joins_no_cluster_of_another_name) {
+  const Heard lake = in_cluster(member("a:1", 1), "lake", ClusterId{5});
+  EXPECT_THAT(choice_of({lake}),
+              HasSubstr("settings: a:1 is in cluster lake, and this node is to join cluster pond"));
+  EXPECT_EQ(choice_of({lake, TargetSilent{"b:1", "refused"}}),
+            "again: waits for a node of cluster pond: b:1 (refused); a:1 is in cluster lake");
+}
+
+// Clusters are never merged, so only an operator knows which of the two is meant.
+TEST(Join, joins_neither_of_two_clusters_of_one_name) {
+  EXPECT_THAT(choice_of({member("a:1", 1), in_cluster(member("b:1", 2), "pond", ClusterId{98})}),
+              testing::AllOf(HasSubstr("again: "), HasSubstr("a:1"), HasSubstr("b:1"),
+                             HasSubstr("two clusters that are both named pond")));
+}
+
+// A late answer and a lost disk may cause two foundings that both name this node. Neither has a
+// majority without it.
+TEST(Join, chooses_among_clusters_that_were_never_led_and_name_it) {
+  const auto founded = [](const std::string& target, std::uint64_t cluster, std::uint64_t base) {
+    TargetAnswer answer = in_cluster(member(target, 1, {Term{0}, 1}), "pond", ClusterId{cluster});
+    answer.config.token_base = base;
+    answer.config.members.push_back({me.id, "g:1", true});
+    return answer;
+  };
+  const TargetAnswer older = founded("d:1", 500, 10);
+  const TargetAnswer newer = founded("e:1", 400, 20);
+  EXPECT_THAT(choice_of({older, newer}), testing::StartsWith("joins cluster pond through e:1"));
+  EXPECT_THAT(choice_of({newer, older}), testing::StartsWith("joins cluster pond through e:1"));
+  EXPECT_EQ(choice_of({newer, member("c:1", 3), older}), "joins cluster pond through c:1")
+      << "one that had a goose goes first";
+}
+
+TEST(Join, asks_less_and_less_often) {
+  EXPECT_EQ(ask_again_after(0), 100ms);
+  EXPECT_EQ(ask_again_after(1), 200ms);
+  EXPECT_EQ(ask_again_after(5), 3200ms);
+  EXPECT_EQ(ask_again_after(6), 5000ms);
+  EXPECT_EQ(ask_again_after(4'000'000'000U), 5000ms);
+}
+
+const BootstrapConfig trio{"pond", {"a:1", "b:1", "g:1"}, 100ms, {}};
+
+TargetAnswer founder(const std::string& target, std::uint64_t id,
+                     const BootstrapConfig& told = trio) {
+  TargetAnswer answer = fresh(target, id);
+  answer.bootstrap = told;
+  return answer;
+}
+
+Discovery founding(std::optional<std::string> advertise = {}) {
+  return Discovery{me, {"pond", trio.slots, trio}, std::move(advertise)};
+}
+
+const std::vector<Heard> all_three{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
+
+// The second round begins only after the first one is complete.
+TEST(Founding, needs_two_rounds_with_the_same_answers) {
+  Discovery search = founding();
+  EXPECT_EQ(word_of(decide(search, all_three)),
+            "again: found all 3 nodes of cluster pond, and asks them once more before founding it");
+  const Choice choice = decide(search, all_three);
+  EXPECT_EQ(word_of(choice), "founds cluster pond with a:1, b:1, g:1");
+  const std::vector<Founder> founders{
+      {"a:1", {NodeId{1}, 1, true}}, {"b:1", {NodeId{2}, 2, true}}, {"g:1", me}};
+  const Enrolled& enrolled = std::get<Join>(choice).enrolled;
+  EXPECT_EQ(enrolled.cluster, found_together(trio, founders).cluster);
+  EXPECT_EQ(enrolled.config, found_together(trio, founders).config);
+}
+
+TEST(Founding, begins_anew_when_a_round_shows_something_else) {
+  const std::vector<std::vector<Heard>> others{
+      {founder("a:1", 1), founder("b:1", 3), founder("g:1", 7)},
+      {founder("a:1", 1), TargetSilent{"b:1", "refused"}, founder("g:1", 7)}};
+  for (const auto& other : others) {
+    Discovery search = founding();
+    static_cast<void>(decide(search, all_three));
+    EXPECT_THAT(word_of(decide(search, other)), testing::StartsWith("again: "));
+    EXPECT_THAT(word_of(decide(search, all_three)), testing::StartsWith("again: found all 3"));
+  }
+}
+
+TEST(Founding, says_which_nodes_are_missing_and_why) {
+  BootstrapConfig others_told = trio;
+  others_told.slots[1] = "h:1";
+  BootstrapConfig slower = trio;
+  slower.promise = 1s;
+  BootstrapConfig smaller = trio;
+  smaller.limits.voters = 3;
+  TargetAnswer never_led = member("b:1", 2, {Term{0}, 1});
+  const std::pair<Heard, const char*> cases[]{
+      {TargetSilent{"b:1", "refused"}, "b:1 (refused); found: a:1"},
+      {TargetSilent{"b:1", "upgrade it first", true}, "b:1 (upgrade it first); found: a:1"},
+      {fresh("b:1", 2), "b:1 (was started without --expect 3); found: a:1"},
+      {founder("b:1", 2, others_told), "b:1 (has another --join: a:1, h:1, g:1); found: a:1"},
+      {founder("b:1", 2, slower), "b:1 (has another --promise); found: a:1"},
+      {founder("b:1", 2, smaller), "b:1 (has other limits); found: a:1"},
+      {never_led, "b:1 (its cluster never had a goose); found: a:1"},
+      {founder("b:1", 1), "another node at b:1, which is the same as a:1"}};
+  for (const auto& [heard, why] : cases) {
+    Discovery search = founding();
+    for (int round = 0; round < 3; ++round) {
+      EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), heard, founder("g:1", 7)})),
+                "again: waits to found cluster pond with all 3 nodes, or to join it; missing: " +
+                    std::string{why});
+    }
+  }
+}
+
+// A node that hears of a cluster founds none.
+TEST(Founding, gives_way_to_a_cluster_that_is_there) {
+  Discovery search = founding();
+  static_cast<void>(decide(search, all_three));
+  EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), member("b:1", 2), founder("g:1", 7)})),
+            "joins cluster pond through b:1");
+}
+
+// This node's own address may be new, and it may not know yet which slot it is.
+TEST(Founding, waits_for_a_silent_slot_where_it_needs_its_own_to_join) {
+  const std::vector<Heard> silent{founder("a:1", 1), member("b:1", 2),
+                                  TargetSilent{"g:1", "no such name"}};
+  Discovery search = founding();
+  EXPECT_EQ(word_of(decide(search, silent)), "joins cluster pond through b:1");
+  search.find_own_slot();
+  EXPECT_EQ(word_of(decide(search, silent)),
+            "again: waits to join cluster pond until it finds its own address in --join; no answer "
+            "from g:1 (no such name); --advertise HOST:PORT tells it");
+  EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), member("b:1", 2), founder("g:1", 7)})),
+            "joins cluster pond through b:1");
+}
+
+// The machine of that slot may be dead for good.
+TEST(Founding, joins_without_its_slot_after_some_rounds) {
+  const std::vector<Heard> silent{founder("a:1", 1), member("b:1", 2),
+                                  TargetSilent{"g:1", "no answer"}};
+  Discovery search = founding();
+  search.find_own_slot();
+  for (unsigned round = 0; round < Discovery::rounds_without_slot_max; ++round) {
+    EXPECT_THAT(word_of(decide(search, silent)), testing::StartsWith("again: waits to join"));
+  }
+  EXPECT_EQ(word_of(decide(search, silent)), "joins cluster pond through b:1");
+}
+
+// A member of the old cluster has just asked for the node that was here.
+TEST(Founding, waits_for_the_answer_of_a_new_target) {
+  Discovery search = founding();
+  static_cast<void>(decide(search, all_three));
+  search.begin_round();
+  for (const Heard& it : all_three) search.on_answer(it);
+  EXPECT_TRUE(search.add_target("d:1"));
+  EXPECT_THAT(word_of(search.decide()), testing::StartsWith("again: found all 3"));
+}
+
+TEST(Founding, takes_part_only_with_a_slot_of_its_own) {
+  const std::vector<Heard> without{founder("a:1", 1), founder("b:1", 2), founder("g:1", 3)};
+  Discovery search = founding();
+  for (int round = 0; round < 3; ++round) {
+    EXPECT_EQ(word_of(decide(search, without)),
+              "again: waits to found cluster pond with all 3 nodes, or to join it; missing: the "
+              "address of this node in --join a:1, b:1, g:1; add it there, or give --advertise");
+  }
+  EXPECT_FALSE(search.own_slot());
+}
+
+TEST(Founding, knows_its_slot_by_its_own_answer_or_by_what_it_was_told) {
+  Discovery answered = founding();
+  static_cast<void>(decide(answered, all_three));
+  EXPECT_EQ(answered.own_slot(), "g:1");
+  Discovery told = founding("g:1");
+  const std::vector<Heard> deaf{founder("a:1", 1), founder("b:1", 2),
+                                TargetSilent{"g:1", "refused"}};
+  static_cast<void>(decide(told, deaf));
+  EXPECT_EQ(word_of(decide(told, deaf)), "founds cluster pond with a:1, b:1, g:1");
+}
+
+TEST(Founding, does_not_take_a_common_name_for_its_slot) {
+  Discovery joining{me, {"pond", {"ducks:1"}, {}}, "g:1"};
+  static_cast<void>(decide(joining, {founder("ducks:1", 7)}));
+  EXPECT_EQ(joining.own_slot(), "g:1");
+  Discovery founding_it = founding("g:1");
+  founding_it.add_target("ducks:1");
+  const std::vector<Heard> all{founder("a:1", 1), founder("b:1", 2), founder("ducks:1", 7),
+                               TargetSilent{"g:1", "refused"}};
+  static_cast<void>(decide(founding_it, all));
+  EXPECT_EQ(founding_it.own_slot(), "g:1");
+}
+
+TEST(Founding, needs_a_node_that_may_lead) {
+  Record::Node witness = me;
+  witness.may_lead = false;
+  std::vector<Heard> all{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
+  for (Heard& it : all) std::get<TargetAnswer>(it).node.may_lead = false;
+  Discovery search{witness, {"pond", trio.slots, trio}};
+  EXPECT_THAT(word_of(decide(search, all)), HasSubstr("all of them are witnesses"));
+}
+
+TEST(Discovery, counts_one_answer_of_each_target_in_a_round) {
+  Discovery search{me, {"pond", {"a:1", "b:1"}, {}}};
+  search.begin_round();
+  search.on_answer(TargetSilent{"a:1", "refused"});
+  search.on_answer(member("a:1", 1));
+  EXPECT_FALSE(search.is_complete());
+  search.on_answer(TargetSilent{"b:1", "refused"});
+  ASSERT_TRUE(search.is_complete());
+  EXPECT_EQ(word_of(search.decide()),
+            "again: waits for a node of cluster pond: a:1 (refused), b:1 (refused)");
+}
+
+TEST(Discovery, takes_more_targets_up_to_a_limit) {
+  Discovery search{me, {"pond", {"a:1"}, {}}};
+  EXPECT_FALSE(search.add_target("a:1"));
+  for (std::size_t number = 1; number < Discovery::targets_max; ++number) {
+    EXPECT_TRUE(search.add_target("b:" + std::to_string(number)));
+  }
+  EXPECT_FALSE(search.add_target("c:1"));
+  EXPECT_EQ(search.targets().size(), Discovery::targets_max);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::membership

@@ -1,0 +1,203 @@
+#include "membership/profile.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+
+#include "test_cluster.hpp"
+
+namespace duckduckgoose::membership {
+namespace {
+
+using testing::ElementsAre;
+
+Profile worker(int priority = priority_default) {
+  return {.work = {"command", "vip=10.0.0.5"}, .priority = priority};
+}
+
+TEST(Profile, is_announced_by_the_features_of_the_hello) {
+  const Profile profile{.address = "a:4001",
+                        .host = "rack1",
+                        .work = {"command", "on_goose", "vip=10.0.0.5"},
+                        .priority = 7,
+                        .only_watches = true,
+                        .is_cordoned = true,
+                        .frees_vip = true};
+  EXPECT_THAT(features_of(profile), ElementsAre("command", "on_goose", "vip=10.0.0.5", "host=rack1",
+                                                "priority=7", "observer", "cordoned", "frees_vip"));
+  EXPECT_EQ(profile_in(features_of(profile), "a:4001"), profile);
+  EXPECT_EQ(profile_in(features_of({}), "a:4001"), (Profile{.address = "a:4001", .host = "a"}));
+}
+
+TEST(Profile, ignores_features_that_it_does_not_know) {
+  const Profile profile =
+      profile_in({"compression", "priority=900", "vip=10.0.0.5", "command"}, "");
+  EXPECT_THAT(profile.work, ElementsAre("command", "vip=10.0.0.5"));
+  EXPECT_EQ(profile.priority, 255);
+  EXPECT_EQ(profile_in({"priority=x"}, "").priority, priority_default);
+  EXPECT_EQ(profile_in({"priority=-3"}, "").priority, 1);
+}
+
+TEST(Host, is_the_host_of_the_address) {
+  EXPECT_EQ(host_of("10.0.0.4:4001"), "10.0.0.4");
+  EXPECT_EQ(host_of("[fd00::4]:4001"), "[fd00::4]");
+  for (const char* const local : {"localhost:4001", "127.0.0.1:4002", "127.1.2.3:1", "[::1]:4003"})
+    EXPECT_EQ(host_of(local), "localhost");
+}
+
+// "The same as the leader" would be wrong: after a crash a node that only watches may lead.
+TEST(Work, is_all_that_any_node_announces) {
+  const Profiles profiles{{NodeId{1}, {}},
+                          {NodeId{2}, {.work = {"command"}}},
+                          {NodeId{3}, {.work = {"command", "on_goose"}}}};
+  const auto work = work_of_all(profiles);
+  EXPECT_THAT(work, ElementsAre("command", "on_goose"));
+  EXPECT_FALSE(can_do(profiles.at(NodeId{1}), work));
+  EXPECT_FALSE(can_do(profiles.at(NodeId{2}), work));
+  EXPECT_TRUE(can_do(profiles.at(NodeId{3}), work));
+  EXPECT_TRUE(can_do({}, work_of_all({{NodeId{1}, {}}}))) << "there is no work";
+}
+
+TEST(Address, may_outlast_the_lease_of_any_machine_that_does_not_say_otherwise) {
+  Configuration config;
+  for (const std::uint64_t id : {1U, 2U})
+    config.add({.id = NodeId{id}, .address = "", .may_lead = true});
+  const Profile frees{.work = {"vip=10.0.0.5"}, .frees_vip = true};
+  const Profile keeps{.work = {"vip=10.0.0.5"}};
+  const Profile has_none{.work = {"command"}};
+  const auto may_keep = [&](const Profiles& profiles) {
+    return may_keep_address(config, profiles, NodeId{1});
+  };
+  EXPECT_FALSE(may_keep({{NodeId{1}, frees}, {NodeId{2}, frees}}));
+  EXPECT_FALSE(may_keep({{NodeId{1}, frees}, {NodeId{2}, has_none}}));
+  EXPECT_FALSE(may_keep({{NodeId{1}, keeps}, {NodeId{2}, frees}})) << "it knows its own machine";
+  EXPECT_TRUE(may_keep({{NodeId{1}, frees}, {NodeId{2}, keeps}}));
+  EXPECT_TRUE(may_keep({{NodeId{1}, frees}})) << "it has never met the other one";
+  EXPECT_TRUE(may_keep({{NodeId{1}, frees}, {NodeId{2}, frees}, {NodeId{3}, keeps}}))
+      << "that one was a voter until it died";
+}
+
+// A program that does not announce its hooks may have them. During an upgrade no vote must move.
+TEST(Work, of_an_older_program_needs_no_hooks) {
+  const Profile older = profile_in({"vip=10.0.0.5", "command"}, "");
+  EXPECT_TRUE(can_do(older, {"command", "on_goose", "vip=10.0.0.5"}));
+  EXPECT_FALSE(can_do(profile_in({"command"}, ""), {"command", "vip=10.0.0.5"}));
+}
+
+// All workers are dead and were removed. The nodes that only watch must not seem to do the work.
+TEST(Profiles, remember_the_work_of_dead_nodes_until_they_are_back) {
+  const auto leader_with = [](const Configuration& config) {
+    Record record;
+    record.node.id = NodeId{1};
+    record.cluster.id = ClusterId{7};
+    record.config = config;
+    return Raft{started_again(record), {}, Instant{}};
+  };
+  Configuration config = cluster("1 2", "").config;
+  Profiles profiles;
+  meet(profiles, NodeId{1}, {.address = "a:1"});
+  meet(profiles, NodeId{2}, {.address = "b:1", .work = {"command"}});
+  meet(profiles, NodeId{3}, {.address = "c:1", .work = {"on_duck"}});
+  refresh(profiles, leader_with(config));
+  EXPECT_FALSE(profiles.contains(NodeId{3})) << "it has neither a link nor a vote";
+  config.drop(NodeId{2});
+  config.mark_removed(NodeId{2}, RemovedBy::upkeep);
+  refresh(profiles, leader_with(config));
+  EXPECT_THAT(work_of_all(profiles), ElementsAre("command"));
+  meet(profiles, NodeId{4}, {.address = "b:1"});
+  EXPECT_THAT(work_of_all(profiles), ElementsAre()) << "it is back, as n4";
+  config.mark_removed(NodeId{4}, RemovedBy::operator_);
+  refresh(profiles, leader_with(config));
+  EXPECT_EQ(profiles.size(), 1U);
+}
+
+TEST(Profiles, remember_who_may_not_lead) {
+  Record record;
+  record.node.id = NodeId{1};
+  record.cluster.id = ClusterId{7};
+  record.config = cluster("1 2 3w 4w 5w", "").config;
+  Profiles profiles{{NodeId{2}, {.is_cordoned = true}},
+                    {NodeId{3}, {.is_witness = true}},
+                    {NodeId{4}, {}},
+                    {NodeId{5}, {.is_witness = true, .is_cordoned = true}}};
+  refresh(profiles, Raft{record, {}, Instant{}});
+  EXPECT_FALSE(profiles.at(NodeId{2}).is_cordoned);
+  EXPECT_FALSE(profiles.at(NodeId{3}).is_cordoned) << "it is a witness";
+  EXPECT_TRUE(profiles.at(NodeId{4}).is_cordoned);
+  EXPECT_TRUE(profiles.at(NodeId{5}).is_cordoned) << "its own hello says so";
+}
+
+std::vector<std::uint64_t> numbers(const std::vector<NodeId>& nodes) {
+  std::vector<std::uint64_t> made;
+  for (const NodeId id : nodes) made.push_back(id.value);
+  return made;
+}
+
+TEST(Succession, begins_with_the_work_and_then_goes_by_priority) {
+  const Configuration config = cluster("1 2 3 4 5", "").config;
+  Profiles profiles{{NodeId{1}, {.priority = 200}},
+                    {NodeId{2}, worker(50)},
+                    {NodeId{3}, worker()},
+                    {NodeId{4}, worker()},
+                    {NodeId{5}, {}}};
+  EXPECT_THAT(numbers(succession_of(config, profiles)), ElementsAre(3, 4, 2, 1, 5));
+  EXPECT_THAT(numbers(preferred_by_follower(config, profiles)), ElementsAre(3, 4, 2, 1, 5));
+  profiles.at(NodeId{5}).is_complete = false;
+  EXPECT_THAT(numbers(succession_of(config, profiles)), ElementsAre(3, 4, 2, 1, 5));
+  EXPECT_THAT(numbers(preferred_by_follower(config, profiles)), ElementsAre())
+      << "n5 would campaign by another order";
+}
+
+TEST(Succession, has_no_order_if_all_voters_are_equally_good) {
+  const Configuration config = cluster("1 2", "").config;
+  EXPECT_THAT(succession_of(config, {{NodeId{1}, worker()}, {NodeId{2}, worker()}}), ElementsAre());
+}
+
+// Beside 25 nodes that only watch, a worker that returns must get heartbeats, or it can never vote.
+TEST(PreferredByLeader, has_room_for_workers_and_for_other_hosts) {
+  Profiles profiles;
+  std::vector<LinkedPeer> links;
+  for (std::uint64_t number = 1; number <= 30; ++number) {
+    const NodeId id{number};
+    const bool is_worker = number <= 3 || number >= 29;
+    profiles[id] = is_worker ? worker() : Profile{};
+    profiles[id].host = number == 30 ? "x" : "a";
+    links.push_back({.who = {id, 1, {}}, .member = {id, "", true}});
+  }
+  profiles[NodeId{2}].host = "b";
+  profiles[NodeId{3}].host = "c";
+  const Configuration config = cluster("1 2 3", "").config;
+  EXPECT_THAT(numbers(preferred_by_leader(config, links, profiles)),
+              ElementsAre(30, 29, 4, 5, 6, 7, 8, 9));
+  profiles[NodeId{30}].only_watches = true;
+  profiles.erase(NodeId{29});
+  links[3].member.address = "d:1";
+  profiles.erase(NodeId{4});
+  EXPECT_THAT(numbers(preferred_by_leader(config, links, profiles)),
+              ElementsAre(4, 29, 5, 6, 7, 8, 9, 10))
+      << "nothing is known of n4 and n29 but their addresses";
+}
+
+TEST(AddProfiles, tells_what_the_nodes_have_announced) {
+  TestCluster made = cluster("1 2 3w 4", "5 6");
+  made.leader_view.peers.insert(made.leader_view.peers.begin(), node_in("1"));
+  const Profiles profiles{{NodeId{1}, {.host = "a"}},
+                          {NodeId{2}, worker(7)},
+                          {NodeId{3}, {.is_witness = true}},
+                          {NodeId{5}, {.work = worker().work, .is_cordoned = true}},
+                          {NodeId{6}, {.only_watches = true}}};
+  add_profiles(made.leader_view, profiles, work_of_all(profiles));
+  const auto& peers = made.leader_view.peers;
+  EXPECT_EQ(peers[0].host, "a");
+  EXPECT_FALSE(peers[0].is_able);
+  EXPECT_TRUE(peers[1].is_able);
+  EXPECT_EQ(peers[1].priority, 7);
+  EXPECT_TRUE(peers[2].is_able) << "a witness never has to do the work";
+  EXPECT_FALSE(peers[3].is_known);
+  EXPECT_FALSE(peers[4].member.may_lead) << "it stays cordoned under its new id";
+  EXPECT_TRUE(peers[5].only_watches);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::membership

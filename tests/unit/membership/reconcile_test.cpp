@@ -1,0 +1,417 @@
+#include "membership/reconcile.hpp"
+
+#include "cases.hpp"
+
+namespace duckduckgoose::membership {
+namespace {
+
+// Observers that have acknowledged a heartbeat of this term are promoted in pairs: one voter
+// becomes three, and three become five.
+TEST(Reconciliation, promotes_observers_in_pairs) {
+  expect_changes({
+      {"alone", "1", "", ""},
+      {"one observer is no pair", "1", "2", ""},
+      {"two are", "1", "2 3", "add voter 2: pair_is_there"},
+      {"back to back", "1 2", "3", "add voter 3: number_is_even"},
+      {"three and one", "1 2 3", "4", ""},
+      {"three and two", "1 2 3", "4 5", "add voter 4: pair_is_there"},
+      {"four and one", "1 2 3 4", "5", "add voter 5: number_is_even"},
+      {"five are enough", "1 2 3 4 5", "6 7", ""},
+      {"seven wanted", "1 2 3 4 5", "6 7", "add voter 6: pair_is_there", 7},
+      {"three wanted", "1 2 3", "4 5", "", 3},
+      {"one wanted", "1", "2 3", "", 1},
+      {"an even limit is the odd one below", "1 2 3", "4 5", "", 4},
+      {"one of three voters is silent", "1 2 3~5s", "4 5", "add voter 4: pair_is_there"},
+      {"one of three voters has no link", "1 2 3u", "4 5", "add voter 4: pair_is_there"},
+      {"two of three voters do not answer", "1 2~5s 3u", "4 5", ""},
+  });
+}
+
+TEST(Reconciliation, promotes_only_observers_that_answer) {
+  expect_changes({
+      {"one is silent", "1", "2 3~400ms", ""},
+      {"one was slow", "1", "2 3~200ms", ""},
+      {"both are prompt", "1", "2~199ms 3~199ms", "add voter 2: pair_is_there"},
+      {"nothing acknowledged in this term", "1", "2 3?", ""},
+      {"one has no address at which others reach it", "1", "2 3@", ""},
+      {"no link", "1", "2 3u", ""},
+      {"the first two that answer", "1", "2~9s 3 4?  5", "add voter 3: pair_is_there"},
+  });
+}
+
+// A removed id never votes again, whoever has removed it.
+TEST(Reconciliation, never_promotes_a_removed_id) {
+  expect_changes({
+      {"one of two is removed", "1", "2 3", "", 5, {}, {3}},
+      {"another observer is promoted", "1", "2 3 4", "add voter 3: pair_is_there", 5, {}, {2}},
+      {"also if the number is even", "1 2", "3", "demote voter 2: number_is_even", 5, {}, {3}},
+      {"also if a voter is dead", "1 2 3~31s", "4", "", 5, {}, {4}},
+      {"also if the leader needs a successor", "1", "2", "", 5, {1}, {2}},
+      {"an operator has asked for its removal",
+       "1 2",
+       "3",
+       "demote voter 2: number_is_even",
+       5,
+       {3},
+       {}},
+  });
+}
+
+// Two voters must not stay two. If no observer can be promoted, the leader demotes the other voter.
+// Four voters become five or three.
+TEST(Reconciliation, never_rests_at_an_even_number) {
+  expect_changes({
+      {"two, alone", "1 2", "", "demote voter 2: number_is_even"},
+      {"two, an observer that is slow", "1 2", "3~250ms", "demote voter 2: number_is_even"},
+      {"four, alone", "1 2 3 4", "", "demote voter 4: number_is_even"},
+      {"four, one silent", "1 2 3~340ms 4", "", "demote voter 3: voter_is_silent"},
+      {"four, one silent, an observer", "1 2 3~340ms 4", "5", "add voter 5: number_is_even"},
+      {"four, two silent: a new voter might not answer either", "1 2 3~340ms 4~350ms", "5",
+       "demote voter 4: voter_is_silent"},
+      {"four, one dead", "1 2 3~31s 4", "", "remove voter 3 by upkeep: dead_leaves_even"},
+      {"four, three wanted", "1 2 3 4", "5", "demote voter 4: number_is_even", 3},
+      {"six", "1 2 3 4 5 6", "7", "demote voter 6: number_is_even"},
+      {"the leader itself stays", "1 2~600ms", "", "demote voter 2: voter_is_silent"},
+  });
+}
+
+// If a voter does not answer and another id is met at its address, the voter is replaced at once.
+TEST(Reconciliation, replaces_a_voter_at_whose_address_a_new_node_is) {
+  expect_changes({
+      {"at once", "1 2 3!u", "4@n3", "remove voter 3 by upkeep: lost_disk"},
+      {"silent, though linked", "1 2 3!~334ms", "4@n3", "remove voter 3 by upkeep: lost_disk"},
+      {"then the new node is added", "1 2", "4@n3", "add voter 4: number_is_even"},
+      {"not while it answers", "1 2 3!", "4@n3", ""},
+      {"the new node is at another address", "1 2 3!u", "4", ""},
+      {"no other node was met at its address", "1 2 3u", "4@n3", ""},
+      {"too few voters would answer", "1 2u 3!u", "4@n3", ""},
+      {"the new node is a witness, and only one voter could lead", "1 2w 3!u", "4w@n3", ""},
+      {"the new node may lead", "1 2w 3!u", "4@n3", "remove voter 3 by upkeep: lost_disk"},
+      {"the new node was removed", "1 2 3!u", "4@n3", "", 5, {}, {4}},
+  });
+}
+
+// The second of two voters may die just after it was added. The leader needs it for its lease. So a
+// third of a promise after its last answer it is dropped, or its addition is undone.
+TEST(Reconciliation, drops_the_second_voter_before_it_takes_the_majority_along) {
+  expect_changes({
+      {"in force, answered a moment ago", "1 2~332ms", "3~9s", "demote voter 2: number_is_even"},
+      {"in force, silent", "1 2~334ms", "", "demote voter 2: voter_is_silent"},
+      {"in force, silent, beside an observer", "1 2~334ms", "3", "demote voter 2: voter_is_silent"},
+      {"in force, its link is lost", "1 2u", "3", "demote voter 2: voter_is_silent"},
+      {"in flight, its link is lost",
+       "1 2ou",
+       "",
+       "undo the last change: majority_is_silent",
+       5,
+       {},
+       {},
+       "1"},
+      {"in flight, answers", "1 2o~332ms", "", "", 5, {}, {}, "1"},
+      {"in flight, silent",
+       "1 2o~334ms",
+       "",
+       "undo the last change: newcomer_is_silent",
+       5,
+       {},
+       {},
+       "1"},
+      {"in flight, silent, beside observers",
+       "1 2o~334ms",
+       "3 4",
+       "undo the last change: newcomer_is_silent",
+       5,
+       {},
+       {},
+       "1"},
+      {"in flight, the fourth voter is silent",
+       "1 2 3 4o~334ms",
+       "5",
+       "undo the last change: newcomer_is_silent",
+       5,
+       {},
+       {},
+       "1 2 3"},
+  });
+}
+
+TEST(Reconciliation, waits_for_a_change_in_flight) {
+  expect_changes({
+      {"no second change", "1 2o", "3", "", 5, {}, {}, "1"},
+      {"not even for an operator", "1 2 3o", "4 5", "", 5, {4}, {}, "1 2"},
+      {"a removal cannot come into force, and the removed voter still answers",
+       "1 2o~334ms",
+       "3",
+       "undo the last change: majority_is_silent",
+       5,
+       {},
+       {},
+       "1 2 3"},
+      {"... or is silent: an undo would not help", "1 2o~334ms", "3~5s", "", 5, {}, {}, "1 2 3"},
+      {"another voter than the new one is silent", "1 2~2s 3 4o", "", "", 5, {}, {}, "1 2 3"},
+      {"... and the new one",
+       "1 2~2s 3 4o~400ms",
+       "",
+       "undo the last change: newcomer_is_silent",
+       5,
+       {},
+       {},
+       "1 2 3"},
+      {"a newcomer that loses its link may be back at once", "1 2 3ou", "", "", 5, {}, {}, "1 2"},
+      {"... and too few are left", "1 2~2s 3~1s 4o~400ms", "", "", 5, {}, {}, "1 2 3"},
+  });
+}
+
+// Rule 7a: a majority has acknowledged exactly the present configuration.
+TEST(Reconciliation, changes_nothing_before_a_majority_is_in_the_configuration) {
+  expect_changes({
+      {"one of two voters lacks it", "1 2o", "3", ""},
+      {"one of three", "1 2 3o", "4 5", "add voter 4: pair_is_there"},
+      {"two of three", "1 2o 3o", "4 5", ""},
+      {"three of five", "1 2 3o 4o 5o", "", "", 3},
+      {"a new leader has heard no voter yet", "1 2? 3?", "4 5", ""},
+  });
+}
+
+// Rule 7b: the lease would hold under the next configuration.
+TEST(Reconciliation, changes_nothing_if_too_few_voters_answer) {
+  expect_changes({
+      {"removal of the voter that answers", "1 2 3~2s", "", "", 5, {2}},
+      {"removal of the voter that does not",
+       "1 2 3~2s",
+       "",
+       "remove voter 3 by operator: removal_was_asked",
+       5,
+       {3}},
+      {"a dead one of three, another silent", "1 2~400ms 3~31s", "4", ""},
+      {"a dead one of five, another silent", "1 2 3 4~400ms 5~31s", "6",
+       "remove voter 5 by upkeep: dead_is_replaced"},
+      {"no pair while too few answer", "1 2~400ms 3~400ms", "4 5", ""},
+      {"four, and too few answer for five and for three", "1 2~400ms 3~400ms 4~500ms", "5", ""},
+      {"a lower limit, two silent", "1 2 3 4~400ms 5~500ms", "", "demote voter 5: limit_is_lower",
+       3},
+      {"a lower limit, three silent", "1 2 3~400ms 4~400ms 5~500ms", "", "", 3},
+  });
+}
+
+// A voter that has been dead for replace_after is replaced by a living observer: first it is
+// removed, then the observer is added.
+TEST(Reconciliation, replaces_the_dead) {
+  expect_changes({
+      {"not yet", "1 2 3~29s", "4", ""},
+      {"now", "1 2 3~30s", "4", "remove voter 3 by upkeep: dead_is_replaced"},
+      {"then", "1 2", "4", "add voter 4: number_is_even", 5, {}, {3}},
+      {"there is no observer", "1 2 3~30s", "", ""},
+      {"before a pair is promoted", "1 2 3~30s", "4 5",
+       "remove voter 3 by upkeep: dead_is_replaced"},
+      {"the longest dead first", "1 2 3~31s 4~32s 5", "6",
+       "remove voter 4 by upkeep: dead_is_replaced"},
+      {"the observer has died: two voters must not stay", "1 2", "4~400ms",
+       "demote voter 2: number_is_even"},
+      {"never answered this leader", "1 2 3?u~30s", "4",
+       "remove voter 3 by upkeep: dead_is_replaced"},
+  });
+}
+
+// If no observer can replace them, dead voters are dropped two at a time after shrink_after. Then
+// their number is odd again, and never below three.
+TEST(Reconciliation, drops_two_dead_voters_when_nobody_replaces_them) {
+  expect_changes({
+      {"three: there are never fewer", "1 2 3~9min", "", ""},
+      {"five, one dead", "1 2 3 4 5~9min", "", ""},
+      {"five, two dead, not yet", "1 2 3 4~119s 5~9min", "", ""},
+      {"five, two dead", "1 2 3 4~120s 5~9min", "", "remove voter 5 by upkeep: dead_are_many"},
+      {"then", "1 2 3 4~120s", "", "remove voter 4 by upkeep: dead_leaves_even", 5, {}, {5}},
+      {"then", "1 2 3", "", "", 5, {}, {4, 5}},
+      {"seven, two dead", "1 2 3 4 5 6~3min 7~3min", "", "remove voter 6 by upkeep: dead_are_many",
+       7},
+      {"seven, three dead: the third stays", "1 2 3 4 5~3min", "", "", 7},
+      {"four voters and an observer: five again", "1 2 3 4", "5", "add voter 5: number_is_even"},
+  });
+}
+
+// Upkeep by itself always leaves at least two voters that may lead while three or more vote.
+TEST(Reconciliation, keeps_two_that_may_lead) {
+  expect_changes({
+      {"two witnesses and one leader cannot fail over", "1", "2w 3w", ""},
+      {"one witness is fine: the other goes first", "1", "2w 3", "add voter 3: pair_is_there"},
+      {"two witnesses beside two leaders", "1 2 3w", "4w 5w", "add voter 4: pair_is_there"},
+      {"one witness, and one too many", "1 2w", "3w", "demote voter 2: number_is_even"},
+      {"the witness of four goes", "1 2w 3 4", "", "demote voter 2: number_is_even"},
+      {"a dead leader is not replaced by a witness", "1 2~31s 3w", "4w", ""},
+      {"but by a leader", "1 2~31s 3w", "4w 5", "remove voter 2 by upkeep: dead_is_replaced"},
+      {"a leader takes the place", "1 3w", "4w 5", "add voter 5: number_is_even"},
+      {"a dead witness is replaced by a witness", "1 2 3w~31s", "4w",
+       "remove voter 3 by upkeep: dead_is_replaced"},
+      {"two dead leaders of three stay", "1 2~3min 3~3min 4w 5w", "", ""},
+      {"a dead leader and a dead witness", "1 2 3~3min 4w~3min 5w", "",
+       "remove voter 3 by upkeep: dead_are_many"},
+      {"of three that may lead one may be replaced by a witness", "1 2~3min 3~3min 4w 5w", "6w",
+       "remove voter 2 by upkeep: dead_is_replaced"},
+      {"four, a dead leader that is one of two: a witness goes", "1 2~31s 3w 4w", "",
+       "demote voter 4: number_is_even"},
+  });
+}
+
+// When an operator removes a voter, another one is demoted, or an observer is promoted. So the
+// number stays odd.
+TEST(Reconciliation, removes_what_an_operator_asks_for) {
+  expect_changes({
+      {"a voter of three", "1 2 3", "", "remove voter 3 by operator: removal_was_asked", 5, {3}},
+      {"then another is demoted", "1 2", "", "demote voter 2: number_is_even", 5, {3}, {3}},
+      {"... or promoted", "1 2", "4", "add voter 4: number_is_even", 5, {3}, {3}},
+      {"one of two", "1 2", "3", "remove voter 2 by operator: removal_was_asked", 5, {2}},
+      {"one of four: then the number is odd",
+       "1 2 3 4",
+       "5",
+       "remove voter 3 by operator: removal_was_asked",
+       5,
+       {3}},
+      {"a dead voter is replaced later",
+       "1 2 3 4~31s 5",
+       "6",
+       "remove voter 3 by operator: removal_was_asked",
+       5,
+       {3}},
+      {"a dead one", "1 2 3~31s", "4", "remove voter 3 by operator: removal_was_asked", 5, {3}},
+      {"an observer", "1", "2 3", "bar 2: removal_was_asked", 5, {2}},
+      {"a removed node is skipped", "1", "2 3 4", "bar 4: removal_was_asked", 5, {2, 4}, {2}},
+      {"the voter is needed: an observer is added first",
+       "1 2 3~2s",
+       "4",
+       "add voter 4: removal_needs_a_voter",
+       5,
+       {2}},
+      {"one of four", "1 2 3~2s 4", "", "remove voter 2 by operator: removal_was_asked", 5, {2}},
+      {"the voter is needed, and the limit allows no more", "1 2 3~2s", "4", "", 3, {2}},
+      {"a silent voter is not needed",
+       "1 2 3 4~2s 5~2s",
+       "6",
+       "remove voter 4 by operator: removal_was_asked",
+       7,
+       {4}},
+  });
+}
+
+// A leader that shall be removed hands over first. It never drops itself.
+TEST(Reconciliation, lets_the_leader_hand_over_before_it_is_removed) {
+  expect_changes({
+      {"nobody could follow", "1", "", "", 5, {1}},
+      {"a witness could not", "1", "2w", "", 5, {1}},
+      {"an observer may", "1", "2", "add voter 2: removal_needs_a_successor", 5, {1}},
+      {"also if the limit is one voter",
+       "1",
+       "2",
+       "add voter 2: removal_needs_a_successor",
+       1,
+       {1}},
+      {"then it hands over, and two voters stay until then", "1 2", "3", "", 5, {1}},
+      {"unless the successor falls silent",
+       "1 2~334ms",
+       "",
+       "demote voter 2: voter_is_silent",
+       5,
+       {1}},
+      {"four: it hands over", "1 2 3 4", "5", "", 5, {1}},
+      {"four, one silent: that one is demoted first",
+       "1 2 3~400ms 4",
+       "",
+       "demote voter 3: voter_is_silent",
+       5,
+       {1}},
+      {"three: it hands over", "1 2 3", "4 5", "", 5, {1}},
+      {"two witnesses cannot follow",
+       "1 2w 3w",
+       "4",
+       "add voter 4: removal_needs_a_successor",
+       3,
+       {1}},
+      {"too few others answer to remove it: an observer is added first",
+       "1 2 3~2s",
+       "4",
+       "add voter 4: removal_needs_a_voter",
+       5,
+       {1}},
+      {"and if there is none, it stays", "1 2 3~2s", "", "", 5, {1}},
+      {"no voter that could follow answers",
+       "1 2~2s 3w",
+       "4 5",
+       "add voter 4: removal_needs_a_voter",
+       5,
+       {1}},
+  });
+}
+
+TEST(Reconciliation, keeps_to_a_lower_limit) {
+  expect_changes({
+      {"the highest id", "1 2 3 4 5", "", "demote voter 5: limit_is_lower", 3},
+      {"the silent first", "1 2 3~400ms 4 5", "", "demote voter 3: limit_is_lower", 3},
+      {"the witness first", "1 2w 3 4 5", "", "demote voter 2: limit_is_lower", 3},
+      {"down to one", "1 2 3", "", "demote voter 3: limit_is_lower", 1},
+      {"a limit of 0 counts as 1", "1 2 3", "", "demote voter 3: limit_is_lower", 0},
+  });
+}
+
+TEST(Reconciliation, notes_a_new_address) {
+  expect_changes({
+      {"met elsewhere", "1 2@b9 3", "", "2 is now at b9: address_is_new"},
+      {"known", "1 2 3", "", ""},
+      {"only of voters", "1 2 3", "4@b9", ""},
+      {"only over a link", "1 2u@b9 3", "", ""},
+      {"after everything else", "1 2@b9 3", "4 5", "add voter 4: pair_is_there"},
+      {"but never that of another voter", "1 2@n3 3", "", ""},
+      {"unless that one has moved as well", "1 2@n3 3@n2", "", "2 is now at n3: address_is_new"},
+      {"or is dead", "1 2@n3 3~31s", "", "2 is now at n3: address_is_new"},
+  });
+}
+
+TEST(Reconciliation, gives_no_vote_to_a_node_at_the_address_of_a_voter_that_answers) {
+  expect_changes({
+      {"it answers", "1 2 3", "4@n2 5", ""},
+      {"so does the leader", "1 2 3", "4@n1 5", ""},
+      {"it is dead", "1 2~31s 3", "4@n2", "remove voter 2 by upkeep: dead_is_replaced"},
+  });
+}
+
+// A promise may be longer than replace_after. A voter that may still be bound does not count as
+// dead.
+TEST(Reconciliation, takes_no_voter_for_dead_within_a_promise) {
+  TestCluster made = cluster("1 2 3~31s", "4");
+  made.config.promise = std::chrono::seconds{60};
+  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");
+  made = cluster("1 2 3~60s", "4");
+  made.config.promise = std::chrono::seconds{60};
+  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)),
+            "remove voter 3 by upkeep: dead_is_replaced");
+}
+
+TEST(Reconciliation, does_nothing_about_a_change_that_cannot_be_undone) {
+  TestCluster made = cluster("1 2o~400ms", "");
+  made.leader_view.in_flight = InFlight{std::nullopt};
+  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");
+}
+
+// One line for people, with names and numbers.
+TEST(Reconciliation, says_why) {
+  const auto line = [](const Case& it) {
+    const TestCluster made = pond_of(it);
+    return to_text(reconcile(made.config, made.leader_view).value(), made.config, made.leader_view,
+                   Numbers{});
+  };
+  EXPECT_EQ(line({"", "1", "2 3", ""}),
+            "2 becomes a voter: two more nodes can vote, which makes 3 voters");
+  EXPECT_EQ(line({"", "1 2", "3", ""}), "3 becomes a voter: 2 voters survive no failure");
+  EXPECT_EQ(line({"", "1 2 3 4", "", ""}),
+            "4 stops voting: 4 voters survive no more failures than 3");
+  EXPECT_EQ(line({"", "1 2 3~31s", "4", ""}),
+            "3 is removed: silent for 31s, and another node can take its place");
+  EXPECT_EQ(line({"", "1 2o~334ms", "", "", 5, {}, {}, "1"}),
+            "the last change of the voters is undone: the new voter 2 is silent for 334ms");
+  EXPECT_EQ(line({"", "1 2o~334ms", "3", "", 5, {}, {}, "1 2 3"}),
+            "the last change of the voters is undone: only 1 of 2 voters answer");
+  EXPECT_EQ(line({"", "1 2 3 4 5", "", "", 3}),
+            "5 stops voting: there are 5 voters, and the limit is 3");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::membership

@@ -1,0 +1,317 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/prng.hpp"
+#include "membership/spread.hpp"
+#include "test_cluster.hpp"
+
+/// The properties of upkeep when hosts fail as a whole and some nodes cannot do the work. Each
+/// random cluster makes changes and hands over until nothing is left to do. Then dead nodes return,
+/// and it goes on.
+namespace duckduckgoose::membership {
+namespace {
+
+using std::chrono_literals::operator""ms;
+using std::chrono_literals::operator""s;
+
+/// A cluster in which all that upkeep asks for comes into force at once.
+class Village {
+ public:
+  static constexpr std::size_t steps_max = 40;
+
+  explicit Village(TestCluster cluster) : cluster_(std::move(cluster)) { refresh(); }
+
+  /// Makes changes until none is left.
+  void rest() {
+    std::vector<std::string> past;
+    for (std::size_t step = 0; step < steps_max; ++step) {
+      past.push_back(picture());
+      SCOPED_TRACE(past.back());
+      const bool did = step_once();
+      if (!did || testing::Test::HasFailure()) return;
+      ASSERT_TRUE(std::ranges::find(past, picture()) == past.end()) << "goes round in circles";
+    }
+    FAIL() << "never rests";
+  }
+
+  void set_silence(NodeId id, Duration silent) {
+    view(id).silent = silent;
+    // A removed node comes back under a new id. Here it keeps its number.
+    if (answers(id))
+      std::erase_if(cluster_.config.removed, [id](const Removed& it) { return it.id == id; });
+    refresh();
+  }
+
+  [[nodiscard]] const TestCluster& cluster() const { return cluster_; }
+  [[nodiscard]] NodeId leader() const { return cluster_.leader_view.leader; }
+  PeerView& view(NodeId id) {
+    return *std::ranges::find(cluster_.leader_view.peers, id,
+                              [](const PeerView& it) { return it.member.id; });
+  }
+  [[nodiscard]] bool answers(NodeId id) { return view(id).silent < 300ms; }
+
+  [[nodiscard]] std::vector<Vote> votes() {
+    std::vector<Vote> votes;
+    for (const Member& it : cluster_.config.members) {
+      votes.push_back({.host = view(it.id).host, .answers = answers(it.id)});
+    }
+    return votes;
+  }
+  /// The number of nodes that may fail, or -1 if there is no majority already.
+  [[nodiscard]] std::ptrdiff_t tolerated_nodes() {
+    const auto answering = std::ranges::count(votes(), true, &Vote::answers);
+    return std::max<std::ptrdiff_t>(
+        answering - static_cast<std::ptrdiff_t>(majority_of(cluster_.config.members.size())), -1);
+  }
+  [[nodiscard]] std::size_t votes_on(const std::string& host) {
+    return static_cast<std::size_t>(std::ranges::count(votes(), host, &Vote::host));
+  }
+
+  std::string picture() {
+    std::string text = "leader " + std::to_string(leader().value) + ":";
+    for (const PeerView& it : cluster_.leader_view.peers) {
+      text += (cluster_.config.has(it.member.id) ? " *" : " ") +
+              std::to_string(it.member.id.value) + "/" + it.host + (it.is_able ? "" : "-") +
+              (answers(it.member.id) ? "" : "~" + duckduckgoose::to_text(it.silent));
+    }
+    return text;
+  }
+
+ private:
+  /// False if nothing is left to do.
+  bool step_once() {
+    const std::ptrdiff_t nodes = tolerated_nodes();
+    const std::size_t hosts = tolerated_hosts(votes());
+    if (const auto change = reconcile(cluster_.config, cluster_.leader_view)) {
+      SCOPED_TRACE(to_text(*change, cluster_.config, cluster_.leader_view, Numbers{}));
+      cluster_.config = edited(cluster_.config, change->edit);
+      refresh();
+      EXPECT_GE(tolerated_nodes(), nodes) << "fewer nodes may fail than before";
+      // An even number lasts only until the next change, which can be made at once.
+      if (cluster_.config.members.size() % 2 == 0) {
+        hosts_before_ = hosts_before_.value_or(hosts);
+      } else {
+        EXPECT_GE(tolerated_hosts(votes()), std::exchange(hosts_before_, {}).value_or(hosts))
+            << "fewer hosts may fail than before";
+      }
+      return true;
+    }
+    const auto successor = handover_due(cluster_.config, cluster_.leader_view);
+    if (!successor) return false;
+    EXPECT_TRUE(view(*successor).is_able && !view(leader()).is_able) << "a needless handover";
+    cluster_.leader_view.leader = *successor;
+    refresh();
+    return true;
+  }
+
+  void refresh() {
+    for (PeerView& it : cluster_.leader_view.peers) {
+      it.voter = cluster_.config.has(it.member.id);
+      it.linked = answers(it.member.id);
+      it.in_configuration = it.linked;
+    }
+  }
+
+  TestCluster cluster_;
+  std::optional<std::size_t> hosts_before_;  ///< Before the present even number of voters.
+};
+
+/// Up to 12 nodes on up to 6 hosts. The lowest ids vote, and a majority of them answers.
+Village random_village(Prng& prng) {
+  TestCluster made = cluster("", "");
+  made.config.limits.voters = prng.below(3) == 0 ? 3 : 5;
+  const std::uint64_t nodes = 1 + prng.below(12);
+  const std::uint64_t hosts = 1 + prng.below(6);
+  const auto limit = static_cast<std::uint64_t>(made.config.limits.voters);
+  const std::uint64_t voters = std::min({nodes, limit, 1 + 2 * prng.below(3)});
+  for (std::uint64_t number = 1; number <= nodes; ++number) {
+    PeerView seen = node_in(std::to_string(number));
+    seen.host = std::string(1, static_cast<char>('a' + prng.below(hosts)));
+    seen.is_able = prng.below(2) == 0;
+    if (number <= voters) made.config.add(seen.member);
+    made.leader_view.peers.push_back(seen);
+  }
+  if (made.config.members.size() % 2 == 0) made.config.drop(made.config.members.back().id);
+  return Village{made};
+}
+
+/// No vote could move to a better node. This looks at each exchange of one voter for itself.
+void expect_best_voters(Village& village) {
+  SCOPED_TRACE("at rest, " + village.picture());
+  const TestCluster& cluster = village.cluster();
+  for (const Member& voter : cluster.config.members) {
+    for (const PeerView& observer : cluster.leader_view.peers) {
+      const bool is_exchange =
+          voter.id != village.leader() && !observer.voter && village.answers(observer.member.id) &&
+          !cluster.config.removed_by(observer.member.id) && cluster.config.members.size() >= 3;
+      if (!is_exchange) continue;
+      const std::string& from = village.view(voter.id).host;
+      const std::size_t there = village.votes_on(from);
+      const std::size_t here = village.votes_on(observer.host);
+      EXPECT_LE(there, here + 1) << voter.id.value << " votes, and " << observer.member.id.value
+                                 << " is on a host with fewer votes";
+      const bool is_as_spread = from == observer.host || there == here + 1;
+      EXPECT_FALSE(is_as_spread && observer.is_able && !village.view(voter.id).is_able)
+          << voter.id.value << " votes, and " << observer.member.id.value << " can do the work";
+    }
+  }
+  const auto is_able_voter = [&](const PeerView& it) { return it.voter && it.is_able; };
+  if (std::ranges::any_of(cluster.leader_view.peers, is_able_voter)) {
+    EXPECT_TRUE(village.view(village.leader()).is_able) << "another voter could do the work";
+  }
+}
+
+/// All sets of `size` voters that the leader could have: itself, and nodes that answer.
+std::vector<std::vector<Vote>> possible_sets(Village& village, std::size_t size) {
+  std::vector<Vote> others;
+  for (const PeerView& it : village.cluster().leader_view.peers) {
+    if (it.member.id != village.leader() && village.answers(it.member.id))
+      others.push_back({.host = it.host});
+  }
+  std::vector<std::vector<Vote>> sets;
+  for (std::uint32_t chosen = 0; chosen < (1U << others.size()); ++chosen) {
+    if (std::popcount(chosen) + 1 != static_cast<int>(size)) continue;
+    std::vector<Vote> set{{.host = village.view(village.leader()).host}};
+    for (std::size_t i = 0; i < others.size(); ++i) {
+      if ((chosen >> i & 1U) != 0) set.push_back(others[i]);
+    }
+    sets.push_back(std::move(set));
+  }
+  return sets;
+}
+
+// A dead voter is replaced, unless one host could end the cluster then. There must be no other set
+// of as many voters that any host may leave.
+TEST(SpreadProperty, there_are_fewer_voters_only_if_one_host_could_end_the_cluster_with_more) {
+  constexpr std::uint64_t seeds = 1'000;
+  std::size_t fewer = 0;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    Prng prng{seed};
+    Village village = random_village(prng);
+    village.rest();
+    const std::size_t voters = village.cluster().config.members.size();
+    const auto& members = village.cluster().config.members;
+    const NodeId dead = members[prng.below(members.size())].id;
+    if (voters < 3 || dead == village.leader()) continue;
+    for (const Duration silent : {400ms, 31'000ms, 180'000ms}) {
+      village.set_silence(dead, silent);
+      village.rest();
+    }
+    if (HasFailure()) return;
+    if (village.cluster().config.members.size() == voters) continue;
+    ++fewer;
+    for (const std::vector<Vote>& set : possible_sets(village, voters)) {
+      ASSERT_EQ(tolerated_hosts(set), 0U) << "seed " << seed << ": " << village.picture();
+    }
+  }
+  EXPECT_GT(fewer, 10U);
+}
+
+// With other voters the cluster could not bear more hosts and as many nodes.
+TEST(SpreadProperty, no_other_voters_would_bear_more) {
+  constexpr std::uint64_t seeds = 1'000;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    Prng prng{seed};
+    Village village = random_village(prng);
+    village.rest();
+    if (HasFailure()) return;
+    const std::size_t hosts = tolerated_hosts(village.votes());
+    const auto limit = static_cast<std::size_t>(village.cluster().config.limits.voters);
+    for (std::size_t size = village.cluster().config.members.size(); size <= limit; size += 2) {
+      for (const std::vector<Vote>& set : possible_sets(village, size)) {
+        ASSERT_LE(tolerated_hosts(set), hosts) << "seed " << seed << ": " << village.picture();
+      }
+    }
+  }
+}
+
+TEST(SpreadProperty, votes_go_to_the_best_nodes_and_come_back_to_them) {
+  constexpr std::uint64_t seeds = 2'000;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Prng prng{seed};
+    Village village = random_village(prng);
+    village.rest();
+    if (HasFailure()) return;
+    expect_best_voters(village);
+    // One host fails, for so long that others get its votes. Then it is back.
+    const auto& peers = village.cluster().leader_view.peers;
+    const std::string host = peers.at(prng.below(peers.size())).host;
+    if (tolerated_hosts(village.votes()) == 0 || village.view(village.leader()).host == host)
+      continue;
+    std::vector<NodeId> lost;
+    for (const PeerView& it : peers) {
+      if (it.host == host) lost.push_back(it.member.id);
+    }
+    for (const Duration silent : {400ms, 31'000ms, 180'000ms}) {
+      for (const NodeId id : lost) village.set_silence(id, silent);
+      village.rest();
+      if (HasFailure()) return;
+    }
+    for (const NodeId id : lost) village.set_silence(id, 50ms);
+    village.rest();
+    if (HasFailure()) return;
+    expect_best_voters(village);
+    if (HasFailure()) return;
+  }
+}
+
+/// A whole host dies before the new voter is in force. Then the change is undone.
+void expect_undo(const Village& before, const Edit& edit) {
+  for (const PeerView& victim : before.cluster().leader_view.peers) {
+    Village hurt{before.cluster()};
+    if (victim.host == hurt.view(hurt.leader()).host) continue;
+    const bool was_enough = tolerated_hosts(hurt.votes()) > 0;
+    for (const PeerView& it : before.cluster().leader_view.peers) {
+      if (it.host == victim.host) hurt.set_silence(it.member.id, 400ms);
+    }
+    TestCluster middle = hurt.cluster();
+    middle.config = edited(middle.config, edit);
+    middle.leader_view.in_flight = InFlight{before.cluster().config.members};
+    const bool is_undone = reconcile(middle.config, middle.leader_view).has_value();
+    Village after{is_undone ? hurt.cluster() : middle};
+    EXPECT_TRUE(!was_enough || after.tolerated_nodes() >= 0) << after.picture();
+  }
+}
+
+// Any node may die between the two steps that move a vote.
+TEST(SpreadProperty, a_death_while_a_vote_moves_costs_no_majority) {
+  constexpr std::uint64_t seeds = 1'000;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Prng prng{seed};
+    Village village = random_village(prng);
+    for (std::size_t step = 0; step < Village::steps_max; ++step) {
+      const TestCluster& now = village.cluster();
+      const auto change = reconcile(now.config, now.leader_view);
+      if (!change) break;
+      if (change->why == Why::vote_moves) {
+        expect_undo(village, change->edit);
+        TestCluster middle = now;
+        middle.config = edited(now.config, change->edit);
+        for (const PeerView& victim : now.leader_view.peers) {
+          if (victim.member.id == village.leader()) continue;
+          Village hurt{middle};
+          hurt.set_silence(victim.member.id, 400ms);
+          EXPECT_GE(hurt.tolerated_nodes(), 0) << hurt.picture();
+          hurt.rest();
+          EXPECT_GE(hurt.tolerated_nodes(), 0) << hurt.picture();
+          if (HasFailure()) return;
+        }
+      }
+      TestCluster next = now;
+      next.config = edited(now.config, change->edit);
+      village = Village{next};
+    }
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::membership

@@ -1,0 +1,223 @@
+#include "membership/spread.hpp"
+
+#include <gtest/gtest.h>
+
+#include "cases.hpp"
+
+/// Hosts that fail as a whole, and nodes that cannot do the work.
+namespace duckduckgoose::membership {
+namespace {
+
+/// "a a b~" are two voters on host a, and one on host b that does not answer.
+std::vector<Vote> votes(std::string_view text) {
+  std::vector<Vote> made;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '~') made.back().answers = false;
+    if (text[i] != '~' && text[i] != ' ') made.push_back({.host = text.substr(i, 1)});
+  }
+  return made;
+}
+
+TEST(Hosts, that_may_fail_leave_a_majority) {
+  const auto may_fail = [](std::string_view text) { return tolerated_hosts(votes(text)); };
+  EXPECT_EQ(may_fail(""), 0U);
+  EXPECT_EQ(may_fail("a"), 0U);
+  EXPECT_EQ(may_fail("a b c"), 1U);
+  EXPECT_EQ(may_fail("a a b"), 0U);
+  EXPECT_EQ(may_fail("a b c d e"), 2U);
+  EXPECT_EQ(may_fail("a a b c d"), 1U);
+  EXPECT_EQ(may_fail("a a b b c"), 1U);
+  EXPECT_EQ(may_fail("a a a b c"), 0U);
+  EXPECT_EQ(may_fail("a b c d~ e"), 1U);
+  EXPECT_EQ(may_fail("a a b c d~"), 0U) << "two of five voters would be left";
+  EXPECT_EQ(may_fail("a b~ c~"), 0U);
+}
+
+TEST(Hosts, are_fatal_if_their_votes_are_needed_for_a_majority) {
+  const auto fatal = [](std::string_view text) { return fatal_host(votes(text), false); };
+  EXPECT_EQ(fatal("a a a b c"), (FatalHost{"a", 3, 5, 3}));
+  EXPECT_EQ(fatal("a a b c d~"), (FatalHost{"a", 2, 5, 3}));
+  EXPECT_EQ(fatal("a a b c d"), std::nullopt);
+  EXPECT_EQ(fatal("a a a"), std::nullopt) << "all nodes are on one host";
+  EXPECT_EQ(fatal_host(votes("a a a"), true), (FatalHost{"a", 3, 3}));
+  EXPECT_EQ(fatal("a b c~"), std::nullopt) << "none may fail, whichever its host is";
+  EXPECT_EQ(fatal_host(votes("a"), true), std::nullopt);
+}
+
+TEST(Hosts, are_not_fatal_with_fewer_votes_if_there_are_three_hosts_at_least) {
+  const auto better = [](std::string_view text) { return fatal_host(votes(text), false)->better; };
+  EXPECT_EQ(better("a a a b c"), 3U);
+  EXPECT_EQ(better("a a a a b b c"), 5U);
+  EXPECT_EQ(better("a a b"), 0U);
+  EXPECT_EQ(better("a a a b b"), 0U) << "only a third host helps";
+}
+
+TEST(Worth, comes_first_from_the_spread_and_then_from_the_work) {
+  const auto worth = [](std::string_view text, int flaws) {
+    Worth made = worth_of(votes(text));
+    made.flaws = flaws;
+    return made;
+  };
+  EXPECT_LT(worth("a a b", 3), worth("a a a", 0));
+  EXPECT_LT(worth("a a b c d", 3), worth("a a b b c", 0));
+  EXPECT_LT(worth("a b c", 0), worth("a b c", 1));
+  EXPECT_EQ(worth("a b c", 1), worth("c d e", 1));
+}
+
+// The fourth host runs three nodes that only watch, and one of the others reboots for too long.
+TEST(Reconciliation, gives_no_host_a_majority_that_had_none) {
+  expect_changes({
+      {"a pair on the host of a voter", "1/a 2/b 3/c", "4/c 5/c", ""},
+      {"... on two hosts", "1/a 2/b 3/c", "4/c 5/d", "add voter 5: pair_is_there"},
+      {"the other one of the pair", "1/a 2/b 3/c 5/d", "4/c", "add voter 4: number_is_even"},
+      {"a dead voter: the others on one host get no majority", "1/a 2/b 3/c~31s 4/d 5/d", "6/d",
+       "remove voter 3 by upkeep: host_is_fatal"},
+      {"then three are better than five", "1/a 2/b 4/d 5/d", "6/d",
+       "demote voter 5: number_is_even"},
+      {"and they stay three", "1/a 2/b 4/d", "5/d 6/d", ""},
+      {"until the machine is back", "1/a 2/b 4/d", "5/d 6/d 7/c", "add voter 7: pair_is_there"},
+      {"the nodes of one host came first", "1/a 2/a 3/a", "4/b 5/c", "add voter 4: vote_moves"},
+      {"then the other vote moves", "1/a 2/a 4/b", "3/a 5/c", "add voter 5: vote_moves"},
+      {"and they stay three", "1/a 4/b 5/c", "2/a 3/a", ""},
+      {"five that were there from the beginning stay", "1/a 2/a 3/a 4/b 5/c", "", ""},
+      {"until an operator wants three", "1/a 2/a 3/a 4/b 5/c", "", "demote voter 3: limit_is_lower",
+       3},
+      {"then", "1/a 2/a 4/b 5/c", "3/a", "demote voter 2: number_is_even", 3},
+      {"more hosts than that", "1/a 2/a 3/a", "4/b 5/c 6/d", "add voter 4: vote_moves"},
+      {"of two hosts one always has a majority", "1/a 2/b 3/c~31s", "4/a",
+       "remove voter 3 by upkeep: dead_is_replaced"},
+      {"then", "1/a 2/b", "4/a", "add voter 4: number_is_even"},
+      {"nobody can take its place", "1/a 2/b 3/c~119s 4/d 5/d", "", ""},
+      {"nobody can take its place, for long", "1/a 2/b 3/c~120s 4/d 5/d", "",
+       "remove voter 3 by upkeep: host_is_fatal"},
+  });
+}
+
+// A wrong guess about hosts costs spread, but never a vote.
+TEST(Reconciliation, lets_all_nodes_of_one_host_vote) {
+  expect_changes({
+      {"three", "1/a", "2/a 3/a", "add voter 2: pair_is_there"},
+      {"then", "1/a 2/a", "3/a", "add voter 3: number_is_even"},
+      {"five", "1/a 2/a 3/a", "4/a 5/a", "add voter 4: pair_is_there"},
+      {"a dead one is replaced", "1/a 2/a 3/a~31s", "4/a",
+       "remove voter 3 by upkeep: dead_is_replaced"},
+  });
+}
+
+TEST(Reconciliation, moves_a_vote_to_another_host) {
+  expect_changes({
+      {"two on one host", "1/a 2/a 3/b", "4/c", "add voter 4: vote_moves"},
+      {"the second step", "1/a 2/a 3/b 4/c", "", "demote voter 2: number_is_even"},
+      {"at the limit", "1/a 2/b 3/c 4/c 5/c", "6/d", "add voter 6: vote_moves"},
+      {"the second step at the limit", "1/a 2/b 3/c 4/c 5/c 6/d", "7/c",
+       "demote voter 5: number_is_even"},
+      {"it would gain nothing", "1/a 2/b 3/c", "4/d", ""},
+      {"it would only exchange two hosts", "1/a 2/a 3/b", "4/b", ""},
+      {"the leader keeps its vote", "1/a 2/b 3/c", "4/a", ""},
+      {"a voter is silent", "1/a 2/a 3/b~400ms", "4/c", ""},
+      {"a voter was never met, so its host is a guess", "1/a 2/a 3/bk", "4/c", ""},
+      {"the leader may not be left alone to lead", "1/a 2/a 3/bw", "4/cw", ""},
+  });
+}
+
+TEST(Reconciliation, moves_a_vote_to_a_node_that_can_do_the_work) {
+  expect_changes({
+      {"a worker is back", "1 2 3-", "4", "add voter 4: vote_moves"},
+      {"the second step", "1 2 3- 4", "", "demote voter 3: number_is_even"},
+      {"it cannot do the work either", "1 2 3-", "4-", ""},
+      {"nothing is worse than before", "1 2 3", "4-", ""},
+      {"spread comes first", "1/a 2/b 3/c-", "4/a", ""},
+      {"on the same host", "1/a 2/b 3/c-", "4/c", "add voter 4: vote_moves"},
+      {"a voter that only watches gives its vote to any other node", "1 2 3v", "4-",
+       "add voter 4: vote_moves"},
+      {"an observer that only watches", "1 2 3-", "4v", ""},
+      {"workers are promoted first", "1", "2- 3- 4 5", "add voter 4: pair_is_there"},
+      {"a witness keeps its vote", "1 2 3w", "4", ""},
+  });
+}
+
+// Two nodes have one voter. If that one cannot do the work, the other one has to lead. And a worker
+// on the host of the leader gets no vote for its own sake, because that host would have two.
+TEST(Reconciliation, lets_a_node_lead_that_can_do_the_work_if_no_voter_can) {
+  expect_changes({
+      {"the other node can", "1-", "2", "add voter 2: work_needs_a_successor"},
+      {"then it takes over, and both stay voters until then", "1- 2", "", ""},
+      {"the other node cannot either", "1-", "2-", ""},
+      {"the other node stands aside", "1-", "2a", ""},
+      {"the other node has just handed over", "1-", "2g", ""},
+      {"the leader can", "1", "2", ""},
+      {"on the host of the leader", "1/a- 2/b- 3/c-", "4/a", "add voter 4: work_needs_a_successor"},
+      {"it does not know yet that it votes", "1/a- 2/b- 3/c- 4/ao", "", ""},
+      {"then it leads, and the host has one vote again", "2/b- 3/c- 4/a- 1/a", "",
+       "demote voter 4: number_is_even"},
+      {"a voter is silent", "1/a- 2/b- 3/c-~400ms", "4/a", ""},
+      {"another voter can", "1/a- 2/b 3/c-", "4/a", ""},
+      {"another voter can, but stands aside", "1/a- 2/ba 3/c-", "4/b", ""},
+      {"another voter can, but must not lead", "1/a- 2/bw 3/c-", "4/a",
+       "add voter 4: work_needs_a_successor"},
+  });
+}
+
+TEST(HandoverDue, goes_to_the_best_voter) {
+  const auto due = [](std::string_view voters, const std::vector<std::uint64_t>& removals = {}) {
+    TestCluster made = cluster(voters, "");
+    made.leader_view.removals = ids(removals);
+    return handover_due(made.config, made.leader_view).value_or(NodeId{}).value;
+  };
+  EXPECT_EQ(due("1 2 3"), 0U);
+  EXPECT_EQ(due("1- 2- 3"), 3U);
+  EXPECT_EQ(due("1- 2- 3-"), 0U) << "if there is none, the leader stays";
+  EXPECT_EQ(due("1- 2 3w"), 2U);
+  EXPECT_EQ(due("1- 2a 3"), 3U);
+  EXPECT_EQ(due("1- 2g 3"), 3U);
+  EXPECT_EQ(due("1- 2g 3-"), 0U) << "n2 would have to hand over again";
+  EXPECT_EQ(due("1 2g 3~400ms", {1}), 0U) << "n1 has to go, but n2 would hand over again";
+  EXPECT_EQ(due("1- 2a 3a"), 0U);
+  EXPECT_EQ(due("1- 2~400ms 3-"), 0U);
+  EXPECT_EQ(due("1- 2o 3"), 3U);
+  EXPECT_EQ(due("1- 2 3-", {2}), 0U) << "n2 is to be removed, so n1 would have to follow it again";
+  EXPECT_EQ(due("1 2- 3", {1}), 3U);
+  EXPECT_EQ(due("1 2 3", {1, 2}), 3U) << "n2 would have to hand over again";
+  EXPECT_EQ(due("1 2 3 4~400ms 5~400ms", {1, 2, 3}), 0U) << "there is no other, so n1 stays";
+  EXPECT_EQ(due("1 2 3~400ms", {1}), 0U) << "n2 could not remove n1 without n3 either";
+}
+
+TEST(HandoverDue, is_no_matter_of_priority) {
+  TestCluster made = cluster("1 2 3", "");
+  made.leader_view.peers.front().priority = priority_max;
+  EXPECT_EQ(handover_due(made.config, made.leader_view), std::nullopt);
+  made.leader_view.removals = ids({1});
+  EXPECT_EQ(handover_due(made.config, made.leader_view), NodeId{2});
+}
+
+TEST(Cordon, is_refused_for_the_last_voter_that_may_lead) {
+  const Configuration config = cluster("1 2 3w", "").config;
+  EXPECT_EQ(why_not_cordon(config, NodeId{1}), std::nullopt);
+  EXPECT_EQ(why_not_cordon(config, NodeId{4}), Outcome::unknown_node);
+  EXPECT_EQ(why_not_cordon(cluster("1 2w 3w", "").config, NodeId{1}), Outcome::last_leader);
+}
+
+// n5 may not lead, but it is no witness: its hello says that it may.
+TEST(Cordon, costs_no_vote) {
+  TestCluster made = cluster("1 2w 3 5", "");
+  std::ranges::find(made.config.members, NodeId{5}, &Member::id)->may_lead = false;
+  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)),
+            "demote voter 2: number_is_even");
+}
+
+TEST(Reconciliation, says_why_a_vote_moves) {
+  const auto line = [](std::string_view voters, std::string_view observers) {
+    const TestCluster made = cluster(voters, observers);
+    return to_text(reconcile(made.config, made.leader_view).value(), made.config, made.leader_view,
+                   Numbers{});
+  };
+  EXPECT_EQ(line("1/a 2/a 3/b", "4/c"),
+            "4 becomes a voter: it gets the vote of 2, whose host has more votes than others");
+  EXPECT_EQ(line("1 2 3-", "4"),
+            "4 becomes a voter: it gets the vote of 3, which cannot do the work");
+  EXPECT_EQ(line("1/a 2/b 3/c~2min 4/d 5/d", ""),
+            "3 is removed: silent for 120s, and with fewer voters no host can end the cluster");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::membership

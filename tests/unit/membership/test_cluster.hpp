@@ -1,0 +1,142 @@
+#pragma once
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <sstream>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/ensure.hpp"
+#include "membership/reconcile.hpp"
+
+/// Clusters written in one line, for the tests of upkeep: "1 2 3~31s".
+namespace duckduckgoose::membership {
+
+/// Names node 3 "3".
+class Numbers : public Names {
+ public:
+  [[nodiscard]] std::string name_of(NodeId id) const override { return std::to_string(id.value); }
+};
+
+inline Duration duration_in(std::string_view text) {
+  std::int64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  ensure(error == std::errc{});
+  const std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
+  if (unit == "ms") return std::chrono::milliseconds{value};
+  if (unit == "s") return std::chrono::seconds{value};
+  ensure(unit == "min");
+  return std::chrono::minutes{value};
+}
+
+/// A node is its number, followed by any of these:
+/// `w`    it is a witness
+/// `o`    it has last acknowledged an older configuration
+/// `!`    another id was met at its address
+/// `?`    it has acknowledged nothing in this term
+/// `u`    it is not linked
+/// `@x`   its link comes from the address x, not from its own (n3 for node 3)
+/// `/x`   it fails with the host x, and not alone
+/// `-`    it cannot do the work
+/// `v`    it only watches
+/// `a`    it stands aside
+/// `g`    it has just handed over to the leader
+/// `k`    nothing is known of it, because it was never linked
+/// `~31s` it has been silent for so long, else for 50 ms; this comes last
+inline PeerView node_in(std::string_view text) {
+  PeerView view{.member = {},
+                .voter = false,
+                .linked = true,
+                .acknowledged = true,
+                .in_configuration = true,
+                .silent = std::chrono::milliseconds{50}};
+  const std::size_t tilde = text.find('~');
+  if (tilde != std::string_view::npos) view.silent = duration_in(text.substr(tilde + 1));
+  std::string_view marks = text.substr(0, tilde);
+  const auto [end, error] =
+      std::from_chars(marks.data(), marks.data() + marks.size(), view.member.id.value);
+  ensure(error == std::errc{});
+  view.member.address = "n" + std::to_string(view.member.id.value);
+  marks.remove_prefix(static_cast<std::size_t>(end - marks.data()));
+  for (; !marks.empty(); marks.remove_prefix(1)) {
+    const char mark = marks.front();
+    if (mark == 'w') view.member.may_lead = false;
+    if (mark == 'o') view.in_configuration = false;
+    if (mark == '?') view.acknowledged = view.in_configuration = false;
+    if (mark == 'u') view.linked = false;
+    if (mark == '!') view.displaced = true;
+    if (mark == '-') view.is_able = false;
+    if (mark == 'v') view.only_watches = true;
+    if (mark == 'a') view.aside = true;
+    if (mark == 'g') view.gave_way = true;
+    if (mark == 'k') view.is_known = false;
+    if (mark == '/') {
+      view.host = marks.substr(1, 1);
+      marks.remove_prefix(1);
+    }
+    if (mark == '@') view.member.address = std::exchange(marks, marks.substr(0, 1)).substr(1);
+  }
+  return view;
+}
+
+inline std::vector<PeerView> nodes_in(std::string_view text) {
+  std::vector<PeerView> views;
+  std::istringstream words{std::string{text}};
+  for (std::string word; words >> word;) views.push_back(node_in(word));
+  return views;
+}
+
+inline std::vector<NodeId> ids(const std::vector<std::uint64_t>& numbers) {
+  std::vector<NodeId> made;
+  made.reserve(numbers.size());
+  for (const std::uint64_t number : numbers) made.push_back(NodeId{number});
+  return made;
+}
+
+struct TestCluster {
+  Configuration config;
+  LeaderView leader_view;
+};
+
+/// `config` after `edit`. An Undo brings the members `former` back.
+inline Configuration edited(Configuration config, const Edit& edit,
+                            const std::vector<Member>& former = {}) {
+  if (const auto* add = std::get_if<AddVoter>(&edit)) {
+    config.add(add->member);
+  } else if (const auto* drop = std::get_if<DropVoter>(&edit)) {
+    config.drop(drop->id);
+    if (drop->removed) config.mark_removed(drop->id, *drop->removed);
+  } else if (const auto* bar = std::get_if<BarNode>(&edit)) {
+    config.mark_removed(bar->id, bar->by);
+  } else if (const auto* moved = std::get_if<Readdress>(&edit)) {
+    std::ranges::find(config.members, moved->id, &Member::id)->address = moved->address;
+  } else {
+    ensure(std::holds_alternative<Undo>(edit));
+    config.members = former;
+  }
+  return config;
+}
+
+/// Node 1 leads. The promise is 1 s, and the limits are the default ones. The leader is among the
+/// peers only if something is special about it.
+inline TestCluster cluster(std::string_view voters, std::string_view observers) {
+  TestCluster made;
+  made.config.stamp = {Term{3}, 7};
+  made.leader_view.leader = NodeId{1};
+  for (PeerView view : nodes_in(voters)) {
+    Member member = view.member;
+    member.address = "n" + std::to_string(member.id.value);
+    made.config.add(member);
+    view.voter = true;
+    const bool is_plain = view.host.empty() && view.is_able && !view.only_watches;
+    if (member.id != made.leader_view.leader || !is_plain) made.leader_view.peers.push_back(view);
+  }
+  for (const PeerView& view : nodes_in(observers)) made.leader_view.peers.push_back(view);
+  std::ranges::sort(made.leader_view.peers, {}, [](const PeerView& at) { return at.member.id; });
+  return made;
+}
+
+}  // namespace duckduckgoose::membership

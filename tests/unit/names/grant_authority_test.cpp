@@ -1,0 +1,41 @@
+#include "names/grant_authority.hpp"
+
+#include <gtest/gtest.h>
+
+#include "../raft/scene.hpp"
+
+namespace duckduckgoose::test {
+namespace {
+
+using names::authority_of;
+
+TEST(GrantAuthority, is_only_for_a_goose) { EXPECT_FALSE(authority_of(node())); }
+
+// Until a majority has the goose's configuration, the next goose could have another promise, and
+// wait for a shorter time than the grants of this one last.
+TEST(GrantAuthority, needs_a_configuration_that_a_majority_has_acknowledged) {
+  auto [raft, now] = leader();
+  EXPECT_FALSE(authority_of(raft)) << "it has not written its term into the configuration";
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  EXPECT_FALSE(authority_of(raft));
+  now = raft.leader()->round_at;
+  static_cast<void>(acknowledge(raft, now, n2, round_in(round)));
+  const auto authority = authority_of(raft);
+  ASSERT_TRUE(authority);
+  EXPECT_EQ(authority->lease_end, now + minus_clock_drift(1s));
+  EXPECT_EQ(authority->promise, 1s);
+  EXPECT_EQ(authority->version, 2U);
+}
+
+TEST(GrantAuthority, pauses_while_a_change_is_under_way) {
+  auto [raft, now] = settled_leader();
+  const Effects longer = raft.step(now, ChangeRequest{ChangeSettings{.promise = 5s}, Ticket{1}});
+  EXPECT_FALSE(authority_of(raft));
+  static_cast<void>(acknowledge(raft, now, n2, round_in(longer)));
+  ASSERT_TRUE(authority_of(raft));
+  EXPECT_EQ(authority_of(raft)->promise, 5s);
+  EXPECT_EQ(authority_of(raft)->version, 3U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::test

@@ -1,0 +1,119 @@
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "names/runner_protocol.hpp"
+
+namespace duckduckgoose::names {
+
+using namespace std::chrono_literals;
+
+inline constexpr Instant start{1h};
+inline constexpr ClusterId its_cluster{9};
+inline constexpr ClusterId other_cluster{10};
+
+/// What a holder of a name knows. Two programs have these rules: each runner, and the library.
+struct Holder {
+  Holder() = default;
+  Holder(const Holder&) = delete;
+  Holder& operator=(const Holder&) = delete;
+  virtual ~Holder() = default;
+  virtual RunnerRequest ask(Instant now) = 0;
+  virtual void read(const RunnerResponse& told) = 0;
+  virtual void stopped() = 0;
+  virtual std::optional<Instant> until() = 0;
+  virtual bool must_end() = 0;
+};
+
+/// The answer to the question that was `back` questions before the last one.
+struct Reply {
+  int back = 0;
+  std::uint64_t token = 0;  ///< 0: none.
+  Duration lasts = 2020ms;  ///< 1979 ms count: 99/101, less 1 ms (N2).
+  ClusterId from = its_cluster;
+  bool end = false;
+};
+/// The holder asks at this time, and reads these answers. Then it has the name `until` that time.
+struct Step {
+  Duration at{};
+  std::vector<Reply> answers{};
+  Duration until{};  ///< 0: it does not have the name.
+  bool must_end = false;
+  bool stops = false;  ///< Its command has ended before the question.
+};
+struct Case {
+  const char* name;
+  std::vector<Step> steps;
+};
+
+inline const std::vector<Case> cases{
+    {"counts its time from the question",
+     {{.at = 0ms, .answers = {{.token = 1}}, .until = 1979ms},
+      {.at = 500ms, .answers = {{.token = 1}}, .until = 2479ms}}},
+    {"reads only the answer to its last question",
+     {{.at = 0ms}, {.at = 1s, .answers = {{.back = 1, .token = 1}}}}},
+    {"goes on when its node does not know the name",
+     {{.at = 0ms, .answers = {{.token = 1}}, .until = 1979ms},
+      {.at = 1s, .answers = {{}}, .until = 1979ms}}},
+    {"takes no token twice (N7)",
+     {{.at = 0ms, .answers = {{.token = 2}}, .until = 1979ms},
+      {.at = 1s, .answers = {{.token = 2}, {.token = 1}}, .stops = true}}},
+    // All nodes have lost their data, and the clock was wrong when they founded a new cluster.
+    {"takes lower tokens of another cluster",
+     {{.at = 0ms, .answers = {{.token = 2}}, .until = 1979ms},
+      {.at = 1s,
+       .answers = {{.token = 1, .from = other_cluster}},
+       .until = 2979ms,
+       .stops = true}}},
+    {"ends its turn also if the other machine has gone",
+     {{.at = 0ms, .answers = {{.token = 1}}, .until = 1979ms},
+      {.at = 100ms, .answers = {{.token = 1, .end = true}}, .until = 2079ms, .must_end = true},
+      {.at = 200ms, .answers = {{.token = 1}}, .until = 2179ms, .must_end = true},
+      {.at = 300ms, .answers = {{.token = 2}}, .until = 2279ms, .stops = true}}},
+    {"revives no turn whose time was over when it asked",
+     {{.at = 0ms, .answers = {{.token = 1}}, .until = 1979ms},
+      {.at = 1979ms, .answers = {{.token = 1}}, .until = 1979ms}}},
+    {"never has less time than it was told before",
+     {{.at = 0ms, .answers = {{.token = 1}}, .until = 1979ms},
+      {.at = 100ms, .answers = {{.token = 1, .lasts = 1010ms}}, .until = 1979ms}}},
+};
+
+/// Checks each question, too: it names the last turn, and the time that is left.
+inline void play(const Case& it, Holder& holder) {
+  RunnerRequest expected;
+  for (const Step& step : it.steps) {
+    SCOPED_TRACE(std::string{it.name} + ", at " + std::to_string(step.at / 1ms) + " ms");
+    if (step.stops) holder.stopped();
+    const Instant now = start + step.at;
+    const auto until = holder.until();
+    ++expected.number;
+    expected.is = until ? ClaimState::runs : ClaimState::waits;
+    expected.left = until ? *until - now : Duration{0};
+    EXPECT_EQ(holder.ask(now), expected);
+    for (const Reply& answer : step.answers) {
+      RunnerResponse told{.number = expected.number - static_cast<std::uint64_t>(answer.back)};
+      if (answer.token != 0) {
+        told.token = Token{answer.token};
+        told.lasts = answer.lasts;
+        told.promise = 1s;
+        told.cluster_id = answer.from;
+        told.end = answer.end;
+      }
+      const bool had_turn = holder.until().has_value();
+      holder.read(told);
+      if (!had_turn && holder.until()) {
+        expected.token = told.token;
+        expected.cluster_id = told.cluster_id;
+      }
+    }
+    EXPECT_EQ(holder.until(), step.until == 0s ? std::nullopt : std::optional{start + step.until});
+    EXPECT_EQ(holder.must_end(), step.must_end);
+  }
+}
+
+}  // namespace duckduckgoose::names

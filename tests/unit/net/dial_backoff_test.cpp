@@ -1,0 +1,40 @@
+#include "net/dial_backoff.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+
+namespace duckduckgoose::net {
+namespace {
+
+TEST(DialBackoff, waits_at_least_half_of_a_doubling_time) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    DialBackoff redial{seed};
+    Duration bound = DialBackoff::wait_min;
+    for (int attempt = 0; attempt < 12; ++attempt) {
+      const Duration wait = redial.next();
+      EXPECT_LE(wait, bound);
+      EXPECT_GE(wait, bound / 2);
+      bound = std::min(2 * bound, DialBackoff::wait_max);
+    }
+  }
+}
+
+TEST(DialBackoff, begins_with_a_short_wait_after_an_answer) {
+  DialBackoff redial{7};
+  for (int attempt = 0; attempt < 12; ++attempt) static_cast<void>(redial.next());
+  redial.reset();
+  EXPECT_LE(redial.next(), DialBackoff::wait_min);
+  redial.reset(8 * DialBackoff::wait_min);
+  EXPECT_GE(redial.next(), 4 * DialBackoff::wait_min);
+}
+
+TEST(DialBackoff, waits_differently_for_each_seed) {
+  std::set<Duration> waits;
+  for (std::uint64_t seed = 0; seed < 100; ++seed) waits.insert(DialBackoff{seed}.next());
+  EXPECT_GT(waits.size(), 90U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::net

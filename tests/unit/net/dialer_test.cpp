@@ -1,0 +1,186 @@
+#include "net/dialer.hpp"
+
+#include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <string>
+
+#include "test_network.hpp"
+
+namespace duckduckgoose::net::test {
+namespace {
+
+using std::chrono_literals::operator""ms;
+
+ServerOptions on(std::string host) {
+  ServerOptions options;
+  options.host = std::move(host);
+  return options;
+}
+
+/// A port of 127.0.0.1 that is bound but not listened on: dials to it are refused.
+class DeafPort {
+ public:
+  /// `backlog`: the socket listens but accepts no connection. With 0 the second dial gets no
+  /// answer.
+  explicit DeafPort(std::optional<int> backlog = {}) : socket_{socket(AF_INET, SOCK_STREAM, 0)} {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof address;
+    auto* const generic = reinterpret_cast<sockaddr*>(&address);
+    if (bind(socket_, generic, size) != 0) throw std::runtime_error{"bind"};
+    if (getsockname(socket_, generic, &size) != 0) throw std::runtime_error{"getsockname"};
+    if (backlog && listen(socket_, *backlog) != 0) throw std::runtime_error{"listen"};
+    port_ = ntohs(address.sin_port);
+  }
+  ~DeafPort() { ::close(socket_); }
+  DeafPort(const DeafPort&) = delete;
+  DeafPort& operator=(const DeafPort&) = delete;
+  [[nodiscard]] std::string port() const { return std::to_string(port_); }
+
+  /// Frees a place in the backlog, so that the next dial is answered.
+  void take_one() const { ::close(accept(socket_, nullptr, nullptr)); }
+
+ private:
+  int socket_;
+  std::uint16_t port_ = 0;
+};
+
+TEST(Dial, reaches_localhost_by_ipv6_and_ipv4) {
+  for (const std::string host : {"localhost", "::1", "127.0.0.1"}) {
+    TestNetwork network{on(host)};
+    const auto link = network.dial(network.address());
+    EXPECT_TRUE(link) << host << ": " << link.error().text();
+  }
+}
+
+TEST(Dial, reaches_a_numeric_address) {
+  TestNetwork network{on("127.0.0.1")};
+  EXPECT_TRUE(network.dial("127.0.0.1:" + std::to_string(network.server().port())));
+  TestNetwork six{on("::1")};
+  EXPECT_TRUE(six.dial("[::1]:" + std::to_string(six.server().port())));
+}
+
+TEST(Dial, says_that_the_port_is_refused) {
+  TestNetwork network;
+  const DeafPort port;
+  const auto link = network.dial("localhost:" + port.port());
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().kind, DialError::Kind::refused);
+  EXPECT_EQ(link.error().text(),
+            "localhost:" + port.port() + " refused the connection: nobody listens there");
+}
+
+TEST(Dial, says_what_is_wrong_with_an_address) {
+  TestNetwork network;
+  for (const std::string text : {"", "localhost", "localhost:", "localhost:0", "local host:1"}) {
+    const auto link = network.dial(text);
+    ASSERT_FALSE(link) << text;
+    EXPECT_EQ(link.error().kind, DialError::Kind::bad_address);
+  }
+}
+
+TEST(Dial, says_that_the_name_does_not_exist) {
+  TestNetwork network;
+  const auto link = network.dial("no-such-name.invalid:4001");
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().kind, DialError::Kind::not_resolved);
+  EXPECT_TRUE(link.error().text().starts_with("no-such-name.invalid:4001 is not known: "))
+      << link.error().text();
+}
+
+TEST(Dial, gives_up_if_the_upgrade_is_not_answered) {
+  TestNetwork network;
+  const DeafPort port{5};
+  DialOptions limits;
+  limits.link.handshake_time = 50ms;
+  const auto link = network.dial("127.0.0.1:" + port.port(), limits);
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
+  EXPECT_TRUE(link.error().text().ends_with("did not answer the upgrade in time"))
+      << link.error().text();
+}
+
+TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
+  TestNetwork network;
+  const DeafPort port{0};
+  DialOptions limits;
+  limits.connect_time = 50ms;
+  // The first dial fills the backlog and waits for the upgrade. The kernel does not answer the next
+  // one.
+  const Dial first{network.loop, "127.0.0.1:" + port.port(), {}, [](const auto&) {}};
+  const Dial second{network.loop, "127.0.0.1:" + port.port(), {}, [](const auto&) {}};
+  const auto link = network.dial("127.0.0.1:" + port.port(), limits);
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().kind, DialError::Kind::no_answer);
+  EXPECT_EQ(link.error().text(), "127.0.0.1:" + port.port() + " does not answer within 50 ms");
+}
+
+// The kernel repeats a lost packet only after a second, but a network may be back earlier.
+TEST(Dial, repeats_its_attempts_if_told_to) {
+  TestNetwork network;
+  DialOptions limits;
+  limits.connect_time = 900ms;
+  limits.repeat_after = 20ms;
+  limits.link.handshake_time = 50ms;
+  constexpr int tries = 10;  // on a busy machine one try may take too long
+  bool was_answered = false;
+  for (int i = 0; i < tries && !was_answered; ++i) {
+    const DeafPort port{0};
+    const std::string address = "127.0.0.1:" + port.port();
+    const Dial first{network.loop, address, {}, [](const auto&) {}};  // fills the backlog
+    const TimerId room = network.loop.wake_at(Loop::now() + 50ms, [&] { port.take_one(); });
+    const auto link = network.dial(address, limits);
+    network.loop.cancel(room);
+    ASSERT_FALSE(link);
+    was_answered = link.error().kind == DialError::Kind::not_a_peer;
+  }
+  EXPECT_TRUE(was_answered);
+}
+
+TEST(Dial, says_how_the_upgrade_was_refused) {
+  ServerOptions options;
+  options.limits.target_bytes_max = 4;  // "/peer" has five
+  TestNetwork network{options};
+  const auto link = network.dial(network.address());
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
+  EXPECT_EQ(link.error().text(), network.address() + " answered 414 to the upgrade");
+}
+
+TEST(Dial, may_be_given_up) {
+  TestNetwork network;
+  {
+    const Dial dial{network.loop, network.address(), {}, [](const auto&) { FAIL(); }};
+  }
+  Dial replaced{network.loop, network.address(), {}, [](const auto&) { FAIL(); }};
+  int links = 0;
+  replaced = Dial{network.loop, network.address(), {}, [&](std::expected<Link, DialError> link) {
+                    links += link.has_value() ? 1 : 0;
+                    network.changed();
+                  }};
+  EXPECT_TRUE(network.until([&] { return links == 1; }));
+}
+
+TEST(Dial, may_be_destroyed_from_inside_its_callback) {
+  TestNetwork network;
+  const DeafPort port;
+  int calls = 0;
+  Dial dial;
+  for (const std::string& address :
+       {network.address(), "localhost:" + port.port(), std::string{"x"}}) {
+    dial = Dial{network.loop, address, {}, [&](const auto&) {
+                  dial = Dial{};
+                  ++calls;
+                  network.changed();
+                }};
+    const int before = calls;
+    EXPECT_TRUE(network.until([&] { return calls == before + 1; }));
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::net::test

@@ -1,0 +1,68 @@
+#include "net/fair_scheduler.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "net/loop_impl.hpp"
+
+namespace duckduckgoose::net::test {
+namespace {
+
+using enum FairScheduler::Rank;
+
+TEST(FairScheduler, steps_run_in_the_order_of_their_rank) {
+  Loop loop;
+  FairScheduler& scheduler = loop.impl().scheduler;
+  std::string order;
+  for (const char name : {'a', 'b'}) {
+    scheduler.add(last, [&, name] {
+      order += name;
+      scheduler.add(begun, [&, name] { order += static_cast<char>(name - 'a' + 'A'); });
+    });
+  }
+  scheduler.add(first, [&] { order += '1'; });
+  scheduler.add(last, [&] { loop.stop(); });
+  loop.run();
+  EXPECT_EQ(order, "1aAbB") << "a handshake that has begun ends before another one begins";
+}
+
+TEST(FairScheduler, requests_do_not_wait_for_all_handshakes) {
+  Loop loop;
+  FairScheduler& scheduler = loop.impl().scheduler;
+  int before = 0;
+  std::function<void()> handshake = [&] {
+    const Instant begin = Loop::now();
+    while (Loop::now() < begin + FairScheduler::share) continue;
+    if (++before < 100) scheduler.add(first, handshake);
+  };
+  scheduler.add(first, handshake);
+  for (int i = 0; i < 100; ++i) scheduler.add(last, handshake);
+  scheduler.add(request, [&] { loop.stop(); });
+  loop.run();
+  EXPECT_LT(before, 3);
+}
+
+// Thousands of steps may wait while the goose has to renew its lease.
+TEST(FairScheduler, steps_leave_time_for_everything_else) {
+  Loop loop;
+  constexpr int steps = 20;
+  int left = steps;
+  int turns = 0;
+  std::function<void()> other_work = [&] {
+    ++turns;
+    loop.wake_at(Loop::now(), other_work);
+  };
+  other_work();
+  const auto long_step = [&] {
+    const Instant begin = Loop::now();
+    while (Loop::now() < begin + FairScheduler::share) continue;
+    if (--left == 0) loop.stop();
+  };
+  for (int i = 0; i < steps; ++i) loop.impl().scheduler.add(last, long_step);
+  loop.run();
+  EXPECT_GE(turns, steps / 2);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::net::test

@@ -1,0 +1,303 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "credentials.hpp"
+#include "net/exchange.hpp"
+#include "raw_client.hpp"
+#include "running_server.hpp"
+#include "test_network.hpp"
+
+namespace duckduckgoose::net::test {
+namespace {
+
+using std::chrono_literals::operator""ms;
+using std::chrono_literals::operator""s;
+using ::testing::HasSubstr;
+using trust::Credentials;
+using trust::Role;
+
+constexpr auto v4 = RawClient::Family::v4;
+constexpr std::string_view request = "GET /x HTTP/1.1\r\nHost: localhost\r\n\r\n";
+
+/// Both ends have credentials.
+DialOptions with(const Credentials& credentials) {
+  DialOptions options;
+  options.credentials = credentials;
+  return options;
+}
+
+class TlsServer : public RunningServer {
+ public:
+  explicit TlsServer(Handler handler = echo, const ServerOptions& options = {})
+      : RunningServer{std::move(handler), options} {
+    in_loop([](Server& inside) { inside.set_credentials(node_credentials()); });
+  }
+};
+
+/// A TLS client whose bytes the test sees and passes on.
+class Recorded {
+ public:
+  Recorded() = default;
+  ~Recorded() {
+    for (const int end : ends_) ::close(end);
+  }
+  Recorded(const Recorded&) = delete;
+  Recorded& operator=(const Recorded&) = delete;
+
+  /// Its first message.
+  std::string hello() {
+    EXPECT_TRUE(tls_.shake_hands());
+    return said();
+  }
+
+  /// All bytes that it sends in a connection with one request. `on_answer` is called when the
+  /// server has begun the handshake.
+  std::string whole_connection(RawClient server, std::function<void()> on_answer = {}) {
+    std::string all;
+    const auto pass_on = [&] {
+      const std::string more = said();
+      server.send(more);
+      all += more;
+    };
+    while (tls_.shake_hands()->need != trust::Tls::Need::none) {
+      pass_on();
+      const std::string answer = server.bytes(1);
+      if (answer.empty()) return {};  // the server has closed the connection
+      EXPECT_EQ(write(ends_[1], answer.data(), answer.size()), 1);
+      if (const auto call = std::exchange(on_answer, nullptr)) call();
+    }
+    EXPECT_TRUE(tls_.write(request));
+    pass_on();
+    EXPECT_EQ(server.bytes(1).size(), 1U) << "it is answered";
+    return all;
+  }
+
+ private:
+  std::string said() {
+    std::string bytes(16384, '\0');
+    const ssize_t got = read(ends_[1], bytes.data(), bytes.size());
+    bytes.resize(static_cast<std::size_t>(std::max<ssize_t>(0, got)));
+    return bytes;
+  }
+
+  static std::array<int, 2> socket_pair() {
+    std::array<int, 2> ends{};
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) != 0) {
+      throw std::runtime_error{"socketpair"};
+    }
+    return ends;
+  }
+
+  std::array<int, 2> ends_ = socket_pair();
+  trust::Tls tls_{node_credentials(), ends_[0], trust::Tls::Side::client};
+};
+
+TEST(TlsServer, answers_plainly_on_the_same_port) {
+  TlsServer server;
+  EXPECT_EQ(RawClient(server.port(), v4, std::nullopt).get("/x").body, "/x");
+  EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
+}
+
+TEST(TlsServer, gives_the_handler_the_role_of_the_certificate) {
+  TlsServer server{[](const Request& asked, Responder responder) {
+    responder.answer({.body = std::to_string(std::to_underlying(asked.caller.role))});
+  }};
+  const auto role_of = [&](const std::optional<Credentials>& credentials) {
+    return Role{static_cast<std::uint8_t>(
+        std::stoi(RawClient{server.port(), v4, credentials}.get("/x").body))};
+  };
+  EXPECT_EQ(role_of(std::nullopt), Role::stranger);
+  EXPECT_EQ(role_of(Credentials::of_operator(secrets())), Role::operator_);
+  EXPECT_EQ(role_of(node_credentials()), Role::node);
+}
+
+TEST(TlsServer, without_credentials_ends_a_handshake_with_an_alert) {
+  RunningServer server{echo};
+  RawClient client{server.port(), v4, std::nullopt};
+  client.send(Recorded{}.hello());
+  EXPECT_EQ(client.bytes(100), std::string("\x15\x03\x03\x00\x02\x02\x28", 7));
+}
+
+TEST(TlsServer, ends_a_slow_handshake) {
+  ServerOptions options;
+  options.limits.handshake_time = 50ms;
+  TlsServer server{echo, options};
+  RawClient silent{server.port(), v4, std::nullopt};
+  silent.send(Recorded{}.hello().substr(0, 20));
+  EXPECT_TRUE(silent.ends());
+  RawClient half_done{server.port(), v4, std::nullopt};
+  half_done.send(Recorded{}.hello());
+  EXPECT_LT(half_done.bytes(1'000'000).size(), 10'000U) << "its answer, and then the end";
+}
+
+TEST(TlsServer, ends_a_connection_with_garbage_in_it) {
+  TlsServer server;
+  const std::string hello = Recorded{}.hello();
+  for (const std::string& garbage :
+       {std::string(100, '\0'), std::string(20'000, 'x'), std::string{request}, hello}) {
+    RawClient client{server.port(), v4, std::nullopt};
+    client.send(hello + garbage);
+    EXPECT_LT(client.bytes(1'000'000).size(), 10'000U);
+  }
+  EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
+}
+
+TEST(TlsServer, refuses_a_replayed_request) {
+  std::atomic<int> asked = 0;
+  TlsServer server{[&](const Request& it, Responder responder) {
+    ++asked;
+    echo(it, std::move(responder));
+  }};
+  const std::string recorded =
+      Recorded{}.whole_connection(RawClient{server.port(), v4, std::nullopt});
+  EXPECT_EQ(asked, 1);
+  RawClient again{server.port(), v4, std::nullopt};
+  again.send(recorded);
+  EXPECT_LT(again.bytes(1'000'000).size(), 10'000U) << "it ends";
+  EXPECT_EQ(asked, 1);
+}
+
+TEST(TlsServer, limits_the_number_of_handshakes) {
+  ServerOptions options;
+  options.limits.handshakes_max = 10;
+  TlsServer server{echo, options};
+  std::vector<RawClient> half_done;
+  for (int i = 0; i < 11; ++i) {
+    half_done.emplace_back(server.port(), v4, std::nullopt).send(Recorded{}.hello());
+  }
+  EXPECT_LT(half_done.front().bytes(1'000'000).size(), 10'000U) << "its answer, and then the end";
+  EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
+}
+
+// A voter may have a slow network while thousands of other clients connect.
+TEST(TlsServer, ends_connections_of_voters_last_when_it_is_full) {
+  ServerOptions options;
+  options.limits.connections_max = 20;
+  options.limits.handshakes_max = 10;
+  TlsServer server{echo, options};
+  server.in_loop([](Server& inside) { inside.set_first({"::1"}); });
+  std::vector<RawClient> strangers;
+  const auto flood = [&] {
+    for (const std::string& said : {std::string{}, Recorded{}.hello()}) {
+      for (int i = 0; i < 30; ++i) {
+        strangers.emplace_back(server.port(), v4, std::nullopt).send(said);
+      }
+    }
+    EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
+  };
+  RawClient voter{server.port(), RawClient::Family::v6, std::nullopt};
+  flood();
+  EXPECT_NE(Recorded{}.whole_connection(std::move(voter), flood), "");
+}
+
+TEST(TlsLink, knows_the_certificate_of_the_other_side) {
+  TestNetwork network;
+  network.server().set_credentials(node_credentials());
+  const auto [ours, theirs] = network.link(with(node_credentials()));
+  EXPECT_EQ(ours->link.caller().role, Role::node);
+  EXPECT_EQ(theirs->link.caller().role, Role::node);
+  EXPECT_EQ(theirs->link.caller().key, secrets().first().name());
+  const auto [plain, accepted] = network.link();
+  EXPECT_EQ(plain->link.caller(), trust::Caller{});
+  EXPECT_EQ(accepted->link.caller(), trust::Caller{});
+}
+
+TEST(TlsLink, goes_on_when_the_credentials_change) {
+  TestNetwork network;
+  network.server().set_credentials(node_credentials());
+  const auto [ours, theirs] = network.link(with(node_credentials()));
+  const auto new_ones = Credentials::of_node(any_secrets(), NodeId{2}, {});
+  network.server().set_credentials(new_ones);
+  EXPECT_TRUE(network.dial(network.address(), with(new_ones)));
+  EXPECT_FALSE(network.dial(network.address(), with(node_credentials())));
+  ours->link.send("still here");
+  EXPECT_TRUE(network.until([side = theirs] { return !side->frames.empty(); }));
+}
+
+TEST(TlsLink, may_be_refused_by_its_certificate) {
+  Loop loop;
+  ServerOptions options;
+  options.port = 0;
+  auto server = Server::listen(loop, options);
+  ASSERT_TRUE(server);
+  server->set_credentials(node_credentials());
+  server->serve(
+      echo, [](const Link&) { ADD_FAILURE(); },
+      [](const Request& asked) -> std::optional<Response> {
+        EXPECT_EQ(asked.caller.role, Role::operator_);
+        return Response{.status = 403};
+      });
+  const std::string address = "localhost:" + std::to_string(server->port());
+  std::string why;
+  const Dial dial{loop, address, with(Credentials::of_operator(secrets())),
+                  [&](const std::expected<Link, DialError>& link) {
+                    why = link ? "" : link.error().text();
+                    loop.stop();
+                  }};
+  loop.run();
+  EXPECT_EQ(why, address + " takes links only from nodes with its secret");
+}
+
+TEST(TlsDial, says_that_the_other_side_has_another_secret) {
+  TestNetwork network;
+  network.server().set_credentials(Credentials::of_node(any_secrets(), NodeId{2}, {}));
+  const auto link = network.dial(network.address(), with(node_credentials()));
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
+  EXPECT_EQ(link.error().text(), network.address() + " shows a certificate of another secret");
+}
+
+// In TLS 1.3 the client learns this only after its handshake.
+TEST(TlsDial, says_that_the_other_side_does_not_trust_the_new_secret) {
+  TestNetwork network;
+  network.server().set_credentials(node_credentials());
+  const auto both =
+      trust::Secrets::parse(trust::Secret::draw().text() + "\n" + secrets().first().text() + "\n");
+  const auto link =
+      network.dial(network.address(), with(Credentials::of_node(*both, NodeId{2}, {})));
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().text(),
+            network.address() + " does not trust the first line of our secret file");
+}
+
+TEST(TlsDial, says_that_the_other_side_has_no_secret) {
+  TestNetwork network;
+  const auto link = network.dial(network.address(), with(node_credentials()));
+  ASSERT_FALSE(link);
+  EXPECT_EQ(link.error().text(), network.address() + " has no secret");
+}
+
+// The nodes of a test cluster may get their secret one after the other.
+TEST(TlsDial, may_go_on_without_tls_if_that_is_refused) {
+  TestNetwork network;
+  DialOptions options = with(node_credentials());
+  options.or_plain = true;
+  EXPECT_EQ(network.link(options).first->link.caller(), trust::Caller{});
+  network.server().set_credentials(node_credentials());
+  EXPECT_EQ(network.link(options).first->link.caller().role, Role::node);
+}
+
+TEST(TlsExchange, works_like_a_plain_one) {
+  TlsServer server;
+  const std::string address = "localhost:" + std::to_string(server.port());
+  const auto reply =
+      exchange({.address = address, .target = "/x", .credentials = &node_credentials()}, 60s);
+  ASSERT_TRUE(reply) << reply.error().text();
+  EXPECT_EQ(reply->body, "/x");
+  const auto stranger = Credentials::of_operator(any_secrets());
+  const auto refused = exchange({.address = address, .credentials = &stranger}, 60s);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().kind, DialError::Kind::not_a_peer);
+  EXPECT_THAT(refused.error().text(), HasSubstr("another secret"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::net::test

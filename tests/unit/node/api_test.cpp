@@ -1,0 +1,230 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "node/admin/result.hpp"
+#include "test_cluster.hpp"
+#include "wire/history.hpp"
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+constexpr std::uint64_t promise_ms = promise_default / 1ms;
+
+class ThreeNodes : public ::testing::Test {
+ protected:
+  void SetUp() override { cluster.found({"a", "b", "c"}, 3); }
+  TestCluster cluster;
+};
+
+TEST_F(ThreeNodes, answer_status) {
+  const auto goose = cluster.ask("a", "GET", "/status");
+  EXPECT_EQ(goose.status, 200U);
+  EXPECT_THAT(goose.body, StartsWith(R"({"mode":"goose","peers":["localhost:)"));
+  const auto read = wire::parse_status(goose.body);
+  ASSERT_TRUE(read) << read.error().reason;
+  EXPECT_EQ(read->peers.size(), 2U);
+  EXPECT_EQ(read->members.size(), 3U);
+  EXPECT_EQ(read->tolerates, 1U);
+  EXPECT_EQ(read->voters_connected, 3U);
+  EXPECT_GT(*read->lease_ms, 0U);
+  EXPECT_LE(*read->lease_ms, promise_ms);
+  EXPECT_FALSE(read->guarded);
+  EXPECT_EQ(read->containment, "none");
+  EXPECT_FALSE(read->confirmed.has_value());
+
+  const auto duck = wire::parse_status(cluster.ask("b", "GET", "/status").body);
+  ASSERT_TRUE(duck);
+  EXPECT_EQ(duck->mode, wire::Mode::duck);
+  EXPECT_EQ(duck->goose->id, read->id);
+  EXPECT_EQ(duck->token, read->token);
+  EXPECT_FALSE(duck->lease_ms.has_value());
+}
+
+TEST_F(ThreeNodes, answer_status_with_figures_if_they_are_asked_for) {
+  ASSERT_TRUE(cluster.until([&] {
+    const auto goose = wire::parse_status(cluster.ask("a", "GET", "/status?figures").body);
+    return goose && goose->figures && goose->figures->round_trips.size() == 2;
+  }));
+  const auto duck = wire::parse_status(cluster.ask("b", "GET", "/status?figures").body);
+  EXPECT_GT(duck->figures->saves.all, 0U);
+  EXPECT_TRUE(duck->figures->round_trips.empty());
+  EXPECT_FALSE(wire::parse_status(cluster.ask("b", "GET", "/status").body)->figures);
+}
+
+TEST_F(ThreeNodes, confirm_by_a_majority_on_goose_and_duck) {
+  for (const char* name : {"a", "b"}) {
+    const auto answer = cluster.ask(name, "GET", "/status?confirm=quorum");
+    EXPECT_EQ(answer.status, 200U) << answer.body;
+    EXPECT_THAT(answer.body, ::testing::EndsWith(R"("confirmed":true})"));
+  }
+  EXPECT_EQ(cluster.ask("a", "GET", "/status?confirm=maybe").status, 400U);
+  // Every caller may send OPTIONS, so it must not make the goose ask the voters.
+  const auto options = cluster.ask("a", "OPTIONS", "/status?confirm=quorum");
+  EXPECT_THAT(options.body, ::testing::Not(HasSubstr("confirmed")));
+}
+
+// I7: without a majority nothing is confirmed.
+TEST_F(ThreeNodes, confirm_nothing_without_a_majority) {
+  cluster.kill("b");
+  cluster.kill("c");
+  const auto answer = cluster.ask("a", "GET", "/status?confirm=quorum");
+  EXPECT_EQ(answer.status, 503U) << answer.body;
+  EXPECT_THAT(answer.body, HasSubstr("no_quorum"));
+  EXPECT_EQ(cluster.ask("a", "HEAD", "/status?confirm=quorum").status, 503U);
+}
+
+// The node does not know yet that the goose is dead, so it asks the goose, which may have done it.
+TEST_F(ThreeNodes, say_why_no_goose_took_a_change) {
+  cluster.kill("a");
+  cluster.kill("b");
+  const auto first = cluster.ask("c", "POST", "/handover", "{}");
+  EXPECT_EQ(first.status, 202U) << first.body;
+  EXPECT_THAT(first.body, HasSubstr("this may be done or not"));
+  const auto answer = cluster.ask("c", "POST", "/handover", "{}");
+  EXPECT_EQ(answer.status, 503U) << answer.body;
+  EXPECT_THAT(answer.body, HasSubstr("This node has found no goose within 5 s: "));
+  EXPECT_THAT(answer.body, HasSubstr("(refused)"));
+}
+
+TEST_F(ThreeNodes, hold_no_longer_than_the_lease_lasts) {
+  const auto held = [this](const std::string& name, const std::string& wanted) {
+    const auto answer = cluster.ask(name, "GET", "/status?hold=" + wanted);
+    EXPECT_EQ(answer.status, 200U) << answer.body;
+    return wire::parse_status(answer.body)->held_for_ms;
+  };
+  EXPECT_EQ(held("a", "100"), 100U);
+  EXPECT_EQ(held("a", "0"), 0U);
+  EXPECT_GT(held("a", "99999999999"), 100U);
+  EXPECT_LT(held("a", "99999999999"), promise_ms * 98 / 100);
+  EXPECT_EQ(held("b", "100"), 0U);
+  const auto posted = cluster.ask("a", "POST", "/hold", R"({"ms":100})");
+  EXPECT_THAT(posted.body, ::testing::EndsWith(R"("held_for_ms":100})"));
+}
+
+TEST_F(ThreeNodes, refuse_a_hold_that_is_asked_for_wrongly) {
+  for (const char* wanted : {"", "-1", "1.5", "1s", "18446744073709551616"}) {
+    const auto answer = cluster.ask("a", "GET", "/status?hold=" + std::string{wanted});
+    EXPECT_EQ(answer.status, 400U) << wanted;
+    EXPECT_THAT(answer.body, HasSubstr("whole number of milliseconds"));
+  }
+  EXPECT_EQ(cluster.ask("a", "POST", "/hold", "{}").status, 400U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/hold").status, 405U);
+}
+
+TEST_F(ThreeNodes, tell_load_balancers_which_node_is_the_goose) {
+  EXPECT_EQ(cluster.ask("a", "GET", "/goose").status, 200U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/duck").status, 503U);
+  EXPECT_EQ(cluster.ask("b", "GET", "/duck").status, 200U);
+  const auto no = cluster.ask("b", "GET", "/goose");
+  EXPECT_EQ(no.status, 503U);
+  EXPECT_THAT(no.body, HasSubstr("the goose is " + cluster["a"].address()));
+  EXPECT_EQ(cluster.ask("b", "GET", "/goose?redirect").status, 307U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/goose?redirect").status, 200U);
+  cluster.kill("b");
+  cluster.kill("c");
+  ASSERT_TRUE(cluster.until([&] { return cluster.goose().empty(); }));
+  EXPECT_EQ(cluster.ask("a", "GET", "/goose").status, 503U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/duck").status, 503U);
+  // A node that was ready stays ready when the goose is lost.
+  EXPECT_EQ(cluster.ask("a", "GET", "/readyz").status, 200U);
+}
+
+// The dead voter had another address than the new node, which may have come in its place.
+TEST_F(ThreeNodes, let_nobody_stop_the_next_one_while_a_voter_is_dead) {
+  cluster.kill("c");
+  cluster.start("d", {"a"});
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("d").goose.has_value(); }));
+  cluster.run_for(5s);
+  const auto no = cluster.ask("d", "GET", "/readyz");
+  EXPECT_EQ(no.status, 503U);
+  EXPECT_THAT(no.body, HasSubstr("1 of 3 voters unreachable"));
+  EXPECT_TRUE(cluster.until([&] { return cluster.ask("d", "GET", "/readyz").status == 200U; }));
+  EXPECT_EQ(cluster.status("a").voters_connected, 3U);
+}
+
+TEST_F(ThreeNodes, list_members_by_pages) {
+  cluster.start("d", {"b"});
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == 1U; }));
+  const auto first = wire::parse_members(cluster.ask("a", "GET", "/members?limit=3").body);
+  ASSERT_TRUE(first) << first.error().reason;
+  EXPECT_EQ(first->members.size(), 3U);
+  ASSERT_TRUE(first->next);
+  const std::string after = wire::to_json(*first);
+  const auto second = wire::parse_members(
+      cluster.ask("a", "GET", "/members?limit=3&after=" + after.substr(after.rfind('"') - 16, 16))
+          .body);
+  ASSERT_TRUE(second);
+  EXPECT_EQ(second->members.size(), 1U);
+  EXPECT_FALSE(second->next);
+  EXPECT_EQ(cluster.ask("a", "GET", "/members?limit=0").status, 400U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/members?limit=501").status, 400U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/members?after=7").status, 400U);
+}
+
+TEST_F(ThreeNodes, tell_of_each_goose_and_write_it_down) {
+  cluster.kill("a");
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+  const std::string goose = cluster.goose();
+  const auto history = wire::parse_history(cluster.ask(goose, "GET", "/history").body);
+  ASSERT_TRUE(history) << history.error().reason;
+  ASSERT_EQ(history->tenures.size(), 2U);
+  EXPECT_EQ(history->tenures[0].token, cluster.status(goose).token);
+  EXPECT_EQ(history->tenures[0].cause, cluster.status(goose).cause);
+  EXPECT_GE(history->tenures[0].gap_ms, promise_ms / 2) << "it was silent for most of a promise";
+  EXPECT_TRUE(history->tenures[1].until);
+  EXPECT_TRUE(cluster.until([&] { return cluster.disk().has("/" + goose + "/history"); }));
+  for (const char* limit : {"0", "101", "x"}) {
+    EXPECT_EQ(cluster.ask(goose, "GET", "/history?limit=" + std::string{limit}).status, 400U);
+  }
+}
+
+// The last one is how a goose answers that knows no types for this.
+TEST(Result, tells_that_the_goose_does_not_know_the_request) {
+  const auto is_unknown = [](const std::string& type, const std::string& detail) {
+    const wire::Problem problem{.type = type, .status = 404, .detail = detail};
+    return is_unknown_request(
+        received({.id = 1, .status = problem.status, .body = wire::to_json(problem)}));
+  };
+  EXPECT_TRUE(is_unknown_request(unknown_request("GET")));
+  EXPECT_FALSE(is_unknown("unknown_node", "No node has the id or address n9."));
+  EXPECT_TRUE(is_unknown("unknown_request", "In other words."));
+  EXPECT_TRUE(is_unknown("unknown_node", "The goose takes no GET of this path."));
+}
+
+TEST(Api, answers_probes_before_it_has_joined) {
+  TestCluster cluster;
+  cluster.start("a", {"localhost:1"});
+  EXPECT_EQ(cluster.ask("a", "GET", "/ping").body, "pong!");
+  EXPECT_EQ(cluster.ask("a", "GET", "/healthz").status, 200U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/readyz").status, 503U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/duck").status, 503U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/status").status, 200U);
+}
+
+TEST(Api, refuses_wrong_paths_and_methods) {
+  TestCluster cluster;
+  cluster.found({"a"}, 1);
+  EXPECT_EQ(cluster.ask("a", "GET", "/nothing").status, 404U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/members/").status, 404U);
+  EXPECT_EQ(cluster.ask("a", "POST", "/status", "{}").status, 405U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/handover").status, 405U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/members/0000000000000001").status, 405U);
+  EXPECT_EQ(cluster.ask("a", "POST", "/members", "{").status, 400U);
+  EXPECT_EQ(cluster.ask("a", "GET", "/joincluster/nowhere").status, 400U);
+}
+
+TEST(Api, never_shows_a_lease_longer_than_it_is) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  for (int i = 0; i < 20; ++i) {
+    const auto status = wire::parse_status(cluster.ask("a", "GET", "/status").body);
+    ASSERT_TRUE(status);
+    EXPECT_LE(status->lease_ms, promise_ms * 99 / 100) << "longer than the promise less the drift";
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

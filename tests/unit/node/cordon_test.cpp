@@ -1,0 +1,210 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "store/directory.hpp"
+#include "store/system_files.hpp"
+#include "test_cluster.hpp"
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using wire::ShownRole;
+
+std::string naming(const std::string& node) { return R"({"node":")" + node + R"("})"; }
+
+/// What `by` shows of `whom`.
+bool is_shown_cordoned(TestCluster& cluster, const std::string& by, const std::string& whom) {
+  const auto status = cluster.status(by);
+  const auto it = std::ranges::find(status.members, cluster[whom].id(), &wire::MemberStatus::id);
+  return it != status.members.end() && it->cordoned.value_or(false);
+}
+
+TEST(Cordon, of_a_duck_keeps_its_vote_and_makes_it_no_goose) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  const auto answer = cluster.ask("c", "POST", "/cordon", naming(cluster["b"].address()));
+  EXPECT_EQ(answer.status, 200U) << answer.body;
+  EXPECT_THAT(answer.body, HasSubstr("duckduckgoose uncordon " + cluster["b"].address()));
+  ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "c", "b"); }));
+  EXPECT_EQ(cluster.goose(), "a");
+  EXPECT_EQ(cluster.status("a").voters_connected, 3U);
+  EXPECT_EQ(cluster.status("b").role, ShownRole::follower) << "it is no witness";
+  const auto to_b = cluster.ask("a", "POST", "/handover", R"({"to":")" + cluster.id("b") + R"("})");
+  EXPECT_EQ(to_b.status, 409U);
+  EXPECT_THAT(to_b.body, HasSubstr("duckduckgoose uncordon"));
+  cluster.kill("a");
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+  EXPECT_EQ(cluster.goose(), "c") << "b voted for it";
+}
+
+TEST(Cordon, of_the_goose_hands_over_first) {
+  for (const std::string asked : {"a", "b"}) {
+    TestCluster cluster;
+    cluster.found({"a", "b", "c"}, 3);
+    const auto answer = cluster.ask(asked, "POST", "/cordon", naming(cluster.id("a")));
+    EXPECT_EQ(answer.status, 200U) << answer.body;
+    EXPECT_THAT(answer.body, HasSubstr("is cordoned"));
+    ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+    EXPECT_NE(cluster.goose(), "a");
+    EXPECT_TRUE(is_shown_cordoned(cluster, "a", "a"));
+  }
+}
+
+TEST(Cordon, without_a_name_is_that_of_the_asked_node_and_outlives_restarts) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  EXPECT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
+  for (const std::string name : {"a", "b", "c"}) {
+    cluster.kill(name);
+    ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+    cluster.restart(name);
+    ASSERT_TRUE(cluster.until([&] { return cluster.agree() && cluster.names().size() == 3; }));
+    EXPECT_NE(cluster.goose(), "b");
+  }
+  EXPECT_TRUE(is_shown_cordoned(cluster, "b", "b"));
+  const auto again = cluster.ask("a", "POST", "/cordon", naming(cluster.id("b")));
+  EXPECT_EQ(again.status, 200U);
+  EXPECT_THAT(again.body, HasSubstr("was cordoned before"));
+}
+
+TEST(Cordon, ends_only_when_an_operator_says_so) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
+  const auto answer = cluster.ask("c", "POST", "/uncordon", naming(cluster.id("b")));
+  EXPECT_EQ(answer.status, 200U) << answer.body;
+  EXPECT_THAT(answer.body, HasSubstr("duckduckgoose handover"));
+  EXPECT_EQ(cluster.goose(), "a") << "nothing moves by itself";
+  ASSERT_TRUE(cluster.until([&] { return !is_shown_cordoned(cluster, "b", "b"); }));
+  cluster.run_for(2s);  // a node that has just heard of a change may lag behind
+  const auto to_b = cluster.ask("a", "POST", "/handover", R"({"to":")" + cluster.id("b") + R"("})");
+  EXPECT_EQ(to_b.status, 200U) << to_b.body;
+  const auto again = cluster.ask("a", "POST", "/uncordon", naming(cluster.id("b")));
+  EXPECT_EQ(again.status, 200U);
+  EXPECT_THAT(again.body, HasSubstr("was not cordoned"));
+}
+
+TEST(Cordon, of_a_node_that_is_off_is_shown_and_can_end) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
+  const std::string id = cluster.id("b");
+  cluster.kill("b");
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").voters_connected == 2U; }));
+  const auto shows_cordon = [&] {
+    return std::ranges::any_of(cluster.status("a").members,
+                               [](const auto& it) { return it.cordoned.value_or(false); });
+  };
+  EXPECT_TRUE(shows_cordon());
+  EXPECT_EQ(cluster.ask("a", "POST", "/uncordon", naming(id)).status, 200U);
+  EXPECT_FALSE(shows_cordon());
+}
+
+TEST(Cordon, is_refused_for_the_last_node_that_may_lead) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
+  const auto second = cluster.ask("c", "POST", "/cordon");
+  ASSERT_EQ(second.status, 200U);
+  EXPECT_THAT(second.body, HasSubstr("Only " + cluster["a"].address() + " can be the goose now"));
+  const auto last = cluster.ask("b", "POST", "/cordon", naming(cluster.id("a")));
+  EXPECT_EQ(last.status, 409U);
+  EXPECT_THAT(last.body, AllOf(HasSubstr("last_leader"), HasSubstr("Uncordon another one")));
+  EXPECT_EQ(cluster.goose(), "a");
+}
+
+TEST(Cordon, of_the_goose_is_refused_if_nobody_can_take_over) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  cluster.cut_off("b", true);
+  ASSERT_EQ(cluster.ask("a", "POST", "/cordon", naming(cluster.id("c"))).status, 200U);
+  const auto answer = cluster.ask("a", "POST", "/cordon");
+  EXPECT_EQ(answer.status, 409U) << answer.body;
+  EXPECT_THAT(answer.body, HasSubstr("no other node can take over"));
+  cluster.run_for(2s);
+  EXPECT_EQ(cluster.status("a").mode, wire::Mode::goose);
+  EXPECT_FALSE(is_shown_cordoned(cluster, "a", "a"));
+}
+
+TEST(Cordon, of_a_witness_never_ends) {
+  TestCluster cluster;
+  cluster.found({"a", "b"}, 1);
+  Settings settings = cluster.settings("w", {"a"});
+  settings.witness = true;
+  cluster.start_as("w", settings);
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("w").role == ShownRole::witness; }));
+  const auto answer = cluster.ask("a", "POST", "/uncordon", naming(cluster.id("w")));
+  EXPECT_EQ(answer.status, 409U) << answer.body;
+  EXPECT_THAT(answer.body, HasSubstr("--witness"));
+  const auto cordon = cluster.ask("a", "POST", "/cordon", naming(cluster.id("w")));
+  EXPECT_EQ(cordon.status, 200U) << cordon.body;
+  EXPECT_THAT(cordon.body, HasSubstr("is a witness"));
+  // While it is away, nobody can tell a witness from a cordoned node.
+  const std::string id = cluster.id("w");
+  cluster.kill("w");
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").voters_connected == 2U; }));
+  EXPECT_EQ(cluster.ask("a", "POST", "/uncordon", naming(id)).status, 409U);
+}
+
+TEST(Cordon, of_an_observer_is_noted_by_itself_and_shown_by_the_goose) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c", "d"}, 3);
+  std::string observer;
+  for (const std::string& name : cluster.names()) {
+    if (cluster.status(name).role == ShownRole::observer) observer = name;
+  }
+  const auto answer = cluster.ask("a", "POST", "/cordon", naming(cluster.id(observer)));
+  EXPECT_EQ(answer.status, 200U) << answer.body;
+  EXPECT_THAT(answer.body, HasSubstr("does not vote now"));
+  ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "a", observer); }));
+  cluster.kill(observer);
+  cluster.restart(observer);
+  ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "a", observer); }));
+  EXPECT_EQ(cluster.ask(observer, "POST", "/uncordon").status, 200U);
+  ASSERT_TRUE(cluster.until([&] { return !is_shown_cordoned(cluster, "a", observer); }));
+}
+
+TEST(Cordon, outlives_the_id_of_a_node_that_upkeep_has_replaced) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
+  ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "b", "b"); }));
+  const NodeId old = cluster["b"].id();
+  cluster.kill("b");
+  {
+    store::SystemFiles files;
+    auto directory = store::Directory::open(files, "/b");
+    Record record = **directory->load();
+    record.config.drop(old);
+    record.config.mark_removed(old, RemovedBy::upkeep);
+    record.config.stamp.version += 100;
+    record.saves += 1;
+    ASSERT_TRUE(directory->save(record));
+    EXPECT_TRUE(directory->is_cordoned());
+  }
+  cluster.restart("b");
+  ASSERT_TRUE(cluster.until([&] { return cluster["b"].id() != old && cluster.agree(); }));
+  EXPECT_TRUE(is_shown_cordoned(cluster, "b", "b"));
+}
+
+TEST(Cordon, of_an_unknown_node_or_without_sense_is_refused) {
+  TestCluster cluster;
+  cluster.start("x");  // It takes the usual port, which a name without a port would mean.
+  cluster.kill("x");
+  cluster.found({"a", "b", "c"}, 3);
+  EXPECT_EQ(cluster.ask("b", "POST", "/cordon", naming("localhost:1")).status, 404U);
+  EXPECT_EQ(cluster.ask("b", "POST", "/cordon", R"({"node":5})").status, 400U);
+  EXPECT_EQ(cluster.ask("b", "GET", "/cordon").status, 405U);
+  const auto several = cluster.ask("b", "POST", "/cordon", naming("localhost"));
+  EXPECT_EQ(several.status, 404U);
+  for (const std::string name : {"a", "b", "c"}) {
+    EXPECT_THAT(several.body, HasSubstr(cluster[name].address()));
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

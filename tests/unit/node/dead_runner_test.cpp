@@ -1,0 +1,65 @@
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "name_runner.hpp"
+#include "node/names/runner_server.hpp"
+#include "test_cluster.hpp"
+
+/// What becomes of a name whose runner has died, and owes an on-duck hook.
+namespace duckduckgoose::node::testing {
+namespace {
+
+class DeadRunner : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    cluster.found({"a", "b"}, 1);
+    dead = std::make_unique<NameRunner>(cluster, "a", "web", mark(1));
+    ASSERT_TRUE(cluster.until([this] { return dead->has_name(); }));
+    other = std::make_unique<NameRunner>(cluster, "b", "web");
+    cluster.run_for(1s);
+    dead.reset();
+  }
+  static names::RunnerHello mark(std::uint8_t run) { return {.run = {run}, .hook = true}; }
+
+  TestCluster cluster;
+  std::unique_ptr<NameRunner> dead;
+  std::unique_ptr<NameRunner> other;
+};
+
+TEST_F(DeadRunner, keeps_its_name_until_the_next_one_has_run_the_hook) {
+  cluster.run_for(node::RunnerServer::return_time - 1s);
+  NameRunner next{cluster, "a", "web", mark(2)};
+  next.end();  // it does not want the name before its hook has ended
+  cluster.run_for(20s);
+  EXPECT_FALSE(other->has_name());
+  next.wait();
+  EXPECT_TRUE(cluster.until([&] { return other->has_name() || next.has_name(); }));
+}
+
+TEST_F(DeadRunner, keeps_its_name_until_its_keeper_has_run_the_hook) {
+  cluster.run_for(node::RunnerServer::return_time - 1s);
+  EXPECT_FALSE(other->has_name());
+  NameRunner keeper{cluster, "a", "web", mark(1)};
+  keeper.end();
+  EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
+}
+
+TEST_F(DeadRunner, loses_its_name_if_no_next_one_comes) {
+  cluster.run_for(node::RunnerServer::return_time - 1s);
+  EXPECT_FALSE(other->has_name());
+  EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
+}
+
+TEST_F(DeadRunner, loses_its_name_if_the_hook_fails) {
+  NameRunner next{cluster, "a", "web", mark(2)};
+  next.end();
+  cluster.run_for(10s);
+  EXPECT_FALSE(other->has_name());
+  next.report("the on-duck hook fails");
+  EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

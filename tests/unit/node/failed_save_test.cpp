@@ -1,0 +1,89 @@
+#include <gtest/gtest.h>
+
+#include <list>
+
+#include "fake/http.hpp"
+#include "net/dialer.hpp"
+#include "test_cluster.hpp"
+#include "wire/frame.hpp"
+
+/// What other nodes and clients hear from a node after a save has failed and before the node ends.
+namespace duckduckgoose::node::testing {
+namespace {
+
+/// An operator asks "a" for a change, and the save of that change fails. The save closes the old
+/// file, opens a new one, writes it, and waits for the disk in its fourth call.
+void fail_a_save(TestCluster& cluster) {
+  store::FakeDisk& disk = cluster.disk();
+  disk.plan({.call = static_cast<int>(disk.calls().size()) + 4,
+             .how = store::FakeDisk::Fault::How::power_off});
+  fake::ask({.port = cluster["a"].port(),
+             .method = net::Method::post,
+             .target = "/settings",
+             .body = R"({"promise_ms":700})"},
+            10s, [](const std::optional<net::Response>&) {});
+}
+
+/// Dials a node and reads the hello.
+class Caller {
+ public:
+  Caller(net::Loop& loop, const std::string& address)
+      : dial_{loop, address, net::DialOptions{},
+              [this](std::expected<net::Link, net::DialError> done) {
+                if (!done) return;  // the node has ended
+                link_ = std::move(*done);
+                link_.start([this](std::string_view text) { hear(text); },
+                            [](net::LinkEnd, std::string_view) {});
+              }} {}
+
+  [[nodiscard]] std::uint64_t saves() const { return saves_; }
+
+ private:
+  void hear(std::string_view text) {
+    const auto frame = wire::decode_frame(text);
+    const auto* const hello = frame ? std::get_if<wire::Hello>(&*frame) : nullptr;
+    if (hello != nullptr) saves_ = hello->saves;
+  }
+
+  std::uint64_t saves_ = 0;
+  net::Link link_;
+  net::Dial dial_;
+};
+
+// The next start shows one save more than the disk has. If others had heard of the save that
+// failed, they would refuse that start for good, as an old copy of the data.
+TEST(FailedSave, is_not_counted_in_a_hello) {
+  TestCluster cluster;
+  cluster.found({"a"}, 1);
+  const std::string address = cluster["a"].address();
+  std::list<Caller> callers;
+  callers.emplace_back(cluster.loop(), address);
+  ASSERT_TRUE(cluster.until([&] { return callers.front().saves() > 0; }));
+  const std::uint64_t saves = callers.front().saves();
+
+  // While the save waits for the disk, there is one more caller in each microsecond. The node
+  // greets them between the failure and its end.
+  fail_a_save(cluster);
+  while (!cluster.ended("a")) {
+    callers.emplace_back(cluster.loop(), address);
+    cluster.run_for(1us);
+  }
+  cluster.run_for(1ms);
+  for (const Caller& it : callers) EXPECT_LE(it.saves(), saves);
+}
+
+TEST(FailedSave, is_the_cause_in_status_until_the_node_ends) {
+  TestCluster cluster;
+  cluster.found({"a"}, 1);
+  fail_a_save(cluster);
+  wire::Status last;
+  while (!cluster.ended("a")) {
+    last = cluster.status("a");
+    cluster.world().run_once();
+  }
+  EXPECT_EQ(last.cause_code, "disk_failed");
+  EXPECT_EQ(last.cause, "the record could not be saved: " + cluster.ended("a")->message);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

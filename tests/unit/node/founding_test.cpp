@@ -1,0 +1,112 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "store/directory.hpp"
+#include "store/fresh.hpp"
+#include "store/system_files.hpp"
+#include "test_cluster.hpp"
+#include "wire/ids.hpp"
+
+/// Nodes that found a cluster together, and clusters that can never have a goose again.
+namespace duckduckgoose::node::testing {
+namespace {
+
+using ::testing::HasSubstr;
+
+struct Founding : ::testing::Test {
+  /// The settings of three nodes that are to found a cluster together, by name. No node runs yet.
+  std::map<std::string, Settings> three() {
+    std::map<std::string, Settings> all;
+    std::vector<std::string> join;
+    for (const std::string name : {"a", "b", "c"}) {
+      all[name] = cluster.settings(name);
+      join.push_back("localhost:" + std::to_string(all[name].port));
+    }
+    for (auto& [name, settings] : all) {
+      settings.join = join;
+      settings.expect = 3;
+    }
+    return all;
+  }
+
+  /// Writes a record for the node `id`, in a cluster with these voters.
+  static Record write(const Settings& settings, NodeId id, ConfigVersion stamp,
+                      const std::vector<Member>& voters, Duration promise_max = {}) {
+    store::SystemFiles files;
+    auto directory = store::Directory::open(files, settings.data);
+    EXPECT_TRUE(directory->load());
+    Record record = *store::fresh_record("default", true, net::Loop::unix_ms());
+    record.node.id = id;
+    record.saves = 1;
+    record.promise_max = promise_max;
+    record.cluster.id = ClusterId{4711};
+    record.term = stamp.term;
+    record.config.stamp = stamp;
+    record.config.token_base = record.node.born;
+    for (const Member& it : voters) record.config.add(it);
+    EXPECT_TRUE(directory->save(record));
+    return record;
+  }
+
+  TestCluster cluster;
+};
+
+TEST_F(Founding, makes_one_cluster_of_three) {
+  for (const auto& [name, settings] : three()) cluster.start_as(name, settings);
+  ASSERT_TRUE(
+      cluster.until([this] { return cluster.agree() && cluster.status("a").voters == 3U; }));
+  EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
+  EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("c").cluster_id);
+}
+
+// "a", "b" and "c" had founded a cluster. Then "a" and "c" lost their disks, before there was a
+// first goose.
+TEST_F(Founding, is_repeated_if_the_majority_is_lost_before_the_first_goose) {
+  const auto all = three();
+  const auto& join = all.at("a").join;
+  write(all.at("b"), NodeId{2}, {Term{0}, 1},
+        {{NodeId{1}, join[0], true}, {NodeId{2}, join[1], true}, {NodeId{3}, join[2], true}}, 60s);
+  for (const auto& [name, settings] : all) cluster.start_as(name, settings);
+  ASSERT_TRUE(
+      cluster.until([this] { return cluster.agree() && cluster.status("b").voters == 3U; }));
+  EXPECT_NE(cluster.id("b"), wire::to_text(NodeId{2}));
+  EXPECT_EQ(cluster.status("b").role, wire::ShownRole::restarting)
+      << "rule 6: what it had promised";
+  EXPECT_THAT(cluster.log("b"), HasSubstr("this node's cluster never had a goose"));
+  EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
+}
+
+// If there ever was a goose, "b" keeps its cluster. "a" and "c" have lost their disks and join it
+// again, although it has no majority.
+TEST_F(Founding, is_not_repeated_if_the_cluster_had_a_goose) {
+  const auto all = three();
+  const auto& join = all.at("a").join;
+  write(all.at("b"), NodeId{2}, {Term{1}, 2},
+        {{NodeId{1}, join[0], true}, {NodeId{2}, join[1], true}, {NodeId{3}, join[2], true}});
+  for (const auto& [name, settings] : all) cluster.start_as(name, settings);
+  const auto joined = [this](const std::string& name) {
+    return cluster.status(name).cluster_id == cluster.status("b").cluster_id;
+  };
+  ASSERT_TRUE(cluster.until([&] { return joined("a") && joined("c"); }));
+  cluster.run_for(200ms);
+  EXPECT_EQ(cluster.id("b"), wire::to_text(NodeId{2}));
+  EXPECT_EQ(cluster.goose(), "");
+}
+
+// An observer leaves its cluster when other nodes answer at the addresses of all voters.
+TEST_F(Founding, is_joined_by_an_observer_of_a_cluster_that_is_gone) {
+  auto all = three();
+  const auto& join = all.at("a").join;
+  Settings observer = cluster.settings("d", join);
+  write(observer, NodeId{4}, {Term{5}, 2},
+        {{NodeId{1}, join[0], true}, {NodeId{2}, join[1], true}, {NodeId{3}, join[2], true}});
+  cluster.start_as("d", observer);
+  for (const auto& [name, settings] : all) cluster.start_as(name, settings);
+  ASSERT_TRUE(cluster.until([this] {
+    return cluster.agree() && cluster.status("d").cluster_id == cluster.status("a").cluster_id;
+  }));
+  EXPECT_THAT(cluster.log("d"), HasSubstr("all voters of this node's cluster are gone"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

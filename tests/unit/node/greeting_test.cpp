@@ -1,0 +1,166 @@
+#include "node/peers/greeting.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace duckduckgoose::node {
+namespace {
+
+using ::testing::HasSubstr;
+
+wire::Hello hello(std::uint64_t id, std::optional<std::uint64_t> cluster = 7) {
+  wire::Hello it;
+  it.incarnation = {.id = NodeId{id}, .starts = 3, .nonce = {static_cast<std::uint8_t>(id)}};
+  if (cluster) it.cluster_id = ClusterId{*cluster};
+  return it;
+}
+
+const RefusePeer& refusal(const Greeting& greeting) { return std::get<RefusePeer>(greeting); }
+
+TEST(Greeting, binds_nodes_of_one_cluster) {
+  EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), hello(2))));
+}
+
+TEST(Greeting, welcomes_a_fresh_node_and_is_welcomed_as_one) {
+  EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(hello(1), hello(2, std::nullopt))));
+  EXPECT_TRUE(std::holds_alternative<AwaitWelcome>(greet(hello(1, std::nullopt), hello(2))));
+  EXPECT_TRUE(
+      std::holds_alternative<AwaitWelcome>(greet(hello(1, std::nullopt), hello(2, std::nullopt))));
+}
+
+TEST(Greeting, tells_itself_from_a_clone) {
+  EXPECT_TRUE(std::holds_alternative<SelfDial>(greet(hello(1), hello(1))));
+  wire::Hello clone = hello(1);
+  clone.incarnation.nonce = {5};
+  const Greeting greeting = greet(hello(1), clone);
+  EXPECT_THAT(refusal(greeting).to_peer, HasSubstr("copies of one data directory"));
+}
+
+TEST(Greeting, refuses_another_cluster_and_marks_one_of_the_same_name) {
+  const Greeting same_name = greet(hello(1), hello(2, 8));
+  EXPECT_TRUE(refusal(same_name).is_foreign);
+  EXPECT_THAT(refusal(same_name).here, HasSubstr("default (0000000000000008)"));
+  wire::Hello other = hello(2, 8);
+  other.cluster = "prod";
+  EXPECT_FALSE(refusal(greet(hello(1), other)).is_foreign);
+}
+
+TEST(Greeting, refuses_a_node_that_looks_for_another_one) {
+  wire::Hello lost = hello(2);
+  lost.to = NodeId{9};
+  EXPECT_THAT(refusal(greet(hello(1), lost)).to_peer,
+              HasSubstr("another node is at this address now: 0000000000000001"));
+  EXPECT_EQ(refusal(greet(hello(1), lost)).here,
+            "it waits for this host's old node, until a goose replaces that one");
+  lost.to = NodeId{1};
+  EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), lost)));
+}
+
+// The address localhost:4001 leads each machine to itself. If n2 joined n1 under this address, no
+// other machine could reach n2.
+TEST(Greeting, refuses_to_join_two_machines_under_a_loopback_address) {
+  const auto at = [](const char* address, wire::Hello it) {
+    it.address = address;
+    return it;
+  };
+  const wire::Hello member = at("n1:4001", hello(1));
+  const wire::Hello fresh = at("10.0.0.2:4001", hello(2, std::nullopt));
+  EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(member, fresh, true)));
+  EXPECT_TRUE(std::holds_alternative<AwaitWelcome>(greet(fresh, member, true)));
+  for (const char* loopback : {"localhost:4001", "127.0.0.1:4001", "[::1]:4001"}) {
+    const wire::Hello lost = at(loopback, fresh);
+    const std::string rest = " address is " + std::string{loopback} + ", which leads nowhere from ";
+    EXPECT_EQ(refusal(greet(member, lost, true)).here,
+              "its" + rest + "here: add --advertise HOST:PORT");
+    EXPECT_EQ(refusal(greet(member, lost, true)).to_peer,
+              "your" + rest + "here: add --advertise HOST:PORT");
+    EXPECT_EQ(refusal(greet(lost, member, true)).here,
+              "this node's" + rest + "there: add --advertise HOST:PORT");
+    const wire::Hello founder = at(loopback, member);
+    EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(founder, fresh, true)));
+    EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(fresh, founder, true)));
+    EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(founder, lost, false))) << "one machine";
+    EXPECT_TRUE(std::holds_alternative<BindLink>(greet(founder, at(loopback, hello(2)), true)))
+        << "an older program let it in: it must not lose its goose now";
+  }
+}
+
+// No version in common: one sentence names both ranges, and the node that must be upgraded first.
+TEST(Greeting, refuses_a_protocol_that_it_does_not_speak) {
+  wire::Hello old = hello(1);
+  old.version = "0.3.1";
+  wire::Hello newer = hello(2);
+  newer.protocol = {.min = 8, .max = 9};
+  newer.version = "0.9.0";
+  const RefusePeer at_old = refusal(greet(old, newer));
+  EXPECT_EQ(at_old.code, Close::protocol_error);
+  EXPECT_TRUE(at_old.is_other_protocol);
+  EXPECT_EQ(at_old.here,
+            "no common protocol version: it (0.9.0) speaks 8 to 9, this node (0.3.1) 1; upgrade "
+            "this node first, to a release that speaks 1 and 2");
+  EXPECT_EQ(at_old.to_peer,
+            "no common protocol version: this node speaks 1, you 8 to 9; upgrade this node "
+            "first, to one that speaks 1 and 2");
+  const RefusePeer at_newer = refusal(greet(newer, old));
+  EXPECT_EQ(at_newer.here,
+            "no common protocol version: it (0.3.1) speaks 1, this node (0.9.0) 8 to 9; upgrade "
+            "it first, to a release that speaks 1 and 2");
+  EXPECT_EQ(at_newer.to_peer,
+            "no common protocol version: this node speaks 8 to 9, you 1; upgrade your node "
+            "first, to one that speaks 1 and 2");
+}
+
+// A close frame has room for a reason of 123 bytes (RFC 6455 5.5.1). The rest would be cut off.
+TEST(Greeting, gives_a_reason_that_fits_into_a_close_frame) {
+  wire::Hello old = hello(1);
+  old.protocol = {.min = 12, .max = 13};
+  wire::Hello newer = hello(2);
+  newer.protocol = {.min = 97, .max = 99};
+  EXPECT_LE(refusal(greet(old, newer)).to_peer.size(), 123U);
+  EXPECT_LE(refusal(greet(newer, old)).to_peer.size(), 123U);
+}
+
+// n2 has lost its link to n1 and dials again. n1 has not noticed the loss, but must answer on the
+// new link.
+TEST(PreferredLink, is_the_newer_one_whichever_node_dialled_it) {
+  for (const bool first_dialled : {true, false}) {
+    for (const bool next_dialled : {true, false}) {
+      for (const bool is_lower : {true, false}) {
+        const LinkOrigin first{.mine = 3, .theirs = 8, .dialled = first_dialled};
+        const LinkOrigin next{.mine = 4, .theirs = 9, .dialled = next_dialled};
+        EXPECT_TRUE(is_preferred(next, first, is_lower));
+        EXPECT_FALSE(is_preferred(first, next, is_lower));
+      }
+    }
+  }
+}
+
+TEST(PreferredLink, is_the_one_that_the_lower_id_dialled_if_both_began_together) {
+  const LinkOrigin mine{.mine = 3, .theirs = 9, .dialled = true};
+  const LinkOrigin theirs{.mine = 4, .theirs = 8, .dialled = false};
+  EXPECT_TRUE(is_preferred(mine, theirs, true));
+  EXPECT_FALSE(is_preferred(mine, theirs, false));
+  const LinkOrigin uncounted{.mine = 3, .theirs = 0, .dialled = true};
+  const LinkOrigin uncounted_too{.mine = 4, .theirs = 0, .dialled = false};
+  EXPECT_TRUE(is_preferred(uncounted, uncounted_too, true)) << "the other node does not count";
+}
+
+// If the two nodes chose different links, each would close the link that the other one uses.
+TEST(PreferredLink, is_the_same_for_both_nodes) {
+  const auto at_the_other = [](const LinkOrigin& it) {
+    return LinkOrigin{.mine = it.theirs, .theirs = it.mine, .dialled = !it.dialled};
+  };
+  for (unsigned bits = 0; bits < 32; ++bits) {
+    const bool is_lower = (bits & 1U) != 0;
+    const LinkOrigin a{.mine = 2, .theirs = 2, .dialled = (bits & 2U) != 0};
+    const LinkOrigin b{.mine = (bits & 4U) != 0 ? 1U : 3U,
+                       .theirs = (bits & 8U) != 0 ? 1U : 3U,
+                       .dialled = (bits & 16U) != 0};
+    const bool is_a = is_preferred(a, b, is_lower);
+    EXPECT_EQ(is_a, is_preferred(at_the_other(a), at_the_other(b), !is_lower)) << bits;
+    EXPECT_NE(is_a, is_preferred(b, a, is_lower)) << bits;
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node

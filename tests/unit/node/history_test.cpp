@@ -1,0 +1,170 @@
+#include "node/history/history.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+
+#include "folder.hpp"
+#include "node/context/context.hpp"
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+
+constexpr ClusterId cluster{7};
+constexpr ClusterId recovered{8};
+
+wire::PastTenure tenure(std::uint64_t term) {
+  return {.goose = {.id = NodeId{1}, .address = "localhost:4001"},
+          .term = Term{term},
+          .token = Token{term},
+          .cause = "it had to be",
+          .cause_code = "handover"};
+}
+
+/// The histories of several runs of one node.
+class SavedHistory : public ::testing::Test {
+ protected:
+  void SetUp() override { std::filesystem::create_directory(path); }
+
+  /// Begins a run of the node, calls `what`, and ends the run.
+  template <class Do>
+  void run(Do what) {
+    said.clear();
+    Log log{{.sink = [this](std::string_view line) { said += line; }}};
+    History history{loop, log, path};
+    history.load();
+    what(history);
+    history.finish();
+  }
+
+  void write(const std::string& text) const { std::ofstream{path + "/history"} << text; }
+
+  Folder folder;
+  std::string path = folder.path("data");
+  net::Loop loop;
+  std::string said;
+};
+
+TEST_F(SavedHistory, comes_back_in_the_next_run) {
+  wire::PastTenure first;
+  run([&first](History& it) {
+    EXPECT_TRUE(it.began(cluster, tenure(1), true));
+    it.ended(net::Loop::now() + 3ms, true);
+    it.explain("kernel update");
+    EXPECT_TRUE(it.began(cluster, tenure(2), true));
+    first = it.of(cluster, 100).tenures.back();
+  });
+  EXPECT_GE(first.lasted_ms, 3U);
+  EXPECT_EQ(first.until, first.from + std::chrono::milliseconds{*first.lasted_ms});
+  EXPECT_EQ(first.about, std::nullopt);
+  EXPECT_EQ(said, "") << "a new node has nothing to complain about";
+  run([&first](History& it) {
+    EXPECT_FALSE(it.began(cluster, tenure(2), false)) << "it is the goose still";
+    const auto tenures = it.of(cluster, 100).tenures;
+    ASSERT_EQ(tenures.size(), 2U);
+    EXPECT_EQ(tenures[0].because, "kernel update");
+    EXPECT_EQ(tenures[1], first);
+    EXPECT_EQ(it.of(cluster, 1).tenures.size(), 1U);
+  });
+  EXPECT_FALSE(std::filesystem::exists(path + "/history.new"));
+}
+
+TEST_F(SavedHistory, shows_when_the_node_last_saw_a_goose_that_ended_later) {
+  run([](History& it) { it.began(cluster, tenure(1), true); });
+  const auto before = wall_now();
+  run([&](History& it) {
+    const auto last = it.of(cluster, 1).tenures.front();
+    ASSERT_TRUE(last.until);
+    EXPECT_LE(*last.until, before);
+    EXPECT_GE(*last.until, before - 1min);
+    EXPECT_TRUE(last.is_guess("until") && last.is_guess("lasted_ms"));
+    it.began(cluster, tenure(1), false);
+    EXPECT_FALSE(it.of(cluster, 1).tenures.front().until) << "it is the goose still";
+  });
+}
+
+// n1 was cut off. It hears of the next goose long after that one was elected.
+TEST_F(SavedHistory, marks_what_a_node_guesses_that_was_not_there) {
+  run([](History& it) { it.began(cluster, tenure(1), true); });
+  run([](History& it) {
+    it.began(cluster, tenure(1), false);
+    it.ended(net::Loop::now() - 4s, false);
+    it.began(cluster, tenure(2), false);
+    const auto tenures = it.of(cluster, 100).tenures;
+    for (const char* key : {"from", "gap_ms", "lasted_ms"}) {
+      EXPECT_TRUE(tenures[0].is_guess(key)) << key;
+    }
+    for (const char* key : {"until", "lasted_ms"}) EXPECT_TRUE(tenures[1].is_guess(key)) << key;
+    EXPECT_FALSE(tenures[1].is_guess("from"));
+
+    auto told = tenures[0];
+    told.cause = "its host lost its power";
+    told.gap_ms = 1200;
+    told.about.reset();
+    it.learn(told);
+    const auto learnt = it.of(cluster, 1).tenures.front();
+    EXPECT_EQ(learnt.cause, told.cause);
+    EXPECT_EQ(learnt.gap_ms, 1200U);
+    EXPECT_FALSE(learnt.is_guess("gap_ms"));
+  });
+}
+
+TEST_F(SavedHistory, knows_the_end_of_a_silent_goose_if_it_has_voted_for_the_next_one) {
+  run([](History& it) {
+    it.began(cluster, tenure(1), true);
+    it.ended(net::Loop::now(), false);
+    it.began(cluster, tenure(2), true);
+    for (const auto& tenure : it.of(cluster, 100).tenures) EXPECT_EQ(tenure.about, std::nullopt);
+  });
+}
+
+TEST_F(SavedHistory, goes_on_if_the_next_cluster_continues_the_lost_one) {
+  run([](History& it) { it.began(cluster, tenure(1), true); });
+  run([](History& it) {
+    it.continue_in_next_cluster();
+    EXPECT_EQ(it.of(recovered, 100).tenures.size(), 1U) << "it has had no goose yet";
+    it.began(recovered, tenure(2), true);
+  });
+  run([](History& it) { EXPECT_EQ(it.of(recovered, 100).tenures.size(), 2U); });
+}
+
+TEST_F(SavedHistory, has_a_hundred_tenures_at_most) {
+  run([](History& it) {
+    for (std::uint64_t term = 1; term <= 150; ++term) it.began(cluster, tenure(term), true);
+    const auto tenures = it.of(cluster, 1000).tenures;
+    ASSERT_EQ(tenures.size(), History::tenures_max);
+    EXPECT_EQ(tenures.front().term, Term{150});
+  });
+}
+
+TEST_F(SavedHistory, begins_anew_if_the_file_cannot_be_read) {
+  for (const char* text : {"", "{\"cluster_id\":\"00", "ELF\x7f"}) {
+    write(text);
+    run([](History& it) { EXPECT_TRUE(it.of(cluster, 100).tenures.empty()); });
+    EXPECT_THAT(said, HasSubstr("cannot be read and begins anew")) << text;
+  }
+  std::filesystem::remove(path + "/history");
+  std::filesystem::create_directory(path + "/history");
+  run([](History& it) { EXPECT_TRUE(it.began(cluster, tenure(1), true)); });
+  EXPECT_THAT(said, HasSubstr("Is a directory"));
+}
+
+TEST_F(SavedHistory, begins_anew_in_another_cluster) {
+  run([](History& it) { it.began(ClusterId{8}, tenure(1), true); });
+  run([](History& it) {
+    EXPECT_TRUE(it.of(cluster, 100).tenures.empty());
+    it.began(cluster, tenure(1), true);
+    it.began(cluster, tenure(2), true);
+    EXPECT_EQ(it.of(cluster, 100).tenures.size(), 2U);
+  });
+  EXPECT_THAT(said, HasSubstr("is that of another cluster and begins anew"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,100 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "node/history/history.hpp"
+#include "store/reading.hpp"
+#include "store/system_files.hpp"
+#include "test_cluster.hpp"
+
+/// The saves in an election delay the next goose. So each of them must be hot: it writes over one
+/// sector of the record (docs/record.md), and the file stays the same one.
+namespace duckduckgoose::node::testing {
+namespace {
+
+class HotSaves : public ::testing::Test {
+ protected:
+  Record record_of(const std::string& name) {
+    store::SystemFiles files;
+    return store::read_record(files, "/" + name).value().record.value();
+  }
+
+  /// The number of the record's file. Each save that is not hot makes a new file with another
+  /// number.
+  std::uint64_t file_of(const std::string& name) {
+    store::SystemFiles files;
+    const store::OpenFile directory{files, files.open_directory("/" + name).value()};
+    return files.status(directory.handle(), "record")->inode;
+  }
+
+  /// True if the record of `name` has the present incarnation of `other`.
+  bool knows(const std::string& name, const std::string& other) {
+    for (const Seen& seen : record_of(name).seen) {
+      if (seen.who.id == cluster[other].id() && seen.who.starts == cluster.status(other).starts) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  bool all_know_each_other() {
+    for (const std::string& one : cluster.names()) {
+      for (const std::string& other : cluster.names()) {
+        if (one != other && !knows(one, other)) return false;
+      }
+    }
+    return true;
+  }
+
+  TestCluster cluster;
+};
+
+TEST_F(HotSaves, are_enough_to_elect_the_next_goose) {
+  cluster.found({"a", "b", "c"}, 3);
+  for (int round = 1; round <= 2; ++round) {
+    ASSERT_TRUE(cluster.until([&] { return cluster.agree() && all_know_each_other(); }));
+    cluster.run_for(4 * promise_default);  // by then each node has prepared its record
+    const std::string goose = cluster.goose();
+    std::map<std::string, std::uint64_t> files;
+    std::map<std::string, Record> before;
+    cluster.kill(goose);
+    for (const std::string& name : cluster.names()) {
+      files[name] = file_of(name);
+      before[name] = record_of(name);
+    }
+    const auto has_installed = [&](const std::string& name) {
+      return record_of(name).config.stamp > before[name].config.stamp;
+    };
+    ASSERT_TRUE(cluster.until(
+        [&] { return cluster.agree() && std::ranges::all_of(cluster.names(), has_installed); }));
+    for (const std::string& name : cluster.names()) {
+      EXPECT_EQ(file_of(name), files[name]) << name << " was replaced in round " << round;
+      EXPECT_GT(record_of(name).saves, before[name].saves) << name;
+    }
+    cluster.restart(goose);
+  }
+}
+
+TEST_F(HotSaves, are_prepared_again_after_a_node_has_restarted) {
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
+  const Record before = record_of("a");
+  cluster.kill("c");
+  cluster.restart("c");
+  ASSERT_TRUE(cluster.until([&] { return knows("a", "c") && knows("b", "c"); }));
+  const Record after = record_of("a");
+  EXPECT_EQ(after.saves, before.saves) << "no message rests on it";
+  EXPECT_EQ(vitals_of(after), vitals_of(before));
+}
+
+TEST_F(HotSaves, cost_no_writing_while_nothing_changes) {
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
+  cluster.run_for(History::quiet_time + 4 * promise_default);
+  const std::uint64_t saves = cluster.world().tally.saves;
+  cluster.run_for(3s);
+  EXPECT_EQ(cluster.world().tally.saves, saves);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,93 @@
+#include "log/throttle.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+
+namespace duckduckgoose::node {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+
+constexpr Instant start{};
+
+/// If `message` is written now: how many lines were left out before it. Else none.
+std::optional<std::uint64_t> written(LogThrottle& repeats, const std::string& message,
+                                     Instant now) {
+  const auto due = repeats.due("topic", {.message = message}, now);
+  return due ? std::optional{due->left_out} : std::nullopt;
+}
+
+TEST(LogThrottle, of_one_line_come_after_growing_pauses) {
+  LogThrottle repeats;
+  std::vector<int> seconds;
+  for (int second = 0; second <= 2400; ++second) {
+    if (written(repeats, "the same", start + second * 1s)) seconds.push_back(second);
+  }
+  EXPECT_THAT(seconds, ElementsAre(0, 1, 3, 7, 15, 31, 63, 127, 255, 511, 1023, 1623, 2223));
+  EXPECT_EQ(written(repeats, "the same", start + 2823s), 177U) << "counts what was left out";
+}
+
+// Without the pauses a link that comes and goes ten times a second would write a line each second,
+// for ever.
+TEST(LogThrottle, of_two_alternating_lines_come_after_growing_pauses) {
+  LogThrottle repeats;
+  int lines = 0;
+  for (int i = 0; i < 600; ++i) {
+    const char* const message = i % 2 == 0 ? "linked" : "no link";
+    if (written(repeats, message, start + i * 100ms)) ++lines;
+  }
+  EXPECT_LE(lines, 7) << "in a minute";
+}
+
+TEST(LogThrottle, do_not_hold_up_a_new_sentence) {
+  LogThrottle repeats;
+  for (int second = 0; second <= 100; ++second) {
+    static_cast<void>(written(repeats, "refused", start + second * 1s));
+  }
+  EXPECT_TRUE(written(repeats, "an old copy of the data", start + 101s));
+}
+
+// Each sentence has another number, so each is a new one.
+TEST(LogThrottle, are_few_although_every_line_differs) {
+  LogThrottle repeats;
+  int lines = 0;
+  for (int second = 0; second < 600; ++second) {
+    if (written(repeats, std::to_string(second), start + second * 1s)) ++lines;
+  }
+  EXPECT_LE(lines, 20) << "in ten minutes";
+}
+
+// The log must not end with "no link" if the link has come back.
+TEST(LogThrottle, write_a_left_out_line_later_if_it_was_the_last_one) {
+  LogThrottle repeats;
+  EXPECT_EQ(written(repeats, "linked", start), 0U);
+  EXPECT_EQ(written(repeats, "no link", start), 0U);
+  EXPECT_FALSE(written(repeats, "linked", start + 100ms));
+  EXPECT_FALSE(written(repeats, "no link", start + 200ms));
+  EXPECT_EQ(repeats.wake_at(), std::nullopt) << "that was the last line already";
+  EXPECT_FALSE(written(repeats, "linked", start + 300ms));
+  ASSERT_EQ(repeats.wake_at(), start + 1s);
+  EXPECT_TRUE(repeats.overdue(start + 999ms).empty());
+  const auto late = repeats.overdue(start + 1s);
+  ASSERT_EQ(late.size(), 1U);
+  EXPECT_EQ(late.front().line.message, "linked");
+  EXPECT_EQ(late.front().left_out, 2U);
+  EXPECT_EQ(repeats.wake_at(), std::nullopt);
+}
+
+TEST(LogThrottle, begin_anew_after_a_calm_time) {
+  LogThrottle repeats;
+  for (int second = 0; second <= 20; ++second) {
+    static_cast<void>(written(repeats, "no link", start + second * 1s));
+  }
+  EXPECT_EQ(written(repeats, "no link", start + 80s), 0U);
+  EXPECT_EQ(written(repeats, "no link", start + 81s), 0U) << "after a second again";
+  repeats.forget("topic");
+  EXPECT_EQ(written(repeats, "no link", start + 81s), 0U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node

@@ -1,0 +1,138 @@
+#include <gtest/gtest.h>
+
+#include "name_runner.hpp"
+#include "node/history/history.hpp"
+#include "wire/history.hpp"
+#include "wire/ids.hpp"
+
+/// What the history of a name says if no goose has seen it leave its machine.
+namespace duckduckgoose::node::testing {
+namespace {
+
+class LostNames : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    cluster.found({"a", "b", "c"}, 3);
+    goose = cluster.goose();
+    others = cluster.names();
+    std::erase(others, goose);
+  }
+
+  /// The turns of mail, as the present goose knows them.
+  std::vector<wire::PastTenure> turns() {
+    const auto answer = cluster.ask(cluster.goose(), "GET", "/names/mail/history");
+    return wire::parse_history(answer.body).value_or(wire::History{}).tenures;
+  }
+  std::unique_ptr<NameRunner> run(const std::string& node) {
+    return std::make_unique<NameRunner>(cluster, node, "mail");
+  }
+  void until_it_is_on_a_machine(const NameRunner& first, const NameRunner& second) {
+    ASSERT_TRUE(cluster.until([&] { return first.has_name() || second.has_name(); }));
+    cluster.run_for(200ms);
+  }
+
+  TestCluster cluster;
+  std::string goose;
+  std::vector<std::string> others;
+};
+
+// The next goose has never seen mail on a machine. But the last one has told it where mail was.
+TEST_F(LostNames, were_on_the_machine_that_has_died_as_the_goose) {
+  auto holder = run(goose);
+  ASSERT_TRUE(cluster.until([&] { return holder->has_name(); }));
+  const auto first = run(others[0]);
+  const auto second = run(others[1]);
+  cluster.run_for(1s);
+  const std::string machine = cluster[goose].address();
+  cluster.kill(goose);
+  holder.reset();
+  const Instant died = cluster.world().now();
+  until_it_is_on_a_machine(*first, *second);
+  const auto away = static_cast<std::uint64_t>((cluster.world().now() - died) / 1ms);
+  const auto all = turns();
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_EQ(all[0].cause, machine + " fell silent");
+  EXPECT_EQ(all[0].cause_code, "silent");
+  EXPECT_FALSE(all[0].is_guess("gap_ms"));
+  ASSERT_TRUE(all[0].gap_ms);
+  EXPECT_GT(*all[0].gap_ms, 2000U);
+  EXPECT_LE(*all[0].gap_ms, away + 100) << "since the last heartbeat";
+  EXPECT_EQ(all[1].goose.address, machine);
+}
+
+// The machine of mail dies first, and then the goose stops before it gives mail away.
+TEST_F(LostNames, were_on_the_machine_that_has_died_before_the_goose) {
+  const std::string machine = cluster[others[0]].address();
+  auto holder = run(others[0]);
+  ASSERT_TRUE(cluster.until([&] { return holder->has_name(); }));
+  const auto first = run(goose);
+  const auto second = run(others[1]);
+  cluster.run_for(1s);
+  cluster.kill(others[0]);
+  holder.reset();
+  cluster.run_for(1500ms);
+  ASSERT_EQ(cluster.ask(goose, "POST", "/handover", "{}").status, 200U);
+  until_it_is_on_a_machine(*first, *second);
+  const auto all = turns();
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_EQ(all[0].cause, machine + " fell silent");
+  ASSERT_TRUE(all[0].gap_ms);
+  EXPECT_GT(*all[0].gap_ms, 3000U);
+}
+
+// There was no goose for longer than the command could go on. Its machine lives, and gets mail
+// again.
+TEST(NameHistory, know_that_a_command_had_to_end_without_a_goose) {
+  NameHistory turns;
+  const wire::WallTime began{1h};
+  turns.learn(
+      {{.name = "mail",
+        .tenures = {
+            {.goose = {.id = NodeId{1}, .address = "a:4001"}, .token = Token{7}, .from = began}}}});
+  const wire::SharedName again{.name = "mail",
+                               .goose = wire::GooseStatus{.id = NodeId{1}, .address = "a:4001"},
+                               .token = Token{8}};
+  const NameHistory::LastGoose goose{
+      .id = NodeId{2}, .until = began + 60s, .is_guess = false, .unnoticed = 1250ms};
+  ASSERT_TRUE(turns.update({again}, Term{2}, began + 70s, goose));
+  const wire::PastTenure turn = turns.of("mail").front();
+  EXPECT_EQ(turn.cause, "there was no goose, so its command on a:4001 ended");
+  EXPECT_EQ(turn.gap_ms, 11250U);
+  EXPECT_TRUE(turn.is_guess("gap_ms")) << "the longest time that is possible";
+}
+
+// The goose says that a turn began before it. The last one has said when.
+TEST(NameHistory, keep_what_another_node_knows_better) {
+  NameHistory turns;
+  wire::PastTenure turn{.goose = {.id = NodeId{1}}, .token = Token{7}, .from = wire::WallTime{1h}};
+  turns.learn({{.name = "mail", .tenures = {turn}}});
+  turn.from += 1min;
+  turn.mark_guess("from");
+  turns.learn({{.name = "mail", .tenures = {turn}}});
+  ASSERT_EQ(turns.of("mail").size(), 1U);
+  EXPECT_EQ(turns.of("mail").front().from, wire::WallTime{1h});
+}
+
+// After a power cut each node has its own guess. All of them are true, so the shortest is the best.
+TEST(Gap, is_the_shortest_that_a_node_can_prove) {
+  TestCluster cluster;
+  Log log{{.sink = [](std::string_view) {}}};
+  History history{cluster.loop(), log, "/data"};
+  wire::PastTenure tenure{.goose = {.id = NodeId{1}}, .token = Token{1}};
+  ASSERT_TRUE(history.began(ClusterId{7}, tenure, true));
+  history.ended(net::Loop::now(), false);
+  cluster.run_for(1s);
+  tenure.token = Token{2};
+  ASSERT_TRUE(history.began(ClusterId{7}, tenure, false));
+  const auto gap = [&] { return history.of(ClusterId{7}, 1).tenures.front().gap_ms; };
+  tenure.gap_ms = 20'000;
+  tenure.mark_guess("gap_ms");
+  history.learn(tenure);
+  EXPECT_EQ(gap(), 1000U);
+  tenure.gap_ms = 900;
+  history.learn(tenure);
+  EXPECT_EQ(gap(), 900U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

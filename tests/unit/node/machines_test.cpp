@@ -1,0 +1,265 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "cluster/sim_cluster.hpp"
+#include "fake/http.hpp"
+#include "wire/ids.hpp"
+
+/// Nodes on machines that are not alike: some do the work, others only watch, and some fail
+/// together.
+namespace duckduckgoose::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class Machines : public ::testing::Test {
+ protected:
+  Machines() {
+    cluster.on_line = [this](std::size_t, std::string_view line) { log += line; };
+  }
+  ~Machines() override {
+    if (HasFailure()) std::fprintf(stderr, "%s", log.c_str());
+  }
+
+  /// Starts a node on the next machine. The first one founds the cluster.
+  std::size_t start(Settings settings = {}) {
+    settings.listen = "0.0.0.0";
+    settings.insecure = true;
+    const std::size_t place = cluster.ducks().size();
+    settings.join = {"n1:4001"};
+    if (place == 0) settings.expect = 1;
+    cluster.add(std::move(settings));
+    EXPECT_TRUE(cluster.start(place)) << cluster[place].ended->message;
+    return place;
+  }
+
+  static Settings worker() {
+    Settings settings;
+    settings.keeper = 0;
+    settings.job = supervise::JobSettings{.job = {.command = {"command"},
+                                                  .on_goose = {},
+                                                  .on_duck = {},
+                                                  .health = {},
+                                                  .containment = *os::Containment::choose({}, "")}};
+    return settings;
+  }
+
+  /// Ends a node, and starts it again with other settings.
+  void restart(std::size_t place, const std::function<void(Settings&)>& change) {
+    cluster.kill_both(place);
+    change(cluster[place].settings);
+    EXPECT_TRUE(cluster.start(place));
+  }
+
+  [[nodiscard]] wire::Status leading() {
+    const auto goose = cluster.goose();
+    return goose ? cluster.status(*goose) : wire::Status{};
+  }
+  bool has_voters(std::uint64_t voters) {
+    return cluster.run_until(
+        [&] { return leading().voters == voters && leading().voters_connected == voters; }, 100s);
+  }
+  bool becomes_goose(std::size_t place) {
+    return cluster.run_until([&] { return cluster.goose() == place; }, 100s);
+  }
+  [[nodiscard]] bool votes(std::size_t place) {
+    const NodeId id = cluster.status(place).id;
+    return std::ranges::any_of(leading().members,
+                               [&](const auto& it) { return it.id == id && it.voter; });
+  }
+
+  /// What the node says to a POST with {KEY: the id of `whom`}.
+  net::Response post(const std::string& path, const std::string& key, std::size_t whom) {
+    const fake::MachineIndex machine = cluster[0].machine;
+    const std::string id = wire::to_text(cluster.status(whom).id);
+    std::optional<net::Response> answer;
+    fake::ask({.from = machine,
+               .to = machine,
+               .port = cluster[0].settings.port,
+               .method = net::Method::post,
+               .target = path,
+               .body = R"({")" + key + R"(":")" + id + R"("})"},
+              40s, [&](std::optional<net::Response> got) { answer = std::move(got); });
+    EXPECT_TRUE(cluster.run_until([&] { return answer.has_value(); }, 50s));
+    return answer.value_or(net::Response{.status = 0});
+  }
+
+  std::string log;
+  sim::SimCluster cluster{1};
+};
+
+TEST_F(Machines, goose_without_the_command_hands_over_to_a_node_that_has_it) {
+  start();
+  start();
+  const std::size_t able = start(worker());
+  EXPECT_TRUE(becomes_goose(able));
+  EXPECT_THAT(log, HasSubstr("can do the work, and n1:4001 cannot"));
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.goose(), able);
+}
+
+TEST_F(Machines, status_says_that_nobody_does_the_work_until_a_worker_is_back) {
+  const std::size_t able = start(worker());
+  start();
+  start();
+  ASSERT_TRUE(has_voters(3));
+  EXPECT_EQ(leading().undone, std::nullopt);
+  cluster.kill_both(able);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.goose().value_or(able) != able; }, 10s));
+  cluster.run_for(1s);
+  ASSERT_TRUE(leading().undone);
+  EXPECT_THAT(*leading().undone, ElementsAre("command"));
+  ASSERT_TRUE(cluster.start(able));
+  EXPECT_TRUE(becomes_goose(able));
+  EXPECT_EQ(leading().undone, std::nullopt);
+}
+
+TEST_F(Machines, handover_to_a_node_without_the_command_is_refused) {
+  start(worker());
+  const std::size_t watcher = start();
+  const std::size_t able = start(worker());
+  ASSERT_TRUE(has_voters(3));
+  cluster.run_for(2s);
+  const auto refused = post("/handover", "to", watcher);
+  EXPECT_EQ(refused.status, 409U);
+  EXPECT_THAT(refused.body, HasSubstr("runs without a command"));
+  EXPECT_EQ(cluster.goose(), 0U) << "the command was not interrupted";
+  EXPECT_EQ(post("/handover", "to", able).status, 200U);
+}
+
+TEST_F(Machines, cordon_of_the_last_node_with_the_command_warns_of_that) {
+  start(worker());
+  const std::size_t able = start(worker());
+  start();
+  ASSERT_TRUE(has_voters(3));
+  cluster.run_for(2s);
+  EXPECT_THAT(post("/cordon", "node", able).body, HasSubstr("Only n1:4001 can do the work now"));
+  EXPECT_THAT(post("/cordon", "node", 0).body, HasSubstr("Nobody does the work now"));
+  EXPECT_THAT(log, Not(HasSubstr("nobody does the work: this node")));
+  cluster.run_for(20s);
+  EXPECT_THAT(log, HasSubstr("nobody does the work: this node is the goose and runs without a "
+                             "command"));
+}
+
+TEST_F(Machines, goose_is_followed_by_the_highest_priority_and_stays_when_that_one_returns) {
+  Settings preferred;
+  preferred.priority = 200;
+  start();
+  start();
+  start();
+  start();
+  const std::size_t best = start(preferred);
+  ASSERT_TRUE(has_voters(5));
+  cluster.run_for(2s);
+  ASSERT_EQ(cluster.goose(), 0U) << "a preference is no reason for another goose";
+  cluster.stop(0);
+  ASSERT_TRUE(becomes_goose(best));
+  cluster.kill(best);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.goose().value_or(best) != best; }, 10s));
+  const auto next = cluster.goose();
+  ASSERT_TRUE(cluster.start(best));
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.goose(), next);
+}
+
+TEST_F(Machines, observer_never_gets_a_vote_and_nobody_calls_it_slow) {
+  Settings watcher;
+  watcher.observer = true;
+  start();
+  start();
+  start();
+  ASSERT_TRUE(has_voters(3));
+  start(watcher);
+  start(watcher);
+  cluster.run_for(60s);
+  EXPECT_EQ(leading().voters, 3U);
+  EXPECT_EQ(leading().observers, 2U);
+  EXPECT_THAT(log, Not(HasSubstr("answers too late to vote")));
+}
+
+TEST_F(Machines, voter_that_only_watches_now_gives_its_vote_to_another_node) {
+  start();
+  start();
+  start();
+  ASSERT_TRUE(has_voters(3));
+  start();
+  cluster.run_for(5s);
+  restart(0, [](Settings& it) { it.observer = true; });
+  EXPECT_TRUE(cluster.run_until([&] { return votes(3) && !votes(0); }, 100s));
+  EXPECT_EQ(leading().voters, 3U);
+  EXPECT_NE(cluster.goose(), 0U);
+}
+
+TEST_F(Machines, lone_voter_that_only_watches_now_leads_until_another_node_can) {
+  start();
+  restart(0, [](Settings& it) { it.observer = true; });
+  EXPECT_TRUE(becomes_goose(0));
+  start();
+  EXPECT_TRUE(becomes_goose(1));
+}
+
+TEST_F(Machines, three_nodes_on_one_host_do_not_get_a_majority_of_five) {
+  Settings together;
+  together.host = "rack1";
+  start();
+  start();
+  for (int i = 0; i < 3; ++i) start(together);
+  ASSERT_TRUE(has_voters(3));
+  cluster.run_for(10s);
+  EXPECT_EQ(leading().voters, 3U);
+  EXPECT_EQ(leading().tolerates_hosts, 1U);
+  EXPECT_EQ(leading().fatal_host, std::nullopt);
+}
+
+TEST_F(Machines, status_names_the_host_that_has_too_many_votes) {
+  Settings together;
+  together.host = "rack1";
+  start();
+  start(together);
+  start(together);
+  ASSERT_TRUE(has_voters(3));
+  EXPECT_EQ(leading().tolerates_hosts, 0U);
+  EXPECT_EQ(leading().fatal_host, (wire::FatalHost{"rack1", 2}));
+}
+
+// As after `kubectl scale --replicas 3`.
+TEST_F(Machines, status_says_when_two_silent_voters_of_five_are_dropped) {
+  for (int i = 0; i < 5; ++i) start();
+  ASSERT_TRUE(has_voters(5));
+  cluster.kill_both(3);
+  cluster.kill_both(4);
+  ASSERT_TRUE(cluster.run_until([&] { return leading().voters_connected == 3U; }, 10s));
+  const std::string soon = "the goose drops the silent voters, and then one may fail again";
+  EXPECT_THAT(leading().cause, HasSubstr(" s " + soon));
+  ASSERT_TRUE(cluster.run_until([&] { return leading().tolerates == 1U; }, 150s));
+  EXPECT_THAT(leading().cause, Not(HasSubstr(soon)));
+}
+
+// The name server keeps "no such name" for a while, so the first question must come late enough.
+TEST_F(Machines, fresh_pods_ask_for_each_other_when_their_names_are_published) {
+  for (std::size_t i = 0; i < 3; ++i) {
+    Settings settings;
+    settings.listen = "0.0.0.0";
+    settings.insecure = true;
+    settings.join = {"n1:4001", "n2:4001", "n3:4001"};
+    settings.expect = 3;
+    settings.joins_pods = true;
+    cluster.add(std::move(settings));
+    cluster.world.names[sim::name_of_place(i)].kept_until = cluster.world.now() + 7s;
+  }
+  for (std::size_t i = 0; i < 3; ++i) ASSERT_TRUE(cluster.start(i));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.goose().has_value(); }, 9s));
+  EXPECT_THAT(log, Not(HasSubstr("name not found")));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

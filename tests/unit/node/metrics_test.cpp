@@ -1,0 +1,130 @@
+#include "node/status/metrics.hpp"
+
+#include <gtest/gtest.h>
+
+#include "membership/bootstrap.hpp"
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Instant start{10h};
+
+TEST(LeastInHour, forgets_values_after_an_hour) {
+  LeastInHour least;
+  EXPECT_EQ(least.get(start), std::nullopt);
+  least.see(300ms, start);
+  least.see(500ms, start + 1s);
+  EXPECT_EQ(least.get(start + 1s), 300ms);
+  least.see(400ms, start + 30min);
+  EXPECT_EQ(least.get(start + 59min), 300ms);
+  EXPECT_EQ(least.get(start + 60min), 400ms);
+  least.see(600ms, start + 60min);
+  EXPECT_EQ(least.get(start + 89min), 400ms);
+  EXPECT_EQ(least.get(start + 90min), 600ms);
+  EXPECT_EQ(least.get(start + 5h), std::nullopt);
+}
+
+TEST(LeastInHour, is_empty_in_the_first_minute_of_a_machine) {
+  EXPECT_EQ(LeastInHour{}.get(Instant{}), std::nullopt);
+}
+
+/// The core of a node that is alone in its cluster, and so its goose.
+class LoneGoose : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    step(membership::found_alone(core.record(), "pond", "localhost:4001"));
+    while (core.leader() == nullptr) go_on();
+  }
+
+  void step(const Event& event) {
+    const Effects effects = core.step(now, event);
+    metrics.stepped(effects, core, now);
+    wake_at = effects.wake_at.value_or(now);
+  }
+
+  /// Wakes the core when it has asked for it, or later.
+  void go_on(Duration late = {}) {
+    now = wake_at + late;
+    step(Tick{});
+  }
+
+  static Record fresh() {
+    Record record;
+    record.node = {.id = NodeId{1}};
+    return started_again(record);
+  }
+
+  Instant now = start;
+  Instant wake_at = start;
+  Raft core{fresh(), {}, start};
+  Metrics metrics{start};
+};
+
+TEST_F(LoneGoose, shows_how_near_it_came_to_losing_its_lease) {
+  const Duration lease = minus_clock_drift(promise_default);
+  const Duration heartbeat = promise_default / Raft::heartbeats_in_promise;
+  go_on();
+  EXPECT_EQ(metrics.least_slack.get(now), lease - heartbeat);
+  go_on(500ms);
+  EXPECT_EQ(metrics.least_slack.get(now), lease - heartbeat - 500ms);
+  go_on();
+  EXPECT_EQ(metrics.least_slack.get(now), lease - heartbeat - 500ms) << "the worst stays";
+  EXPECT_EQ(metrics.lease_slack.sum(), 3 * (lease - heartbeat) - 500ms);
+}
+
+TEST_F(LoneGoose, compares_no_leases_of_different_promises) {
+  constexpr Duration longer = 10s;
+  go_on();
+  step(ChangeRequest{.edit = ChangeSettings{.promise = longer}});
+  ASSERT_EQ(core.record().config.promise, longer);
+  EXPECT_EQ(metrics.least_slack.get(now), std::nullopt);
+  go_on();
+  EXPECT_GT(metrics.least_slack.get(now), longer / 2);
+}
+
+TEST_F(LoneGoose, has_nothing_left_of_a_lease_that_ended) {
+  go_on(promise_default);
+  EXPECT_EQ(core.leader(), nullptr);
+  EXPECT_EQ(metrics.least_slack.get(now), 0ms);
+  EXPECT_EQ(metrics.tenure_ends.at("lost_majority"), 1U);
+  const Instant lost = now;
+  while (core.leader() == nullptr) go_on();
+  EXPECT_EQ(metrics.goose_changes.at("lost_majority"), 1U);
+  EXPECT_EQ(metrics.gaps.sum(), now - lost);
+  EXPECT_EQ(metrics.time_without_goose(now + 1h), now - lost) << "it founded its cluster at once";
+}
+
+/// A duck that hears of one goose after the other.
+class Duck : public ::testing::Test {
+ protected:
+  void hear(std::optional<NodeId> goose, Term term, Duration when) {
+    Effects effects;
+    effects.announce = Leadership{.term = term, .cause = {.code = CauseCode::proof_of_death}};
+    if (goose) effects.announce->leader = Incarnation{.id = *goose};
+    metrics.stepped(effects, core, start + when);
+  }
+
+  Raft core{Record{}, {}, start};
+  Metrics metrics{start};
+};
+
+TEST_F(Duck, counts_a_change_when_another_goose_comes) {
+  hear(NodeId{2}, Term{7}, 1s);
+  EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 0U) << "it was there before this node";
+  hear(std::nullopt, Term{7}, 5s);
+  hear(NodeId{2}, Term{7}, 7s);
+  EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 0U) << "the same as before";
+  hear(std::nullopt, Term{7}, 10s);
+  hear(std::nullopt, Term{8}, 12s);
+  hear(NodeId{3}, Term{8}, 13s);
+  EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 1U);
+  EXPECT_EQ(metrics.gaps.sum(), 3s);
+  EXPECT_EQ(metrics.time_without_goose(start + 1h), 1s + 2s + 3s);
+  hear(std::nullopt, Term{8}, 20s);
+  EXPECT_EQ(metrics.time_without_goose(start + 24s), 10s) << "it still lasts";
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,86 @@
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "names/runner_lease.hpp"
+#include "net/local.hpp"
+#include "test_cluster.hpp"
+#include "wire/runner_protocol.hpp"
+
+namespace duckduckgoose::node::testing {
+
+/// Plays one `duckduckgoose run --name NAME` on the machine of a node, by the lines of
+/// docs/protocol.md, section 12. Its command ends as soon as it is asked to.
+class NameRunner {
+ public:
+  NameRunner(TestCluster& cluster, const std::string& node, const std::string& name,
+             names::RunnerHello hello = {})
+      : loop_{cluster.loop()} {
+    const std::string address = cluster[node].address();
+    const auto port = static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
+    line_ = net::LocalConnection::connect(
+        loop_, net::local_paths(port, "/" + node).front(),
+        {.on_line = [this](std::string_view text) { read(text); }, .on_end = [] {}});
+    EXPECT_TRUE(line_) << node << " does not listen for runners";
+    hello.name = name;
+    if (line_) line_->send(wire::encode_line(hello));
+  }
+  NameRunner(const NameRunner&) = delete;
+  NameRunner& operator=(const NameRunner&) = delete;
+
+  [[nodiscard]] bool has_name() const {
+    return runner_.until() && net::Loop::now() < *runner_.until();
+  }
+  void report(const std::string& trouble) {
+    line_->send(wire::encode_line(names::Report{trouble}));
+  }
+  /// The command has ended, and its work is done.
+  void end() {
+    runner_.is(names::ClaimState::over);
+    ask();
+  }
+  /// Nothing of an earlier run is left, so it wants the name.
+  void wait() {
+    runner_.is(names::ClaimState::waits);
+    ask();
+  }
+  /// The command does not end, although it is asked to.
+  void clings(bool is_clinging) {
+    clings_ = is_clinging;
+    obey();
+  }
+
+ private:
+  void read(std::string_view text) {
+    const auto said = wire::decode_node_message(text);
+    ASSERT_TRUE(said) << said.error().reason;
+    if (const auto* const told = std::get_if<names::RunnerResponse>(&*said)) {
+      runner_.read(*told);
+      return obey();
+    }
+    ask();
+  }
+  void obey() {
+    if (runner_.until() && runner_.must_end() && !clings_) {
+      runner_.is(names::ClaimState::waits);
+      return ask();
+    }
+    timer_.cancel();
+    if (const auto at = runner_.ask_at()) timer_ = loop_.timer_at(*at, [this] { ask(); });
+  }
+  void ask() { line_->send(wire::encode_line(runner_.ask(net::Loop::now()))); }
+
+  net::Loop& loop_;
+  names::RunnerLease runner_;
+  std::unique_ptr<net::LocalConnection> line_;
+  net::Timer timer_;
+  bool clings_ = false;
+};
+
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,376 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "fake/http.hpp"
+#include "name_runner.hpp"
+#include "node/history/name_history.hpp"
+#include "wire/history.hpp"
+#include "wire/names_status.hpp"
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using ::testing::HasSubstr;
+
+class SharedNames : public ::testing::Test {
+ protected:
+  void SetUp() override { cluster.found({"a", "b", "c"}, 3); }
+
+  wire::NamesPage names(const std::string& node) {
+    const auto answer = cluster.ask(node, "GET", "/names");
+    EXPECT_EQ(answer.status, 200U) << answer.body;
+    return wire::parse_names(answer.body).value_or(wire::NamesPage{});
+  }
+  wire::NameStatus status(const std::string& node, const std::string& name) {
+    const auto answer = cluster.ask(node, "GET", "/names/" + name + "/status");
+    EXPECT_EQ(answer.status, 200U) << answer.body;
+    return wire::parse_status_of(name, answer.body).value_or(wire::NameStatus{});
+  }
+  unsigned code(const std::string& node, const std::string& method, const std::string& target,
+                const std::string& body = {}) {
+    return cluster.ask(node, method, target, body).status;
+  }
+
+  TestCluster cluster;
+};
+
+TEST_F(SharedNames, are_an_empty_list_in_a_cluster_without_names) {
+  for (const char* node : {"a", "b"}) {
+    EXPECT_EQ(cluster.ask(node, "GET", "/names").body, R"({"names":[]})");
+    const auto answer = cluster.ask(node, "GET", "/names/mail/status");
+    EXPECT_EQ(answer.status, 404U);
+    EXPECT_THAT(answer.body, HasSubstr("No machine has mail or waits for it."));
+    EXPECT_EQ(code(node, "GET", "/names/mail/goose"), 404U);
+    EXPECT_EQ(code(node, "POST", "/names/mail/handover", "{}"), 404U);
+  }
+  EXPECT_THAT(cluster.ask("a", "GET", "/").body, ::testing::Not(HasSubstr("/names")));
+}
+
+TEST_F(SharedNames, are_on_one_machine_for_all_nodes) {
+  NameRunner first{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
+  NameRunner second{cluster, "c", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
+  for (const char* node : {"a", "b", "c"}) {
+    const wire::NamesPage page = names(node);
+    ASSERT_EQ(page.names.size(), 1U);
+    const wire::SharedName& mail = page.names.front();
+    EXPECT_EQ(mail.name, "mail");
+    EXPECT_EQ(mail.goose->id, cluster["b"].id());
+    EXPECT_EQ(mail.goose->address, cluster["b"].address());
+    EXPECT_EQ(mail.runners, 2U);
+    EXPECT_EQ(mail.waiting.front().id, cluster["c"].id());
+    EXPECT_FALSE(mail.free_in_ms);
+    EXPECT_FALSE(mail.longer) << "this goose has given it";
+    const bool is_here = node == std::string{"b"};
+    const wire::NameStatus it = status(node, "mail");
+    EXPECT_EQ(it.mode, is_here ? wire::Mode::goose : wire::Mode::duck) << node;
+    EXPECT_EQ(it.id, cluster[node].id());
+    EXPECT_EQ(it.goose->id, cluster["b"].id());
+    EXPECT_EQ(it.goose->address, cluster["b"].address());
+    EXPECT_EQ(it.token, mail.token);
+    EXPECT_EQ(it.lease_ms.has_value(), is_here);
+    EXPECT_LE(it.since_ms, 1000U);
+    EXPECT_EQ(code(node, "GET", "/names/mail/goose"), is_here ? 200U : 503U);
+    EXPECT_EQ(code(node, "GET", "/names/mail/duck"), is_here ? 503U : 200U);
+    EXPECT_EQ(code(node, "GET", "/names/mail/goose?redirect"), is_here ? 200U : 307U);
+  }
+  EXPECT_THAT(cluster.ask("a", "GET", "/names/mail/goose").body,
+              HasSubstr("mail is on " + cluster["b"].address()));
+  EXPECT_THAT(cluster.ask("b", "GET", "/").body, HasSubstr("/names/NAME/"));
+}
+
+// The machine of a name needs no goose to say that it has it.
+TEST_F(SharedNames, are_told_by_their_machine_while_there_is_no_goose) {
+  NameRunner runner{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
+  cluster.kill("a");
+  cluster.kill("c");
+  EXPECT_EQ(code("b", "GET", "/names/mail/goose"), 200U);
+  ASSERT_TRUE(cluster.until([&] { return !cluster.status("b").goose; }));
+  const auto none = cluster.ask("b", "GET", "/names");
+  EXPECT_EQ(none.status, 503U);
+  EXPECT_THAT(none.body, HasSubstr("no_goose"));
+  ASSERT_TRUE(cluster.until([&] { return !runner.has_name(); }));
+  EXPECT_EQ(code("b", "GET", "/names/mail/goose"), 503U);
+}
+
+TEST_F(SharedNames, whose_work_may_not_be_done_say_so_on_that_machine) {
+  NameRunner runner{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
+  EXPECT_EQ(status("b", "mail").healthy, true);
+  EXPECT_EQ(status("a", "mail").healthy, std::nullopt) << "it has no runner";
+  runner.report("its command fails");
+  ASSERT_TRUE(cluster.until([&] { return status("b", "mail").healthy == false; }));
+  EXPECT_EQ(status("b", "mail").cause, "its command fails");
+  EXPECT_EQ(status("b", "mail").mode, wire::Mode::goose) << "it still has the name";
+  EXPECT_EQ(status("a", "mail").cause, "");
+  EXPECT_THAT(cluster.ask("b", "GET", "/metrics").body,
+              HasSubstr("\nduckduckgoose_name_healthy{name=\"mail\"} 0\n"));
+  const auto figures = wire::parse_status(cluster.ask("b", "GET", "/status?figures").body)->figures;
+  EXPECT_EQ(figures->names, std::vector<std::string>{"mail"});
+  EXPECT_EQ(figures->ill_names, figures->names);
+  runner.report("");
+  ASSERT_TRUE(cluster.until([&] { return status("b", "mail").healthy == true; }));
+}
+
+// The goose hears of no runner for such a name.
+TEST_F(SharedNames, that_no_machine_takes_are_shown_with_the_reason_where_they_have_a_runner) {
+  NameRunner runner{cluster, "b", "mail"};
+  runner.report("its on-duck hook fails");
+  runner.end();
+  ASSERT_TRUE(cluster.until([&] {
+    const auto all = names("b").names;
+    return all.size() == 1 && all.front().cause && !all.front().goose;
+  }));
+  EXPECT_EQ(names("b").names.front().cause, cluster["b"].address() + ": its on-duck hook fails");
+  EXPECT_THAT(status("b", "mail").cause, HasSubstr("its on-duck hook fails"));
+  EXPECT_FALSE(status("b", "mail").goose);
+}
+
+TEST_F(SharedNames, move_where_an_operator_wants_them) {
+  NameRunner first{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
+  const auto alone = cluster.ask("c", "POST", "/names/mail/handover", "{}");
+  EXPECT_EQ(alone.status, 409U);
+  EXPECT_THAT(alone.body, HasSubstr("No other machine waits for mail."));
+  NameRunner second{cluster, "c", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
+  const auto to = [&](const std::string& node) {
+    return cluster.ask("c", "POST", "/names/mail/handover",
+                       R"({"to":")" + cluster.id(node) + R"("})");
+  };
+  EXPECT_THAT(to("a").body, HasSubstr("does not wait for mail"));
+  EXPECT_THAT(to("b").body, HasSubstr("mail is on " + cluster["b"].address() + " already."));
+  const auto moved = to("c");
+  EXPECT_EQ(moved.status, 200U) << moved.body;
+  EXPECT_THAT(moved.body, HasSubstr("mail is on " + cluster["c"].address() + "."));
+  EXPECT_TRUE(second.has_name());
+  EXPECT_FALSE(first.has_name());
+  EXPECT_EQ(status("b", "mail").was_goose_ms.has_value(), true);
+  EXPECT_EQ(code("a", "POST", "/names/mail/handover"), 200U) << "to any other machine";
+  EXPECT_TRUE(first.has_name());
+}
+
+TEST_F(SharedNames, move_only_when_their_command_has_ended) {
+  NameRunner first{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
+  NameRunner second{cluster, "c", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
+  first.clings(true);
+  const auto asked = cluster.ask("a", "POST", "/names/mail/handover", "{}");
+  EXPECT_EQ(asked.status, 202U) << asked.body;
+  EXPECT_THAT(asked.body, HasSubstr("mail leaves " + cluster["b"].address() + " as soon as"));
+  EXPECT_TRUE(first.has_name());
+  first.clings(false);
+  EXPECT_TRUE(cluster.until([&] { return second.has_name(); }));
+}
+
+TEST_F(SharedNames, stay_on_their_machine_during_a_hold) {
+  NameRunner first{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
+  NameRunner second{cluster, "c", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
+  const auto hold = [&](const std::string& node) {
+    const auto answer = cluster.ask(node, "POST", "/names/mail/hold", R"({"ms":900})");
+    return wire::parse_status_of("mail", answer.body).value_or(wire::NameStatus{}).held_for_ms;
+  };
+  EXPECT_EQ(hold("c"), 0U);
+  const Instant began = net::Loop::now();
+  EXPECT_EQ(hold("b"), 900U);
+  EXPECT_EQ(code("a", "POST", "/names/mail/handover", "{}"), 200U);
+  EXPECT_GE(net::Loop::now() - began, 900ms);
+  EXPECT_TRUE(second.has_name());
+  // Strangers may send these two.
+  for (const char* method : {"OPTIONS", "HEAD"}) {
+    const auto answer = cluster.ask("c", method, "/names/mail/status?hold=900");
+    EXPECT_EQ(answer.status, 200U);
+    EXPECT_THAT(answer.body, ::testing::Not(HasSubstr("held_for_ms"))) << method;
+  }
+  EXPECT_EQ(code("c", "GET", "/names/mail/status?hold=1s"), 400U);
+  EXPECT_EQ(code("c", "GET", "/names/mail/status?hold=10"), 200U);
+  EXPECT_EQ(code("c", "GET", "/names/mail/status?confirm=quorum"), 400U);
+}
+
+TEST_F(SharedNames, say_so_while_their_machine_is_silent) {
+  NameRunner first{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
+  NameRunner second{cluster, "c", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
+  cluster.kill("b");
+  ASSERT_TRUE(cluster.until([&] { return names("a").names.front().free_in_ms.has_value(); }));
+  const wire::SharedName mail = names("a").names.front();
+  EXPECT_EQ(mail.runners, 1U);
+  const wire::NameStatus it = status("c", "mail");
+  EXPECT_FALSE(it.goose);
+  EXPECT_THAT(it.cause, HasSubstr("its machine localhost:"));
+  EXPECT_THAT(it.cause, HasSubstr(" is silent; free in "));
+  EXPECT_EQ(code("a", "GET", "/names/mail/duck"), 503U);
+  ASSERT_TRUE(cluster.until([&] { return second.has_name(); }));
+  EXPECT_EQ(status("a", "mail").goose->id, cluster["c"].id());
+}
+
+// An older goose takes a longer promise in spite of names.
+TEST_F(SharedNames, need_a_short_promise_and_say_so) {
+  ASSERT_EQ(code("a", "POST", "/settings", R"({"promise_ms":6000})"), 200U);
+  NameRunner runner{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return !names("a").names.empty(); }));
+  EXPECT_THAT(status("c", "mail").cause,
+              HasSubstr("a promise of at most 5s, and it is 6s: type `duckduckgoose set promise"));
+  EXPECT_FALSE(runner.has_name());
+}
+
+// The promise gets shorter in steps. The goose hands over after the first one.
+TEST_F(SharedNames, get_a_much_shorter_promise_although_the_goose_changes) {
+  NameRunner runner{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
+  std::optional<unsigned> answered;
+  fake::ask({.from = 0,
+             .to = 0,
+             .port = static_cast<std::uint16_t>(std::stoi(cluster["c"].address().substr(10))),
+             .method = net::Method::post,
+             .target = "/settings",
+             .body = R"({"promise_ms":100})"},
+            10s, [&](const std::optional<net::Response>& it) { answered = it->status; });
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").promise_ms < 1000U; }));
+  // Until the hold is over, the old goose is about to go, and changes no more settings.
+  ASSERT_EQ(code("a", "GET", "/status?hold=400"), 200U);
+  ASSERT_EQ(code("a", "POST", "/handover", "{}"), 200U);
+  ASSERT_TRUE(cluster.until([&] { return answered.has_value(); }));
+  EXPECT_EQ(*answered, 200U);
+  EXPECT_EQ(cluster.status("c").promise_ms, 100U);
+}
+
+TEST_F(SharedNames, have_a_history) {
+  auto first = std::make_unique<NameRunner>(cluster, "b", "mail");
+  ASSERT_TRUE(cluster.until([&] { return first->has_name(); }));
+  NameRunner second{cluster, "c", "mail"};
+  cluster.run_for(1s);
+  ASSERT_EQ(code("a", "POST", "/names/mail/handover", R"({"because":"a new disk"})"), 200U);
+  cluster.run_for(1s);
+  const auto turns = [&](const std::string& node) {
+    const auto answer = cluster.ask(node, "GET", "/names/mail/history");
+    return wire::parse_history(answer.body).value_or(wire::History{}).tenures;
+  };
+  ASSERT_EQ(turns("a").size(), 2U);
+  const wire::PastTenure last = turns("a")[0];
+  EXPECT_EQ(last.goose.id, cluster["c"].id());
+  EXPECT_EQ(last.cause_code, "moved");
+  EXPECT_EQ(last.cause, "an operator moved it away from " + cluster["b"].address());
+  EXPECT_EQ(last.because, "a new disk");
+  EXPECT_FALSE(last.until);
+  const wire::PastTenure before = turns("a")[1];
+  EXPECT_EQ(before.goose.id, cluster["b"].id());
+  EXPECT_EQ(before.cause_code, "free");
+  EXPECT_GE(before.lasted_ms, 900U);
+  EXPECT_THAT(cluster.ask("a", "GET", "/metrics").body,
+              HasSubstr(R"(duckduckgoose_name_changes_total{name="mail",cause="moved"} 1)"));
+  EXPECT_THAT(cluster.ask("c", "GET", "/metrics").body,
+              HasSubstr(R"(duckduckgoose_name_is_goose{name="mail"} 1)"));
+  EXPECT_THAT(cluster.ask("a", "GET", "/history").body, ::testing::Not(HasSubstr("mail")));
+  // The file outlives the process, and the next goose goes on.
+  cluster.run_for(3s);
+  cluster.kill("a");
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+  cluster.restart("a");
+  EXPECT_EQ(turns("a").size(), 2U);
+  cluster.run_for(1s);
+  ASSERT_FALSE(turns(cluster.goose()).empty());
+}
+
+// Many a job with `--once` ends at once.
+TEST_F(SharedNames, remember_turns_of_some_milliseconds) {
+  NameRunner job{cluster, "b", "report"};
+  ASSERT_TRUE(cluster.until([&] { return job.has_name(); }));
+  job.end();
+  cluster.run_for(500ms);
+  const auto answer = cluster.ask("a", "GET", "/names/report/history");
+  const wire::History history = wire::parse_history(answer.body).value_or(wire::History{});
+  ASSERT_EQ(history.tenures.size(), 1U);
+  EXPECT_EQ(history.tenures[0].goose.id, cluster["b"].id());
+  EXPECT_LT(history.tenures[0].lasted_ms, 50U);
+}
+
+// The next goose learns from the nodes which names they have. Before that it says nothing.
+TEST_F(SharedNames, are_all_there_after_a_change_of_the_goose) {
+  NameRunner runner{cluster, "b", "mail"};
+  NameRunner other{cluster, "c", "web"};
+  ASSERT_TRUE(cluster.until([&] { return runner.has_name() && other.has_name(); }));
+  ASSERT_EQ(code("a", "POST", "/handover", "{}"), 200U);
+  const wire::NamesPage page = names("a");
+  ASSERT_EQ(page.names.size(), 2U);
+  EXPECT_EQ(page.names[0].goose->id, cluster["b"].id());
+  EXPECT_EQ(page.names[0].longer, true) << "an earlier goose has given it";
+  EXPECT_EQ(page.names[1].goose->id, cluster["c"].id());
+}
+
+TEST_F(SharedNames, are_read_in_pages_by_a_duck) {
+  std::vector<std::unique_ptr<NameRunner>> runners;
+  for (int i = 0; i < 400; ++i) {
+    const std::string name = std::string(60, 'n') + std::to_string(1000 + i);
+    runners.push_back(std::make_unique<NameRunner>(cluster, i % 2 == 0 ? "b" : "c", name));
+  }
+  ASSERT_TRUE(cluster.until([&] { return names("a").names.size() == runners.size(); }));
+  const auto first = cluster.ask("b", "GET", "/names");
+  EXPECT_GT(first.body.size(), wire::body_bytes_max / 2) << "one page is enough: test nothing";
+  const wire::NamesPage page = names("b");
+  EXPECT_EQ(page.names.size(), runners.size());
+  EXPECT_TRUE(std::ranges::is_sorted(page.names, {}, &wire::SharedName::name));
+  EXPECT_FALSE(page.next);
+}
+
+// Everybody may ask, and each question costs the goose a look at all names.
+TEST_F(SharedNames, are_asked_for_once_for_many_callers) {
+  NameRunner runner{cluster, "b", "mail"};
+  ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
+  const auto calls = [&] {
+    const std::string metrics = cluster.ask("c", "GET", "/metrics").body;
+    const std::string line = R"(duckduckgoose_messages_total{type="call",direction="sent"} )";
+    const auto at = metrics.find(line);
+    return at == std::string::npos ? 0 : std::stoi(metrics.substr(at + line.size()));
+  };
+  const int before = calls();
+  int answers = 0;
+  for (int i = 0; i < 100; ++i) {
+    fake::ask({.from = 0,
+               .to = 0,
+               .port = static_cast<std::uint16_t>(std::stoi(cluster["c"].address().substr(10))),
+               .method = net::Method::get,
+               .target = "/names/mail/status"},
+              10s, [&](const std::optional<net::Response>& it) {
+                if (it && it->status == 200) ++answers;
+              });
+  }
+  ASSERT_TRUE(cluster.until([&] { return answers == 100; }));
+  EXPECT_LE(calls() - before, 3);
+}
+
+TEST(NameHistory, keep_the_newest_of_many_names) {
+  NameHistory turns;
+  const auto look = [&](int day) {
+    return turns.update({{.name = "job-" + std::to_string(1000 + day),
+                          .goose = wire::GooseStatus{.id = NodeId{1}},
+                          .token = Token{1000U + static_cast<std::uint64_t>(day)}}},
+                        Term{1}, wire::WallTime{std::chrono::hours{24 * day}});
+  };
+  for (int day = 1; day <= 1000; ++day) EXPECT_TRUE(look(day));
+  EXPECT_EQ(turns.all().size(), NameHistory::names_max);
+  EXPECT_EQ(turns.changes().size(), NameHistory::names_max);
+  EXPECT_EQ(turns.of("job-2000").size(), 1U);
+  EXPECT_EQ(turns.of("job-1999").front().lasted_ms, 86'400'000U);
+  EXPECT_TRUE(turns.of("job-1001").empty());
+}
+
+TEST_F(SharedNames, have_no_other_paths) {
+  for (const char* path : {"/names/", "/names/mail", "/names/mail/", "/names/mail/members",
+                           "/names/a%20b/status", "/names/-a/status"}) {
+    EXPECT_EQ(code("a", "GET", path), 404U) << path;
+  }
+  EXPECT_EQ(code("a", "GET", "/names/mail/hold"), 405U);
+  EXPECT_EQ(code("a", "POST", "/names", "{}"), 405U);
+  EXPECT_EQ(code("a", "POST", "/names/mail/hold", "{}"), 400U);
+  EXPECT_EQ(code("a", "POST", "/names/mail/handover", R"({"node":"b"})"), 400U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

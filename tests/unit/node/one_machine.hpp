@@ -1,0 +1,45 @@
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "fake/world.hpp"
+#include "net/server.hpp"
+
+namespace duckduckgoose::node::testing {
+
+/// Listens on a free port of loopback, for links alone. None: the test has failed.
+inline std::optional<net::Server> serve_links(net::Loop& loop,
+                                              std::function<void(net::Link)> on_link) {
+  net::ServerOptions options;
+  options.port = 0;
+  auto listening = net::Server::listen(loop, options);
+  EXPECT_TRUE(listening) << listening.error().text;
+  if (!listening) return std::nullopt;
+  listening->serve([](const net::Request&, const net::Responder&) {}, std::move(on_link));
+  return std::move(*listening);
+}
+
+/// One process on a pretended machine, for tests of links that need no whole node.
+class OneMachine : public ::testing::Test {
+ protected:
+  OneMachine() { world.add_machine("10.0.0.1"); }
+
+  /// Lets time pass until `holds` is true. False if that has not happened within 50 s.
+  bool until(const std::function<bool()>& holds) {
+    const Instant end = world.now() + std::chrono::seconds{50};
+    while (!holds()) {
+      if (world.now() >= end || !world.run_once()) return false;
+    }
+    return true;
+  }
+
+  fake::World world{1};
+  net::Loop loop;
+};
+
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,352 @@
+#include "node/peers/peers.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <list>
+#include <utility>
+#include <vector>
+
+#include "net/dialer.hpp"
+#include "one_machine.hpp"
+#include "wire/frame.hpp"
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+
+constexpr ClusterId cluster{7};
+constexpr Incarnation me{.id = NodeId{1}, .starts = 1, .nonce = {9}};
+
+wire::Hello hello_of(NodeId id, std::uint64_t starts = 1, std::uint64_t link = 0) {
+  wire::Hello hello;
+  hello.version = "0.1.0";
+  hello.cluster_id = cluster;
+  hello.incarnation = {.id = id, .starts = starts, .nonce = {9}};
+  hello.saves = 1;
+  hello.address = "localhost:9";
+  hello.link = link;
+  return hello;
+}
+
+/// A node that accepts every other node, and notes what it is told.
+class AcceptingOwner final : public ThisNode, public PeersOwner {
+ public:
+  [[nodiscard]] NodeId id() const override { return me.id; }
+  [[nodiscard]] wire::Hello hello() const override {
+    wire::Hello hello = hello_of(me.id);
+    if (fresh) hello.cluster_id.reset();
+    return hello;
+  }
+  [[nodiscard]] wire::Welcome welcome() const override { return {}; }
+  void reached_at(const std::string& /*local*/) override {}
+  [[nodiscard]] bool found_itself(const std::string& address) override {
+    found.push_back(address);
+    return false;
+  }
+  [[nodiscard]] bool is_old_copy(const wire::Hello& /*joiner*/) override { return false; }
+  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) override {
+    if (is_anew) anew.push_back(theirs.incarnation.id);
+    return std::nullopt;
+  }
+  [[nodiscard]] Message rejection(NodeId /*to*/, Refusal /*why*/) const override { return {}; }
+  void met_at(NodeId who, const std::vector<std::string>& hosts) override {
+    met.emplace_back(who, hosts);
+  }
+  void lost(NodeId /*who*/, const LostLink& link) override { losses.push_back(link.why); }
+  void received(Message /*message*/, const wire::AboutNames& /*about_names*/) override {}
+  void received(const Incarnation& /*from*/, const wire::AboutNames& /*about_names*/) override {}
+  void not_understood(NodeId /*who*/, const std::string& /*type*/) override {}
+  void called(NodeId /*who*/, const wire::Call& /*call*/) override {}
+  void introduced(const std::string& /*address*/) override {}
+  void answered(NodeId /*looked_for*/, const wire::Hello& /*theirs*/) override {}
+  void met_foreign(const std::string& /*who*/, const wire::Hello& /*theirs*/) override {}
+  [[nodiscard]] Joiner* joining() override { return nullptr; }
+
+  bool fresh = false;
+  std::vector<std::pair<NodeId, std::vector<std::string>>> met;
+  std::vector<NodeId> anew;
+  std::vector<std::string> losses;
+  std::vector<std::string> found;
+};
+
+/// The links of one node, and other nodes that dial it.
+class OneNode : public OneMachine {
+ protected:
+  struct Other {
+    net::Dial dial;
+    net::Link link;
+    std::vector<std::string> heard;
+    std::string end;
+    bool is_over = false;
+  };
+
+  void SetUp() override {
+    server = serve_links(loop, [this](net::Link link) { peers.accept(std::move(link)); });
+    ASSERT_TRUE(server);
+  }
+
+  /// Another node dials, and says hello if it has an id.
+  Other& join(std::optional<NodeId> id, std::uint64_t starts = 1, std::uint64_t link = 0) {
+    Other& other = others.emplace_back();
+    other.dial = net::Dial{
+        loop, "localhost:" + std::to_string(server->port()), net::DialOptions{},
+        [&other, id, starts, link](std::expected<net::Link, net::DialError> done) {
+          ASSERT_TRUE(done) << done.error().text();
+          other.link = std::move(*done);
+          other.link.start([&other](std::string_view text) { other.heard.emplace_back(text); },
+                           [&other](net::LinkEnd, std::string_view text) {
+                             other.end = text;
+                             other.is_over = true;
+                           });
+          if (id) other.link.send(wire::encode(hello_of(*id, starts, link)));
+        }};
+    return other;
+  }
+
+  AcceptingOwner owner;
+  static constexpr std::size_t links_borne = 100;
+  Log log{{.sink = [](std::string_view) {}}};
+  Keyring keyring;
+  Peers peers{loop, log, keyring, owner, owner, 1, links_borne};
+  std::optional<net::Server> server;
+  std::list<Other> others;
+};
+
+Message notice() {
+  return {.cluster = cluster,
+          .from = me,
+          .to = {},
+          .saves = 1,
+          .term = Term{1},
+          .stamp = {},
+          .config = Configuration{},
+          .body = Notice{.leader = me, .cause = {}}};
+}
+
+TEST_F(OneNode, encodes_a_message_to_many_peers_once) {
+  constexpr std::size_t ducks = 50;
+  for (std::size_t i = 0; i < ducks; ++i) join(NodeId{100 + i});
+  ASSERT_TRUE(until([&] { return peers.size() == ducks; }));
+  ASSERT_EQ(peers.counts().encoded_messages, 0U);
+  peers.send_to_others(notice(), {NodeId{100}, NodeId{101}});
+  EXPECT_EQ(peers.counts().encoded_messages, 1U);
+  const auto has_heard = [](const Other& it) { return it.heard.size() == 2; };  // after the hello
+  ASSERT_TRUE(until([&] { return std::ranges::count_if(others, has_heard) == ducks - 2; }));
+  EXPECT_FALSE(has_heard(others.front())) << "it is one of those that the notice leaves out";
+  for (const Other& it : others) {
+    if (!has_heard(it)) continue;
+    EXPECT_EQ(it.heard.back(), wire::encode(notice()));
+  }
+  peers.send_to_others(notice(), peers.ids());
+  EXPECT_EQ(peers.counts().encoded_messages, 1U) << "there was no other peer to tell";
+}
+
+TEST_F(OneNode, refuses_links_beyond_its_limit_but_not_to_voters) {
+  for (std::size_t i = 0; i < links_borne; ++i) join(NodeId{100 + i});
+  ASSERT_TRUE(until([&] { return peers.size() == links_borne; }));
+  const Other& one_more = join(NodeId{1000});
+  ASSERT_TRUE(until([&] { return one_more.is_over; }));
+  peers.set_goals({{.address = "localhost:1", .id = NodeId{1001}}}, {});
+  join(NodeId{1001});
+  EXPECT_TRUE(until([&] { return peers.has(NodeId{1001}); }));
+  const Other& again = join(NodeId{100});
+  EXPECT_TRUE(until([&] { return others.front().is_over; })) << "the other link is used";
+  EXPECT_FALSE(again.is_over);
+  EXPECT_FALSE(peers.has(NodeId{1000}));
+}
+
+TEST_F(OneNode, cuts_the_oldest_of_too_many_strangers) {
+  const Other& oldest = join(std::nullopt);
+  ASSERT_TRUE(until([&] { return !oldest.heard.empty(); }));
+  for (std::size_t i = 0; i < Peers::strangers_max; ++i) join(std::nullopt);
+  ASSERT_TRUE(until([&] { return oldest.is_over; }));
+  EXPECT_EQ(std::ranges::count(others, true, &Other::is_over), 1);
+  EXPECT_EQ(peers.counts().refused_links, 1U);
+  join(NodeId{100});
+  EXPECT_TRUE(until([&] { return peers.size() == 1; })) << "silent links keep no node out";
+}
+
+// Otherwise the other node would wait for 20 s before it dials again.
+TEST_F(OneNode, ends_the_links_on_which_it_was_fresh_when_it_joins) {
+  owner.fresh = true;
+  const Other& other = join(NodeId{100});
+  ASSERT_TRUE(until([&] { return !other.heard.empty(); }));
+  owner.fresh = false;
+  peers.joined();
+  ASSERT_TRUE(until([&] { return other.is_over; }));
+  EXPECT_EQ(other.end, "it has joined a cluster meanwhile");
+}
+
+TEST_F(OneNode, ends_its_calls_to_a_peer_that_has_restarted) {
+  join(NodeId{100});
+  ASSERT_TRUE(until([&] { return peers.has(NodeId{100}); }));
+  std::optional<bool> was_answered;
+  ASSERT_TRUE(peers.call(NodeId{100}, "GET", "/status", {}, [&](std::optional<wire::Reply> reply) {
+    was_answered = reply.has_value();
+  }));
+  join(NodeId{100}, 2);
+  ASSERT_TRUE(until([&] { return was_answered.has_value(); }));
+  EXPECT_FALSE(*was_answered);
+  EXPECT_EQ(owner.met.size(), 2U) << "the address is noted for each incarnation";
+}
+
+// The packets of the older link are lost, so nobody answers there.
+TEST_F(OneNode, ends_its_calls_on_a_dead_link_although_there_is_a_newer_one) {
+  Other& older = join(NodeId{100}, 1, 1);
+  ASSERT_TRUE(until([&] { return peers.has(NodeId{100}); }));
+  std::optional<bool> was_answered;
+  ASSERT_TRUE(peers.call(NodeId{100}, "GET", "/status", {}, [&](std::optional<wire::Reply> reply) {
+    was_answered = reply.has_value();
+  }));
+  join(NodeId{100}, 1, 2);
+  ASSERT_TRUE(until([&] { return owner.anew.size() == 1; }));
+  EXPECT_FALSE(was_answered) << "the answer may still come";
+  older.link.close(1000, "the cable is out");
+  ASSERT_TRUE(until([&] { return was_answered.has_value(); }));
+  EXPECT_FALSE(*was_answered);
+  EXPECT_TRUE(peers.has(NodeId{100}));
+}
+
+/// Another node, which can be dialled.
+struct DialledNode {
+  DialledNode(net::Loop& loop, NodeId id, std::uint64_t links = 0)
+      : server{serve_links(loop, [this, id, links](net::Link taken) {
+          link = std::move(taken);
+          link.start([this](std::string_view) { ++frames; },
+                     [this](net::LinkEnd, std::string_view) { is_over = true; });
+          link.send(wire::encode(hello_of(id, 1, links)));
+        })} {}
+  [[nodiscard]] std::string address() const {
+    return "localhost:" + std::to_string(server->port());
+  }
+  net::Link link;
+  std::size_t frames = 0;
+  bool is_over = false;
+  std::optional<net::Server> server;
+};
+
+TEST_F(OneNode, notes_where_a_dialled_peer_listens) {
+  const DialledNode two{loop, NodeId{2}};
+  join(NodeId{2});
+  ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
+  peers.set_goals({{two.address(), std::nullopt}}, {});
+  ASSERT_TRUE(until([&] { return owner.met.size() == 2; })) << "by the second link, too";
+  EXPECT_THAT(owner.met.back().second, ::testing::ElementsAre("127.0.0.1"));
+}
+
+// n2 has lost the link that this node, n1, has dialled. So n2 dials in turn. n1 may not notice the
+// loss for a long time, but must answer on the new link.
+TEST_F(OneNode, answers_on_the_link_that_is_newer_for_both) {
+  const DialledNode two{loop, NodeId{2}, 5};
+  peers.set_goals({{two.address(), NodeId{2}}}, {});
+  ASSERT_TRUE(until([&] { return peers.has(NodeId{2}) && two.frames == 1; }));
+  const Other& anew = join(NodeId{2}, 1, 6);
+  ASSERT_TRUE(until([&] { return owner.anew.size() == 1; }));
+  peers.introduce(NodeId{2}, "localhost:3");
+  EXPECT_TRUE(until([&] { return anew.heard.size() == 2; }));
+  EXPECT_EQ(two.frames, 1U);
+}
+
+TEST_F(OneNode, answers_on_the_link_that_the_lower_id_dialled_if_both_dialled) {
+  const DialledNode two{loop, NodeId{2}, 6};
+  peers.set_goals({{two.address(), NodeId{2}}}, {});
+  ASSERT_TRUE(until([&] { return peers.has(NodeId{2}) && two.frames == 1; }));
+  const Other& other = join(NodeId{2}, 1, 5);
+  ASSERT_TRUE(until([&] { return owner.met.size() == 1 && other.is_over; })) << "it is not used";
+  peers.introduce(NodeId{2}, "localhost:3");
+  EXPECT_TRUE(until([&] { return two.frames == 2; }));
+  EXPECT_TRUE(owner.anew.empty());
+}
+
+// n2 has dialled this node, n1, when both were voters. Now n1 only observes, and n2 never dials it
+// again.
+TEST_F(OneNode, renews_a_link_that_a_voter_has_dialled_if_it_observes) {
+  const DialledNode two{loop, NodeId{2}};
+  join(NodeId{2});
+  ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
+  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  peers.renew_a_link();
+  world.run_until(world.now() + 1s);
+  ASSERT_EQ(two.frames, 0U) << "it has the present certificate";
+  keyring = Keyring{*trust::Secrets::parse(trust::Secret::draw().text()), true};
+  peers.renew_a_link();
+  EXPECT_TRUE(until([&] { return two.frames == 1; }));
+}
+
+// A node says hello only once on each link.
+TEST_F(OneNode, dials_each_voter_anew_that_has_heard_an_older_hello) {
+  const DialledNode two{loop, NodeId{2}};
+  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  ASSERT_TRUE(until([&] { return two.frames == 1; }));
+  peers.greet_anew();
+  ASSERT_TRUE(until([&] { return two.frames == 2; }));
+  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  world.run_until(world.now() + 1s);
+  EXPECT_EQ(two.frames, 2U) << "it has heard the present one";
+}
+
+// localhost:4001 leads each machine to itself, so it proves nothing.
+TEST_F(OneNode, reports_that_it_has_met_itself_but_not_at_a_loopback_address) {
+  const std::string port = ":" + std::to_string(server->port());
+  peers.set_goals({{"10.0.0.1" + port, NodeId{2}}, {"127.0.0.1" + port, NodeId{3}}}, {});
+  world.run_until(world.now() + 10ms);
+  EXPECT_EQ(owner.found, std::vector{"10.0.0.1" + port});
+}
+
+// n2 closes the older of two links because it believes in the newer one. If that one has ended too,
+// the reason for its end is the real one.
+TEST_F(OneNode, reports_why_the_newer_of_two_links_ended) {
+  for (const bool has_ended : {true, false}) {
+    const std::size_t anew = owner.anew.size();
+    const std::size_t lost = owner.losses.size();
+    Other& older = join(NodeId{200}, 1, 1);
+    ASSERT_TRUE(until([&] { return peers.has(NodeId{200}); }));
+    if (has_ended) {
+      Other& newer = join(NodeId{200}, 1, 2);
+      ASSERT_TRUE(until([&] { return owner.anew.size() == anew + 1; }));
+      newer.link.close(1000, "the cable is out");
+      ASSERT_TRUE(until([&] { return newer.is_over; }));
+    }
+    older.link.close(std::to_underlying(Close::replaced), "another link between us is used");
+    ASSERT_TRUE(until([&] { return owner.losses.size() == lost + 1; }));
+    EXPECT_THAT(owner.losses.back(),
+                HasSubstr(has_ended ? "the cable is out" : "a newer link to it has failed"));
+  }
+}
+
+TEST_F(OneNode, knows_whether_a_peer_answers) {
+  const DialledNode two{loop, NodeId{2}};
+  peers.set_goals({{two.address(), NodeId{2}}}, {});
+  ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
+  const Instant linked = peers.find(NodeId{2})->heard;
+  peers.ask_silent_voters(1h);
+  EXPECT_FALSE(peers.find(NodeId{2})->asked);
+  world.run_until(world.now() + 1ms);
+  peers.ask_silent_voters(0ms);
+  const auto peer = peers.find(NodeId{2});
+  ASSERT_TRUE(peer->asked);
+  EXPECT_TRUE(peer->answers(10ms, *peer->asked + 4ms));
+  EXPECT_FALSE(peer->answers(10ms, *peer->asked + 5ms)) << "half a promise is over";
+  EXPECT_TRUE(until([&] { return peers.find(NodeId{2})->heard > linked; }));
+  EXPECT_FALSE(peers.find(NodeId{2})->asked);
+}
+
+// An observer that searches for its goose also dials other observers. If it kept those links, each
+// search would leave more of them.
+TEST_F(OneNode, closes_the_links_of_a_search_that_is_over_if_it_observes) {
+  const DialledNode two{loop, NodeId{2}};
+  const DialledNode three{loop, NodeId{3}};
+  peers.set_goals({{two.address(), std::nullopt}, {three.address(), std::nullopt}},
+                  {.timeout = 2ms});
+  ASSERT_TRUE(until([&] { return peers.size() == 2; }));
+  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  ASSERT_TRUE(until([&] { return three.is_over; }));
+  EXPECT_FALSE(two.is_over) << "it is the one that was searched for";
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

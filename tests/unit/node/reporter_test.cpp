@@ -1,0 +1,118 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "test_cluster.hpp"
+
+/// What a node writes into its log when something is wrong, and how often.
+namespace duckduckgoose::node::testing {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::Each;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+/// The lines of a log that contain all these words.
+std::vector<std::string> lines_with(const std::string& log, const std::vector<std::string>& words) {
+  std::vector<std::string> lines;
+  std::istringstream all{log};
+  for (std::string line; std::getline(all, line);) {
+    const auto has = [&line](const std::string& word) { return line.contains(word); };
+    if (std::ranges::all_of(words, has)) lines.push_back(line);
+  }
+  return lines;
+}
+
+TEST(Reporter, warns_of_a_voter_that_is_missing) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  const std::string lost = cluster.status("c").address;
+  cluster.kill("c");
+  ASSERT_TRUE(cluster.until([&] {
+    return !lines_with(cluster.log("a"), {"event=voters", "1 of 3 voters unreachable: " + lost})
+                .empty();
+  }));
+}
+
+TEST(Reporter, warns_as_long_as_there_is_no_goose_after_growing_pauses) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  cluster.kill("b");
+  cluster.kill("c");
+  std::vector<std::string> warnings;
+  ASSERT_TRUE(cluster.until([&] {
+    warnings = lines_with(cluster.log("a"), {"event=no_goose", "no goose for "});
+    return warnings.size() == 3;
+  }));
+  EXPECT_THAT(warnings, Each(AllOf(HasSubstr("level=warn"), HasSubstr("2 of 3 voters unreachable"),
+                                   Not(HasSubstr("recover")))));
+  const auto seconds = [](const std::string& line) {
+    return std::stod(line.substr(line.find("no goose for ") + 13));
+  };
+  const double first_pause = seconds(warnings[1]) - seconds(warnings[0]);
+  const double second_pause = seconds(warnings[2]) - seconds(warnings[1]);
+  EXPECT_GT(second_pause, 1.5 * first_pause);
+}
+
+// If only one voter were silent for so long, the cluster would have dropped it. But it cannot drop
+// a majority, so the operator has to act.
+TEST(Reporter, names_recover_if_a_majority_is_silent_for_long) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"shrink_after_ms":1000})").status, 200U);
+  cluster.kill("b");
+  cluster.kill("c");
+  const std::string way_out = "`duckduckgoose recover`";
+  EXPECT_TRUE(cluster.until([&] { return cluster.status("a").cause.contains(way_out); }));
+  EXPECT_TRUE(cluster.until(
+      [&] { return !lines_with(cluster.log("a"), {"event=no_goose", way_out}).empty(); }));
+}
+
+TEST(Reporter, says_nothing_of_a_missing_goose_while_there_is_one) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  const std::size_t before = cluster.log("a").size();
+  cluster.run_for(2500ms);
+  EXPECT_EQ(cluster.log("a").substr(before).find("event=no_goose"), std::string::npos);
+}
+
+// The other nodes have seen more starts of this node than its old data have. So they refuse it, and
+// end each link at once.
+TEST(Reporter, explains_in_few_lines_that_the_data_are_old) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  cluster.stop("c");
+  cluster.disk().copy_directory("/c", "/backup");
+  for (int i = 0; i < 3; ++i) {
+    cluster.restart("c");
+    ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+    cluster.stop("c");
+  }
+  const std::size_t before = cluster.log("a").size();
+  cluster.start_as("old", cluster.settings("backup"));
+  ASSERT_TRUE(
+      cluster.until([&] { return cluster.log("old").contains("an old copy of the data"); }));
+  cluster.run_for(4s);
+  // For each of two other nodes two sentences at once, and then one after 1, 2 and 4 s.
+  EXPECT_LE(lines_with(cluster.log("old"), {"event=link"}).size(), 10U);
+  EXPECT_LE(lines_with(cluster.log("a").substr(before), {"event=link"}).size(), 5U);
+}
+
+TEST(Reporter, status_says_when_a_lost_voter_was_heard_last) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  const NodeId lost = cluster["a"].id();
+  cluster.kill("a");
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+  const auto members = cluster.status("b").members;
+  const auto a = std::ranges::find(members, lost, &wire::MemberStatus::id);
+  ASSERT_NE(a, members.end());
+  EXPECT_FALSE(a->connected);
+  EXPECT_TRUE(a->heard_ms) << "it was the goose a moment ago";
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,164 @@
+#include "supervise/supervisor/restart_policy.hpp"
+
+#include <gtest/gtest.h>
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Runs a check every 2 s until another machine should try. Returns the time of the last one.
+Duration moves_after(supervise::RestartPolicy& policy, Instant start) {
+  for (Duration at{0}; at < 10min; at += 2s) {
+    if (policy.check_ended(start + at, false)) return at;
+  }
+  return Duration::max();
+}
+
+TEST(RestartPolicy, give_a_command_twice_as_long_each_time_it_comes_back_without_a_success) {
+  supervise::RestartPolicy policy{true, 10s};
+  Instant now{};
+  for (const Duration expected : {10s, 20s, 40s, 80s, 90s, 90s}) {
+    policy.turn_begins();
+    policy.command_starts(now);
+    EXPECT_EQ(moves_after(policy, now), expected);
+    now += 10min;
+  }
+}
+
+TEST(RestartPolicy, count_all_checks_when_one_has_succeeded) {
+  supervise::RestartPolicy policy{true, 10s};
+  policy.turn_begins();
+  policy.command_starts(Instant{});
+  EXPECT_FALSE(policy.check_ended(Instant{1s}, false));
+  EXPECT_FALSE(policy.check_ended(Instant{2s}, true));
+  EXPECT_EQ(moves_after(policy, Instant{3s}), 4s);
+}
+
+TEST(RestartPolicy, forget_failed_checks_when_one_succeeds) {
+  supervise::RestartPolicy policy{true, 10s};
+  policy.turn_begins();
+  policy.command_starts(Instant{});
+  for (int i = 0; i < 100; ++i) {
+    EXPECT_FALSE(policy.check_ended(Instant{i * 2s}, i % 3 == 0)) << i;
+  }
+}
+
+TEST(RestartPolicy, count_failed_checks_anew_when_the_work_stays) {
+  supervise::RestartPolicy policy{true, 0s};
+  policy.turn_begins();
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_EQ(moves_after(policy, Instant{}), 4s);
+    EXPECT_FALSE(policy.check_ended(Instant{}, false)) << "the answer is not there yet";
+    policy.stayed();
+  }
+}
+
+// A machine that could not hand over at first must not keep the work from those that come later.
+TEST(RestartPolicy, move_sick_work_as_soon_as_another_machine_can_take_it) {
+  supervise::RestartPolicy policy{true, 10s};
+  policy.turn_begins();
+  policy.command_starts(Instant{});
+  EXPECT_EQ(moves_after(policy, Instant{}), 10s);
+  policy.stayed();
+  EXPECT_EQ(moves_after(policy, Instant{12s}), 4s);
+}
+
+TEST(RestartPolicy, let_the_time_go_on_when_a_command_ends_before_its_first_success) {
+  supervise::RestartPolicy policy{true, 10s};
+  policy.turn_begins();
+  policy.command_starts(Instant{});
+  EXPECT_FALSE(policy.command_ended(Instant{6s}, 0));
+  policy.command_starts(Instant{7s});
+  EXPECT_EQ(moves_after(policy, Instant{7s}), 4s);
+}
+
+TEST(RestartPolicy, give_a_command_time_again_when_it_ends_after_a_success) {
+  supervise::RestartPolicy policy{true, 10s};
+  policy.turn_begins();
+  policy.command_starts(Instant{});
+  EXPECT_FALSE(policy.check_ended(Instant{2s}, true));
+  EXPECT_FALSE(policy.command_ended(Instant{100s}, 1));
+  policy.command_starts(Instant{101s});
+  EXPECT_EQ(moves_after(policy, Instant{101s}), 10s);
+}
+
+TEST(RestartPolicy, remember_how_long_a_start_took) {
+  supervise::RestartPolicy policy{true, 10s};
+  for (const auto& [took, next] : {std::pair{20s, 40s}, {80s, 90s}, {1s, 10s}}) {
+    policy.turn_begins();
+    policy.command_starts(Instant{});
+    EXPECT_FALSE(policy.check_ended(Instant{took}, true));
+    EXPECT_EQ(policy.start_time(), next);
+  }
+}
+
+TEST(RestartPolicy, begin_with_the_time_that_was_given) {
+  for (const auto& [given, then] : {std::pair{60s, 90s}, {200s, 200s}, {1s, 2s}, {0s, 0s}}) {
+    supervise::RestartPolicy policy{true, given};
+    policy.turn_begins();
+    EXPECT_EQ(policy.start_time(), given);
+    policy.command_starts(Instant{});
+    policy.turn_begins();
+    EXPECT_EQ(policy.start_time(), then);
+  }
+}
+
+TEST(RestartPolicy, give_an_on_goose_hook_more_time_until_it_succeeds) {
+  supervise::RestartPolicy policy{false, 10s};
+  policy.turn_begins();
+  policy.hook_starts(Instant{});
+  policy.stayed();
+  policy.hook_starts(Instant{10s});
+  EXPECT_EQ(policy.start_time(), 20s);
+  policy.hook_succeeded(Instant{12s});
+  policy.turn_begins();
+  EXPECT_EQ(policy.start_time(), 10s);
+}
+
+TEST(RestartPolicy, count_the_time_of_a_command_from_its_last_start) {
+  supervise::RestartPolicy policy{false, 10s};
+  policy.turn_begins();
+  policy.command_starts(Instant{});
+  EXPECT_FALSE(policy.command_ended(Instant{12s}, 1));
+  for (int i = 1; i <= 3; ++i) {
+    policy.command_starts(Instant{i * 20s});
+    EXPECT_EQ(policy.command_ended(Instant{i * 20s + 1s}, 1), i == 3);
+  }
+}
+
+/// Each command runs for this long, and ends with the exit code. Returns whether another machine
+/// should try.
+bool fails(supervise::RestartPolicy& policy, int exit_code = 1, Duration ran = 10ms) {
+  policy.command_starts(Instant{});
+  return policy.command_ended(Instant{ran}, exit_code);
+}
+
+TEST(RestartPolicy, wait_longer_and_longer_if_no_other_node_can_try) {
+  supervise::RestartPolicy policy{false, 0s};
+  int failures = 0;
+  for (const Duration pause : {1s, 2s, 4s, 8s, 16s, 30s, 30s}) {
+    const bool must_move = fails(policy, ++failures == 3 ? 137 : 1);
+    EXPECT_EQ(must_move, failures % 3 == 0);
+    EXPECT_EQ(policy.backoff(), pause);
+    if (must_move) policy.stayed();
+  }
+  policy.moved();
+  EXPECT_FALSE(fails(policy));
+  EXPECT_EQ(policy.backoff(), 1s);
+}
+
+TEST(RestartPolicy, forget_failures_when_the_command_ran_for_a_while_or_ended_well) {
+  for (const auto& [exit_code, ran] : {std::pair<int, Duration>{1, 10s}, {0, 10ms}}) {
+    supervise::RestartPolicy policy{false, 0s};
+    EXPECT_FALSE(fails(policy));
+    EXPECT_FALSE(fails(policy));
+    EXPECT_FALSE(fails(policy, exit_code, ran));
+    EXPECT_EQ(policy.backoff(), 1s);
+    EXPECT_FALSE(fails(policy));
+    EXPECT_EQ(policy.backoff(), 1s);
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

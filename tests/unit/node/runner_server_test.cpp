@@ -1,0 +1,118 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "net/local.hpp"
+#include "node/names/runner_server.hpp"
+#include "test_cluster.hpp"
+#include "wire/runner_protocol.hpp"
+
+/// What a node does with the lines of runners that say nothing, too much, or something wrong.
+namespace duckduckgoose::node::testing {
+namespace {
+
+using ::testing::HasSubstr;
+
+/// Another process of the machine, which says what the test wants.
+struct Caller {
+  explicit Caller(TestCluster& cluster) : port{cluster["a"].port()} {
+    line = net::LocalConnection::connect(
+        cluster.loop(), net::local_paths(port, "/a").front(),
+        {.on_line = [this](std::string_view text) { heard += std::string{text} + "\n"; },
+         .on_end = [this] { has_ended = true; }});
+  }
+  /// A runner for this name.
+  void greet(const std::string& name, names::RunnerProtocolRange versions = {}) const {
+    line->send(wire::encode_line(names::RunnerHello{.versions = versions, .name = name}));
+  }
+
+  std::uint16_t port;
+  std::unique_ptr<net::LocalConnection> line;
+  std::string heard;
+  bool has_ended = false;
+};
+
+class RunnerServer : public ::testing::Test {
+ protected:
+  void SetUp() override { cluster.found({"a"}, 1); }
+
+  TestCluster cluster;
+};
+
+TEST_F(RunnerServer, end_if_no_hello_comes_in_time) {
+  Caller silent{cluster};
+  Caller runner{cluster};
+  runner.greet("mail");
+  cluster.run_for(node::RunnerServer::hello_time - 100ms);
+  EXPECT_FALSE(silent.has_ended);
+  cluster.run_for(200ms);
+  EXPECT_TRUE(silent.has_ended);
+  EXPECT_FALSE(runner.has_ended);
+  EXPECT_THAT(runner.heard, HasSubstr(R"("cluster":"default","id":")" + cluster.id("a")));
+}
+
+TEST_F(RunnerServer, end_if_they_say_something_wrong) {
+  const std::string ask = wire::encode_line(names::RunnerRequest{.number = 1});
+  for (const std::string& wrong : {std::string{"quack\n"}, ask}) {
+    Caller caller{cluster};
+    caller.line->send(wrong);
+    EXPECT_TRUE(cluster.until([&] { return caller.has_ended; })) << wrong;
+    EXPECT_THAT(caller.heard, HasSubstr(R"("refused":)")) << wrong;
+  }
+  Caller twice{cluster};
+  twice.greet("mail");
+  twice.greet("web");
+  EXPECT_TRUE(cluster.until([&] { return twice.has_ended; }));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("a runner said something wrong"));
+}
+
+TEST_F(RunnerServer, end_after_the_hello_if_there_is_no_common_version) {
+  Caller newer{cluster};
+  newer.greet("mail", {.min = 2, .max = 3});
+  ASSERT_TRUE(cluster.until([&] { return newer.has_ended; }));
+  EXPECT_THAT(newer.heard, HasSubstr(R"("protocol":[1,1])"));
+}
+
+// Nobody can keep the runners away by connecting again and again.
+TEST_F(RunnerServer, of_strangers_are_few) {
+  std::deque<Caller> strangers;
+  for (std::size_t i = 0; i <= node::RunnerServer::strangers_max; ++i)
+    strangers.emplace_back(cluster);
+  cluster.run_for(10ms);
+  EXPECT_TRUE(strangers.front().has_ended);
+  EXPECT_FALSE(strangers.back().has_ended);
+}
+
+TEST_F(RunnerServer, are_for_a_limited_number_of_names) {
+  std::deque<Caller> runners;
+  for (std::size_t i = 0; i <= names::names_max; ++i) {
+    runners.emplace_back(cluster).greet("name" + std::to_string(i));
+    cluster.run_for(1ms);
+  }
+  EXPECT_THAT(runners.back().heard, HasSubstr("this node has 256 names already"));
+  EXPECT_TRUE(runners.back().has_ended);
+  EXPECT_FALSE(runners.front().has_ended);
+}
+
+// A service that fails and restarts each second must not use up the places.
+TEST_F(RunnerServer, are_for_a_limited_number_of_runners_at_the_same_time) {
+  std::deque<Caller> runners;
+  const auto is_refused = [&] {
+    runners.emplace_back(cluster).greet("mail");
+    cluster.run_for(1ms);
+    return runners.back().heard.contains("this node has too many runners already");
+  };
+  for (std::size_t i = 0; i < node::RunnerServer::runners_max; ++i) ASSERT_FALSE(is_refused()) << i;
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(is_refused());
+  runners.pop_front();
+  cluster.run_for(1ms);
+  EXPECT_FALSE(is_refused());
+  EXPECT_TRUE(is_refused());
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,208 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "test_cluster.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node::testing {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+TEST(Start, with_a_port_in_use_touches_no_data) {
+  TestCluster cluster;
+  cluster.start("a");
+  Settings settings = cluster.settings("b");
+  settings.port = cluster["a"].port();
+  const ProcessExit failure = cluster.why_not(settings);
+  EXPECT_EQ(failure.exit_code, exit_code::in_use);
+  EXPECT_THAT(failure.message,
+              AllOf(HasSubstr(cluster["a"].address()), HasSubstr("another process")));
+  EXPECT_FALSE(cluster.disk().has("/b"));
+}
+
+TEST(Start, of_a_second_process_in_one_data_directory_is_refused) {
+  TestCluster cluster;
+  cluster.start("a");
+  const ProcessExit failure = cluster.why_not(cluster.settings("a"));
+  EXPECT_EQ(failure.exit_code, exit_code::in_use);
+  EXPECT_THAT(failure.message, HasSubstr("/a"));
+}
+
+TEST(Start, beyond_loopback_needs_a_secret_or_insecure) {
+  TestCluster cluster;
+  Settings settings = cluster.settings("a");
+  settings.listen = "0.0.0.0";
+  const ProcessExit failure = cluster.why_not(settings);
+  EXPECT_EQ(failure.exit_code, exit_code::configuration);
+  EXPECT_THAT(failure.message, AllOf(HasSubstr("--listen 0.0.0.0"),
+                                     HasSubstr("duckduckgoose secret "), HasSubstr("--insecure")));
+
+  settings.insecure = true;
+  const ProcessExit how = cluster.why_not(settings);
+  EXPECT_EQ(how.exit_code, exit_code::configuration)
+      << "beyond loopback a node founds only after init";
+  EXPECT_THAT(how.message, HasSubstr("duckduckgoose init"));
+}
+
+TEST(Start, init_founds_a_cluster_once) {
+  TestCluster cluster;
+  Settings settings = cluster.settings("a");
+  settings.listen = "0.0.0.0";
+  settings.insecure = true;
+  settings.cluster = "prod";
+  const auto nowhere = init(settings);
+  ASSERT_FALSE(nowhere);
+  EXPECT_EQ(nowhere.error().exit_code, exit_code::configuration);
+  EXPECT_THAT(nowhere.error().message, HasSubstr("--advertise duck1.example.org:"));
+  settings.advertise = "127.0.0.1:4001";
+  const auto said = init(settings);
+  ASSERT_TRUE(said) << said.error().message;
+  EXPECT_THAT(*said, AllOf(HasSubstr("cluster prod"), HasSubstr("127.0.0.1:4001")));
+  const auto again = init(settings);
+  ASSERT_FALSE(again);
+  EXPECT_EQ(again.error().exit_code, exit_code::configuration);
+  cluster.start_as("a", settings);
+  EXPECT_TRUE(cluster.until([&] { return cluster.goose() == "a"; }));
+  EXPECT_EQ(cluster.status("a").cluster, "prod");
+  EXPECT_TRUE(cluster.status("a").insecure);
+}
+
+// No other node has told this one yet at which of its addresses it can be reached.
+TEST(Start, on_all_addresses_is_shown_as_localhost) {
+  TestCluster cluster;
+  Settings settings = cluster.settings("a");
+  const std::string port = ":" + std::to_string(settings.port);
+  settings.listen = "0.0.0.0";
+  settings.insecure = true;
+  settings.advertise = "0.0.0.0" + port;
+  ASSERT_TRUE(init(settings));
+  cluster.start_as("a", settings);
+  ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a"; }));
+  const wire::Status status = cluster.status("a");
+  EXPECT_EQ(status.address, "localhost" + port);
+  EXPECT_EQ(status.goose->address, status.address);
+  EXPECT_EQ(status.cause, status.address + " founded the cluster");
+}
+
+TEST(Start, under_another_cluster_name_is_refused) {
+  TestCluster cluster;
+  cluster.found({"a"}, 1);
+  cluster.kill("a");
+  Settings settings = cluster.settings("a");
+  settings.cluster = "prod";
+  const ProcessExit failure = cluster.why_not(settings);
+  EXPECT_EQ(failure.exit_code, exit_code::configuration);
+  EXPECT_THAT(failure.message, AllOf(HasSubstr("prod"), HasSubstr("default")));
+}
+
+TEST(Start, from_a_damaged_record_is_refused) {
+  TestCluster cluster;
+  cluster.found({"a"}, 1);
+  cluster.kill("a");
+  cluster.disk().text_at("/a/record")[40] = '#';
+  const ProcessExit failure = cluster.why_not(cluster.settings("a"));
+  EXPECT_EQ(failure.exit_code, exit_code::configuration) << "no restart can mend it";
+  EXPECT_THAT(failure.message, HasSubstr("/a"));
+}
+
+TEST(Start, logs_the_data_directory_the_settings_and_the_cluster) {
+  TestCluster cluster;
+  Settings settings = cluster.settings("a");
+  settings.sources = {{"port", "0", "--port"}, {"cluster", "default", "default"}};
+  cluster.start_as("a", settings);
+  EXPECT_THAT(cluster.log("a"), HasSubstr("its data are in /a"));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("port = 0 (--port)"));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("founds cluster default"));
+  ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a"; }));
+  cluster.start("b", {"a"});
+  cluster.start("c", {"a"});
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("c").voters == 3U; }));
+  for (const char* name : {"a", "b", "c"}) cluster.kill(name);
+  cluster.restart("c");
+  EXPECT_THAT(cluster.log("c"),
+              HasSubstr("resumes cluster default: a goose needs 1 more of localhost:"));
+  EXPECT_THAT(cluster.log("c"), Not(HasSubstr("reset"))) << "an operator might type it in a hurry";
+}
+
+// "a" has waited for a cluster that was lost meanwhile, and then founds another one. Resources know
+// the tokens of the lost cluster.
+TEST(Start, founds_a_cluster_with_tokens_of_the_present_time) {
+  TestCluster cluster;
+  cluster.start("a", {"localhost:1"});
+  cluster.kill("a");
+  cluster.run_for(24h);
+  const std::uint64_t now = net::Loop::unix_ms();
+  Settings settings = cluster.settings("a");
+  settings.join.clear();
+  cluster.start_as("a", settings);
+  ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a"; }));
+  EXPECT_GE(cluster.status("a").token->value, now);
+}
+
+TEST(Joiner, waits_for_ever_and_names_the_silent_targets) {
+  TestCluster cluster;
+  cluster.start("b", {"localhost:1"});
+  ASSERT_TRUE(
+      cluster.until([&] { return cluster.status("b").cause.contains("localhost:1 (refused)"); }));
+  EXPECT_EQ(cluster.status("b").cause_code, "waiting_to_found");
+  EXPECT_EQ(cluster.status("b").role, wire::ShownRole::waiting);
+  cluster.run_for(500ms);
+  EXPECT_FALSE(cluster.ended("b"));
+}
+
+// A node with --join founds no cluster of its own. It also joins a cluster that has lost its
+// majority.
+TEST(Joiner, works_in_a_cluster_without_a_majority) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  cluster.kill("b");
+  cluster.kill("c");
+  ASSERT_TRUE(cluster.until([&] { return cluster.goose().empty(); }));
+  cluster.start("d", {"a"});
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("d").cluster_id.has_value(); }));
+  EXPECT_EQ(cluster.status("d").cluster_id, cluster.status("a").cluster_id);
+  EXPECT_THAT(cluster.log("d"), HasSubstr("knows no goose now"));
+}
+
+TEST(Joiner, ends_if_the_cluster_has_another_name) {
+  TestCluster cluster;
+  cluster.found({"a"}, 1);
+  Settings settings = cluster.settings("b", {"a"});
+  settings.cluster = "prod";
+  cluster.start_as("b", settings);
+  ASSERT_TRUE(cluster.until([&] { return cluster.ended("b").has_value(); }));
+  EXPECT_EQ(cluster.ended("b")->exit_code, exit_code::configuration);
+  EXPECT_THAT(cluster.ended("b")->message, AllOf(HasSubstr("cluster default"), HasSubstr("prod")));
+}
+
+// All nodes may have the same --join, and then one of its addresses is that of the node itself.
+TEST(Joiner, ignores_its_own_address_among_the_targets) {
+  TestCluster cluster;
+  cluster.found({"a"}, 1);
+  Settings settings = cluster.settings("b", {"a"});
+  settings.join.push_back("localhost:" + std::to_string(settings.port));
+  cluster.start_as("b", settings);
+  EXPECT_TRUE(cluster.until([&] { return cluster.agree(); }));
+}
+
+TEST(Witness, votes_and_never_leads) {
+  TestCluster cluster;
+  cluster.start("a");
+  cluster.start("b", {"a"});
+  Settings settings = cluster.settings("w", {"a"});
+  settings.witness = true;
+  cluster.start_as("w", settings);
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("w").role == wire::ShownRole::witness; }));
+  cluster.kill("a");
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+  EXPECT_EQ(cluster.goose(), "b");
+  cluster.kill("b");
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("w").cause_code == "no_majority"; }));
+  EXPECT_EQ(cluster.status("w").role, wire::ShownRole::witness);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,221 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdio>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/sim_cluster.hpp"
+
+/// The command, the hooks and the checks of the goose on pretended machines: when they start, for
+/// how long, and when another machine tries.
+namespace duckduckgoose::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+using fake::Behaviour;
+using fake::Program;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class WorkOfGoose : public ::testing::Test {
+ protected:
+  WorkOfGoose() {
+    cluster.on_line = [this](std::size_t, std::string_view line) { log += line; };
+    cluster.on_program = [this](const Program& it) { take(it); };
+    cluster.world.programs.behaviour = [this](const Program& it) {
+      const auto found = behaviour.find(it.what.words.back());
+      return found == behaviour.end() ? Behaviour{.runs_for = 1ms} : found->second(it);
+    };
+  }
+  ~WorkOfGoose() override {
+    if (HasFailure()) std::fprintf(stderr, "%s", log.c_str());
+  }
+
+  /// Starts this many nodes with the job. All of them vote when this returns.
+  void start(std::size_t count, const os::Job& job, Duration stop_timeout = 8s) {
+    const std::size_t voters = cluster.ducks().size() + count;
+    while (cluster.ducks().size() < voters) {
+      Settings settings;
+      settings.listen = "0.0.0.0";
+      settings.insecure = true;
+      settings.join = {"n1:4001"};
+      const std::size_t place = cluster.ducks().size();
+      if (place == 0) settings.expect = 1;
+      settings.keeper = 0;
+      settings.job = supervise::JobSettings{.job = job, .stop_timeout = stop_timeout};
+      cluster.add(std::move(settings));
+      ASSERT_TRUE(cluster.start(place)) << cluster[place].ended->message;
+    }
+    const std::uint64_t odd = voters - (voters + 1) % 2;
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return cluster.goose() && cluster.status(*cluster.goose()).voters == odd; }, 100s));
+  }
+
+  static os::Job job(const std::vector<std::string>& command, const std::string& on_goose,
+                     const std::string& on_duck, const std::string& health) {
+    return {.command = command,
+            .on_goose = on_goose,
+            .on_duck = on_duck,
+            .health = health,
+            .containment = *os::Containment::choose({}, "")};
+  }
+
+  void take(const Program& it) {
+    const std::string& name = it.what.words.back();
+    if (it.exit_code) {
+      runs.erase({it.machine, name});
+    } else {
+      runs[{it.machine, name}] = cluster.world.now();
+      ++starts[name];
+    }
+  }
+  /// How long the program has been running on this machine. 0 if it does not run.
+  Duration age(std::size_t machine, const std::string& name) {
+    const auto found = runs.find({machine, name});
+    return found == runs.end() ? Duration{0} : cluster.world.now() - found->second;
+  }
+  static Behaviour ends(bool ok, Duration after = 1ms) {
+    return {.runs_for = after, .exit_code = ok ? 0 : 1};
+  }
+  static Behaviour stays() { return {}; }
+
+  std::map<std::string, std::function<Behaviour(const Program&)>> behaviour{
+      {"command", [](const Program&) { return stays(); }}};
+  std::map<std::pair<std::size_t, std::string>, Instant> runs;
+  std::map<std::string, int> starts;
+  std::string log;
+  sim::SimCluster cluster{1};
+};
+
+/// The command is ready, and its check succeeds, only after this time.
+struct SlowCommand : WorkOfGoose, ::testing::WithParamInterface<Duration> {};
+
+TEST_P(SlowCommand, starts_in_the_end) {
+  behaviour["check"] = [this](const Program& it) {
+    return ends(age(it.machine, "command") >= GetParam());
+  };
+  start(3, job({"command"}, "", "", "check"));
+  const auto works = [this] {
+    return cluster.goose() && age(*cluster.goose(), "command") > GetParam() + 2s;
+  };
+  EXPECT_TRUE(cluster.run_until(works, 10min));
+  const int before = starts["command"];
+  EXPECT_TRUE(before == 1 || GetParam() >= 10s) << before;
+  cluster.run_for(1min);
+  EXPECT_EQ(starts["command"], before) << "it works, and stays where it is";
+}
+INSTANTIATE_TEST_SUITE_P(All, SlowCommand, ::testing::Values(6s, 25s));
+
+TEST_F(WorkOfGoose, moves_from_a_broken_machine_after_ten_seconds) {
+  behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
+  start(3, job({"command"}, "", "", "check"));
+  ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s)) << "it has 10 s";
+  EXPECT_THAT(log, HasSubstr("exit code 1, 1 of 3 times; it may fail for 10 s after the start "
+                             "(--start-timeout)"));
+  EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 2s));
+}
+
+TEST_F(WorkOfGoose, moves_soon_when_checks_fail_that_have_succeeded) {
+  bool is_ok = true;
+  behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
+  start(3, job({"command"}, "", "", "check"));
+  cluster.run_for(3s);
+  is_ok = false;
+  EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 7s));
+  EXPECT_FALSE(cluster.status(0).healthy);
+  cluster.run_for(50s);
+  EXPECT_FALSE(cluster.status(0).healthy) << "it stays a duck for 1 min";
+  cluster.run_for(11s);
+  EXPECT_TRUE(cluster.status(0).healthy) << "it may be the goose again, and runs no checks";
+}
+
+TEST_F(WorkOfGoose, stays_if_checks_succeed_in_between) {
+  behaviour["check"] = [this](const Program&) { return ends(starts["check"] % 3 == 0); };
+  start(3, job({"command"}, "", "", "check"));
+  cluster.run_for(1min);
+  EXPECT_EQ(cluster.goose(), 0U);
+}
+
+/// Such a check is about a cable or an address. Nothing has to start before it can succeed.
+TEST_F(WorkOfGoose, moves_soon_if_there_are_only_checks) {
+  bool is_ok = true;
+  behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
+  start(3, job({}, "", "", "check"));
+  const int before = starts["check"];
+  is_ok = false;
+  EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 7s));
+  EXPECT_GT(starts["check"], before);
+}
+
+TEST_F(WorkOfGoose, moves_when_others_come_after_it_was_alone_with_failing_checks) {
+  behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
+  start(1, job({"command"}, "", "", "check"));
+  ASSERT_TRUE(cluster.run_until(
+      [this] { return log.contains("no other node can be the goose, so this one tries again"); },
+      20s));
+  start(2, job({"command"}, "", "", "check"));
+  EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 20s));
+}
+
+TEST_F(WorkOfGoose, moves_when_a_command_that_once_ran_for_long_fails_again_and_again) {
+  behaviour["command"] = [this](const Program& it) {
+    return it.machine == 0 ? ends(false, starts["command"] == 0 ? 12s : 1s) : stays();
+  };
+  start(3, job({"command"}, "", "", ""));
+  EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 40s));
+}
+
+TEST_F(WorkOfGoose, waits_for_a_slow_on_goose_hook_in_the_end) {
+  behaviour["up"] = [](const Program&) { return ends(true, 30s); };
+  start(3, job({}, "up", "", ""));
+  const auto has_succeeded = [this] { return log.contains("the on-goose hook has succeeded"); };
+  EXPECT_TRUE(cluster.run_until(has_succeeded, 10min));
+  EXPECT_THAT(log,
+              HasSubstr("takes longer than 10 s and is killed: --start-timeout gives it more"));
+}
+
+/// `systemctl stop` is such a hook: the service still stops when the hook is killed.
+const std::string killed_hook =
+    "killed after 8 s, so what it started to stop may still run; give it more time: "
+    "DUCK_STOP_TIMEOUT";
+
+TEST_F(WorkOfGoose, says_what_may_still_run_if_an_on_duck_hook_was_killed) {
+  bool is_over = false;
+  behaviour["check"] = [&](const Program& it) { return ends(!is_over || it.machine != 0); };
+  behaviour["down"] = [&](const Program&) { return ends(true, is_over ? 20s : 1ms); };
+  start(3, job({}, "up", "down", "check"));
+  is_over = true;
+  const auto shows_it = [this] { return cluster.status(0).cause.contains(killed_hook); };
+  EXPECT_TRUE(cluster.run_until(shows_it, 30s)) << cluster.status(0).cause;
+  EXPECT_THAT(log, HasSubstr(killed_hook));
+}
+
+TEST_F(WorkOfGoose, says_so_also_if_the_node_is_dead) {
+  behaviour["down"] = [this](const Program&) { return ends(true, starts["up"] > 0 ? 20s : 1ms); };
+  start(3, job({}, "up", "down", ""));
+  cluster.kill(0);
+  const auto says_it = [this] { return log.contains(killed_hook + "): check this host"); };
+  EXPECT_TRUE(cluster.run_until(says_it, 30s));
+}
+
+TEST_F(WorkOfGoose, begins_elsewhere_only_when_a_slow_on_duck_hook_has_ended) {
+  bool is_slow = false;
+  behaviour["down"] = [&](const Program&) { return ends(true, is_slow ? 82s : 1ms); };
+  start(3, job({}, "up", "down", ""), 100s);
+  is_slow = true;
+  const int before = starts["up"];
+  cluster.stop(0);
+  EXPECT_TRUE(cluster.run_until([this] { return runs.contains({0, "down"}); }, 2s));
+  while (runs.contains({0, "down"})) {
+    cluster.run_for(100ms);
+    ASSERT_TRUE(starts["up"] == before || !runs.contains({0, "down"})) << "two are at work";
+  }
+  EXPECT_TRUE(cluster.run_until([&] { return starts["up"] > before; }, 5s));
+  EXPECT_THAT(log, Not(HasSubstr("hook failed")));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing

@@ -1,0 +1,111 @@
+#include "os/process/change_hook.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <thread>
+
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A hook that writes to a file of the test.
+class Changes : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_NE(mkdtemp(folder.data()), nullptr); }
+  void TearDown() override { std::filesystem::remove_all(folder); }
+
+  /// In the command `$F` is the folder.
+  void start(const std::string& command, Duration limit = 30s) {
+    const std::string said = folder + "/said";
+    const auto say = [said](const std::string& message) {
+      std::ofstream{said, std::ios::app} << message << "\n";
+    };
+    auto started = start_change_hook({.command = "F=" + folder + "; " + command,
+                                      .run_id = "change-hook-test",
+                                      .say = say,
+                                      .limit = limit});
+    ASSERT_TRUE(started) << started.error();
+    line = *std::move(started);
+  }
+
+  void tell(const std::string& change) const {
+    EXPECT_TRUE(tell_change(line.get(), {"CHANGE=" + change, "EMPTY="}));
+  }
+
+  [[nodiscard]] std::string text_of(const std::string& name) const {
+    std::ostringstream text;
+    text << std::ifstream{folder + "/" + name}.rdbuf();
+    return text.str();
+  }
+
+  void until(const std::string& name, const std::string& text) const {
+    for (int i = 0; i < 60'000 && text_of(name) != text; ++i) std::this_thread::sleep_for(1ms);
+    EXPECT_EQ(text_of(name), text);
+  }
+
+  /// A part of a command that starts a process in the background.
+  const std::string daemon = "setsid sleep 1000 & echo $! >$F/new; mv $F/new $F/daemon; ";
+  [[nodiscard]] pid_t daemon_id() const {
+    while (text_of("daemon").empty()) std::this_thread::sleep_for(1ms);
+    return std::stoi(text_of("daemon"));
+  }
+
+  std::string folder = testing::TempDir() + "ddg-change-XXXXXX";
+  Descriptor line;
+};
+
+TEST_F(Changes, run_the_hook_one_by_one_and_skip_outdated_ones) {
+  start("echo $CHANGE$EMPTY >>$F/told; while [ ! -e $F/go ]; do sleep 0.01; done");
+  tell("1");
+  until("told", "1\n");
+  for (const char* change : {"2", "3", "4"}) tell(change);
+  std::ofstream{folder + "/go"} << "";
+  until("told", "1\n4\n");
+  tell("5");
+  until("told", "1\n4\n5\n");
+  EXPECT_EQ(text_of("said"), "");
+}
+
+TEST_F(Changes, go_on_after_a_hook_that_fails) {
+  start("[ $CHANGE = 1 ] && exit 3; echo $CHANGE >$F/told");
+  tell("1");
+  until("said", "the on-change hook failed: exit code 3\n");
+  tell("2");
+  until("told", "2\n");
+}
+
+TEST_F(Changes, kill_a_hook_that_hangs) {
+  start("sleep 1000", 200ms);
+  tell("1");
+  until("said", "the on-change hook took too long and was killed\n");
+}
+
+TEST_F(Changes, end_the_hook_when_the_line_is_closed) {
+  start(daemon + "sleep 1000");
+  tell("1");
+  const pid_t left = daemon_id();
+  EXPECT_TRUE(find_process(left));
+  line.close();
+  for (int i = 0; i < 60'000 && find_process(left); ++i) std::this_thread::sleep_for(1ms);
+  EXPECT_FALSE(find_process(left));
+}
+
+TEST_F(Changes, kill_what_a_hook_leaves_behind_before_the_next_one_runs) {
+  start("[ $CHANGE = 2 ] && { echo 2 >$F/told; exit; }; " + daemon);
+  tell("1");
+  const pid_t left = daemon_id();
+  tell("2");
+  until("told", "2\n");
+  EXPECT_FALSE(find_process(left));
+  EXPECT_EQ(text_of("said"), "");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

@@ -1,0 +1,325 @@
+#include "os/process/containment.hpp"
+
+#include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <tuple>
+#include <vector>
+
+namespace duckduckgoose::os {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration timeout = 10s;
+
+/// A shell that starts a daemon and then writes a byte to the descriptor `tell`.
+Program with_daemon(int tell, const std::string& then) {
+  const std::string text = "sh -c 'setsid sleep 1000 &'; printf x >&" + std::to_string(tell) +
+                           "; exec " + std::to_string(tell) + ">&-; " + then;
+  return {.words = {"sh", "-c", text}, .environment = environment_with({})};
+}
+
+/// A pipe on which the test waits until a program is ready.
+class Ready {
+ public:
+  Ready() { EXPECT_EQ(pipe(ends_), 0); }
+  ~Ready() {
+    close(ends_[0]);
+    close(ends_[1]);
+  }
+  [[nodiscard]] int tell() const { return ends_[1]; }
+  char wait() const {
+    char byte = 0;
+    EXPECT_EQ(read(ends_[0], &byte, 1), 1);
+    return byte;
+  }
+
+ private:
+  int ends_[2] = {-1, -1};
+};
+
+int exit_code_of_child(pid_t process) {
+  int status = 0;
+  EXPECT_GT(waitpid(process, &status, 0), 0);
+  return exit_code_of(status);
+}
+
+bool has_ended(pid_t child) { return find_process(child)->has_ended; }
+
+std::string run_id() { return "containment-test-" + std::to_string(getpid()); }
+
+class Contained : public testing::TestWithParam<Level> {
+ protected:
+  void SetUp() override {
+    adopt_orphans();
+    auto chosen = Containment::choose(GetParam(), run_id());
+    if (!chosen) GTEST_SKIP() << chosen.error();
+    containment_ = *std::move(chosen);
+  }
+  void TearDown() override {
+    if (!containment_) return;
+    EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
+    containment_->end();
+    while (waitpid(-1, nullptr, 0) > 0) {
+    }
+  }
+
+  std::optional<Containment> containment_;
+};
+
+TEST_P(Contained, gives_the_exit_code_of_its_program) {
+  for (const auto& [text, code] :
+       {std::pair{"exit 0", 0}, {"exit 7", 7}, {"kill -TERM $$", exit_code::signalled + SIGTERM}}) {
+    const auto program = containment_->start({{"sh", "-c", text}, environment_with({})});
+    ASSERT_TRUE(program) << program.error();
+    EXPECT_EQ(exit_code_of_child(*program), code) << text;
+  }
+}
+
+// The process that kills in place of a stopped one cannot know which program that one was about to
+// start.
+TEST_P(Contained, starts_no_program_for_a_forbidden_process) {
+  const Program program{{"sh", "-c", "exit 7"}, environment_with({})};
+  containment_->forbid(getpid());
+  EXPECT_EQ(exit_code_of_child(containment_->start(program).value()), exit_code::not_executable);
+  containment_->permit_all();
+  EXPECT_EQ(exit_code_of_child(containment_->start(program).value()), 7);
+}
+
+TEST_P(Contained, gives_the_exit_code_of_a_shell_for_a_missing_program) {
+  const auto program = containment_->start({{"no-such-program"}, environment_with({})});
+  ASSERT_TRUE(program);
+  EXPECT_EQ(exit_code_of_child(*program), exit_code::not_found);
+}
+
+TEST_P(Contained, is_dead_with_its_daemons_when_it_is_killed) {
+  const Ready ready;
+  ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
+  ready.wait();
+  EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
+  EXPECT_TRUE(children_of(getpid()).empty());
+}
+
+TEST_P(Contained, is_dead_with_its_daemons_if_it_ended_before_them) {
+  const Ready ready;
+  const auto program = containment_->start(with_daemon(ready.tell(), "exit 0"));
+  ASSERT_TRUE(program);
+  ready.wait();
+  exit_code_of_child(*program);
+  EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
+  EXPECT_TRUE(children_of(getpid()).empty());
+}
+
+TEST_P(Contained, spares_the_process_in_except) {
+  const pid_t spared = fork();
+  if (spared == 0) {
+    pause();
+    _exit(0);
+  }
+  EXPECT_TRUE(containment_->kill_all(getpid(), spared, timeout));
+  EXPECT_EQ(kill(spared, 0), 0);
+  EXPECT_EQ(waitpid(spared, nullptr, WNOHANG), 0) << "it lives";
+  kill(spared, SIGKILL);
+  waitpid(spared, nullptr, 0);
+}
+
+// An entry point may start something in the background before it becomes the keeper.
+TEST_P(Contained, spares_earlier_children_of_its_chooser) {
+  const pid_t before = fork();
+  if (before == 0) {
+    pause();
+    _exit(0);
+  }
+  containment_ = Containment::choose(GetParam(), run_id()).value();
+  const Ready ready;
+  ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
+  ready.wait();
+  EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
+  EXPECT_EQ(waitpid(before, nullptr, WNOHANG), 0) << "it lives";
+  EXPECT_EQ(children_of(getpid()), std::vector{before});
+  kill(before, SIGKILL);
+  waitpid(before, nullptr, 0);
+}
+
+TEST_P(Contained, has_nothing_to_kill_if_its_control_group_was_removed) {
+  containment_->end();
+  EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
+}
+
+TEST_P(Contained, can_be_killed_by_a_process_that_did_not_start_it) {
+  if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
+  const Ready ready;
+  ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
+  ready.wait();
+  EXPECT_TRUE(containment_->kill_all(0, getpid(), timeout));
+  EXPECT_TRUE(std::ranges::all_of(children_of(getpid()), has_ended));
+}
+
+// nginx and others write their title for ps(1) over their environment.
+TEST_P(Contained, is_found_without_its_environment) {
+  if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
+  const auto program = containment_->start(
+      {.words = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
+  ASSERT_TRUE(program);
+  while (contents_of("/proc/" + std::to_string(*program) + "/comm") != "sleep\n") usleep(1000);
+  EXPECT_TRUE(containment_->kill_all(0, getpid(), timeout));
+  EXPECT_TRUE(find_process(*program)->has_ended);
+}
+
+// The kernel kills them when the keeper dies. That may take a while, and the node must see it.
+TEST(Containment, sees_processes_of_a_namespace_without_their_environment) {
+  auto chosen = Containment::choose(Level::pidns, run_id());
+  if (!chosen) GTEST_SKIP() << chosen.error();
+  const auto first =
+      chosen->start({.words = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
+  ASSERT_TRUE(first);
+  const auto sleeps = [](pid_t it) {
+    return contents_of("/proc/" + std::to_string(it) + "/comm") == "sleep\n";
+  };
+  while (std::ranges::none_of(children_of(*first), sleeps)) usleep(1000);
+  EXPECT_TRUE(chosen->kill(0, getpid())) << "it looks as if all were dead";
+  EXPECT_TRUE(chosen->kill_all(0, getpid(), timeout));
+  EXPECT_TRUE(find_process(*first)->has_ended);
+  EXPECT_EQ(exit_code_of_child(*first), exit_code::signalled + SIGKILL);
+}
+
+// A process that ps(1) shows as a zombie may still have running threads.
+TEST_P(Contained, is_found_when_its_first_thread_has_ended) {
+  if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
+  const Ready ready;
+  const std::string text =
+      "import ctypes, os, threading, time\n"
+      "threading.Thread(target=time.sleep, args=(1000,)).start()\n"
+      "os.write(" +
+      std::to_string(ready.tell()) +
+      ", b'x')\n"
+      "ctypes.CDLL(None).pthread_exit(0)\n";
+  const auto program = containment_->start(
+      {.words = {"/usr/bin/python3", "-c", text}, .environment = environment_with({})});
+  ASSERT_TRUE(program);
+  ready.wait();
+  const std::string stat = "/proc/" + std::to_string(*program) + "/stat";
+  while (contents_of(stat).find(") Z ") == std::string::npos) usleep(1000);
+  EXPECT_FALSE(find_process(*program)->has_ended);
+  EXPECT_TRUE(containment_->kill_all(0, getpid(), timeout));
+  EXPECT_TRUE(find_process(*program)->has_ended);
+}
+
+TEST_P(Contained, gets_sigterm_in_all_its_processes) {
+  const Ready ready;
+  const auto program = containment_->start(with_daemon(ready.tell(), "sleep 1000; exit 3"));
+  ASSERT_TRUE(program);
+  ready.wait();
+  if (kill(-*program, SIGTERM) != 0) kill(*program, SIGTERM);
+  EXPECT_EQ(exit_code_of_child(*program), exit_code::signalled + SIGTERM);
+}
+
+INSTANTIATE_TEST_SUITE_P(All, Contained, testing::Values(Level::sweep, Level::cgroup, Level::pidns),
+                         [](const auto& it) { return std::string{to_text(it.param)}; });
+
+// If it took its new parent for the chooser, it would kill all children of init.
+TEST(Containment, knows_that_its_chooser_has_died) {
+  adopt_orphans();
+  const pid_t chooser = fork();
+  if (chooser == 0) {
+    const Containment chosen = *Containment::choose(Level::sweep, run_id());
+    const pid_t self = getpid();
+    if (fork() != 0) pause();
+    const bool knows_it_lives = chosen.living_chooser() == self;
+    ::kill(self, SIGKILL);
+    while (getppid() == self) usleep(1000);
+    _exit(knows_it_lives && chosen.living_chooser() == 0 ? 0 : 1);
+  }
+  EXPECT_EQ(exit_code_of_child(chooser), exit_code::signalled + SIGKILL);
+  EXPECT_EQ(exit_code_of_child(-1), 0);
+}
+
+// A process that is ending is still the parent of its child for a while, but adopts no more
+// orphans. With much memory it takes longer to end.
+TEST(Containment, is_dead_when_it_is_killed_while_its_chooser_ends) {
+  adopt_orphans();
+  const Ready are_dead;
+  const pid_t chooser = fork();
+  if (chooser == 0) {
+    adopt_orphans();
+    const Containment chosen = *Containment::choose(Level::sweep, run_id());
+    const Ready has_started;
+    const Ready has_memory;
+    const pid_t self = getpid();
+    if (fork() != 0) {
+      static_cast<void>(chosen.start(with_daemon(has_started.tell(), "sleep 1000")));
+      constexpr std::size_t much = std::size_t{256} << 20U;
+      mmap(nullptr, much, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1,
+           0);
+      std::ignore = write(has_memory.tell(), "x", 1);
+      while (true) pause();
+    }
+    has_started.wait();
+    has_memory.wait();
+    ::kill(self, SIGKILL);
+    const auto lives = [&chosen](pid_t it) { return is_of_run(it, chosen.run_id()); };
+    const bool is_true = chosen.kill_all_as_child(timeout);
+    const bool is_any_alive = std::ranges::any_of(all_processes(), lives);
+    std::ignore = write(are_dead.tell(), is_true && !is_any_alive ? "y" : "n", 1);
+    _exit(0);
+  }
+  EXPECT_EQ(are_dead.wait(), 'y');
+  for (const pid_t it : children_of(getpid())) ::kill(it, SIGKILL);
+  while (waitpid(-1, nullptr, 0) > 0) {
+  }
+}
+
+TEST(Containment, has_a_word_for_each_level) {
+  for (const Level it : {Level::sweep, Level::pid1, Level::cgroup, Level::pidns}) {
+    EXPECT_EQ(parse_level(to_text(it)), it);
+  }
+  EXPECT_FALSE(parse_level("none"));
+}
+
+// Pidns is only used on request.
+TEST(Containment, is_the_best_of_cgroup_pid1_and_sweep_by_default) {
+  for (const Level it : {Level::cgroup, Level::pid1, Level::sweep}) {
+    auto wished = Containment::choose(it, run_id());
+    if (!wished) continue;
+    wished->end();
+    auto chosen = Containment::choose({}, run_id());
+    ASSERT_TRUE(chosen);
+    EXPECT_EQ(to_text(chosen->level()), to_text(it));
+    return chosen->end();
+  }
+  FAIL() << "a sweep can always be had";
+}
+
+// systemd may go on with a start when the service is on another machine already.
+TEST(Containment, lets_no_process_into_the_group_of_a_service_that_it_has_ended) {
+  auto made = Cgroup::make(run_id());
+  if (!made) GTEST_SKIP() << made.error();
+  auto chosen = *Containment::choose(Level::sweep, run_id());
+  chosen.add_service(*made);
+  EXPECT_FALSE(chosen.kill(getpid(), 0)) << "the service does not run";
+  const pid_t late = fork();
+  if (late == 0) _exit(made->enter() ? 0 : 1);
+  while (made->is_empty()) usleep(1000);
+  EXPECT_TRUE(chosen.kill(getpid(), 0));
+  EXPECT_EQ(exit_code_of_child(late), exit_code::signalled + SIGKILL) << "it did nothing";
+  made->thaw();
+  const pid_t next = fork();
+  if (next == 0) _exit(made->enter() ? 0 : 1);
+  EXPECT_EQ(exit_code_of_child(next), 0);
+  made->remove();
+}
+
+TEST(Containment, refuses_a_level_that_is_not_possible) {
+  const auto chosen = Containment::choose(Level::pid1, run_id());
+  ASSERT_FALSE(chosen);
+  EXPECT_NE(chosen.error().find(std::to_string(getpid())), std::string::npos);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

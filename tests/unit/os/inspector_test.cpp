@@ -1,0 +1,82 @@
+#include "os/process/inspector.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+
+namespace duckduckgoose::os {
+namespace {
+
+using namespace std::chrono_literals;
+using State = ProcessSample::State;
+
+/// A child that does one thing until the test ends.
+class Child {
+ public:
+  explicit Child(void (*work)()) : id_{fork()} {
+    if (id_ != 0) return;
+    for (;;) work();
+  }
+  ~Child() { end(); }
+  Child(const Child&) = delete;
+  Child& operator=(const Child&) = delete;
+
+  [[nodiscard]] pid_t id() const { return id_; }
+  void end() {
+    if (id_ == 0) return;
+    kill(id_, SIGKILL);
+    waitpid(id_, nullptr, 0);
+    id_ = 0;
+  }
+
+ private:
+  pid_t id_;
+};
+
+void sleep_on() { pause(); }
+void run_on() {
+  volatile int end = 1000;
+  for (int i = 0; i < end; ++i) {
+  }
+}
+
+/// Looks again and again until the process is in this state.
+void wait_for(ProcessInspector& inspector, State state) {
+  while (inspector.sample().value().state != state) usleep(1000);
+}
+
+TEST(ProcessInspector, distinguishes_a_sleeping_from_a_stopped_process) {
+  const Child child{sleep_on};
+  ProcessInspector inspector{child.id()};
+  wait_for(inspector, State::asleep);
+  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it slept (state S"));
+  kill(child.id(), SIGSTOP);
+  wait_for(inspector, State::stopped);
+  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it was stopped (state T"));
+}
+
+TEST(ProcessInspector, sees_for_how_long_a_process_has_had_a_core) {
+  const Child child{run_on};
+  ProcessInspector inspector{child.id()};
+  wait_for(inspector, State::ready);
+  inspector.mark();
+  const Duration before = inspector.sample().value().on_core;
+  while (inspector.sample().value().on_core < before + 20ms) usleep(1000);
+  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it ran, or waited for a core (state R"));
+  EXPECT_THAT(inspector.tell(), ::testing::Not(::testing::HasSubstr("a core for 0 ms")));
+}
+
+TEST(ProcessInspector, sees_nothing_of_a_process_that_is_gone) {
+  Child child{sleep_on};
+  ProcessInspector inspector{child.id()};
+  EXPECT_TRUE(inspector.sample());
+  child.end();
+  EXPECT_FALSE(inspector.sample());
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

@@ -1,0 +1,83 @@
+#include "os/process/memory_holder.hpp"
+
+#include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <chrono>
+#include <csignal>
+#include <filesystem>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <thread>
+#include <tuple>
+#include <vector>
+
+#include "os/process/containment.hpp"
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+template <class Condition>
+bool until(const Condition& is_true) {
+  for (int i = 0; i < 50'000 && !is_true(); ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }
+  return is_true();
+}
+
+TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) {
+  std::array<int, 2> ready{};
+  ASSERT_EQ(pipe(ready.data()), 0);
+  const pid_t process = fork();
+  if (process == 0) {
+    hold_memory_beyond_death();
+    std::ignore = write(ready[1], "x", 1);
+    while (true) pause();
+  }
+  char byte = 0;
+  ASSERT_EQ(read(ready[0], &byte, 1), 1);
+  const std::vector<pid_t> children = children_of(process);
+  ASSERT_EQ(children.size(), 1U);
+  const pid_t holder = children.front();
+  const std::string folder = "/proc/" + std::to_string(holder) + "/";
+  EXPECT_TRUE(until([&] {
+    const std::filesystem::directory_iterator files{folder + "fd"};
+    return std::distance(begin(files), end(files)) == 1;  // by this one it hears of the death
+  }));
+  kill(holder, SIGTERM);
+  EXPECT_TRUE(contents_of(folder + "status").contains("ShdPnd:\t0000000000004000"));
+
+  kill(process, SIGKILL);
+  int status = 0;
+  EXPECT_EQ(waitpid(process, &status, 0), process);
+  EXPECT_TRUE(WIFSIGNALED(status));
+  EXPECT_TRUE(until([&] {
+    const auto now = find_process(holder);
+    return !now || now->has_ended;
+  }));
+  close(ready[0]);
+  close(ready[1]);
+}
+
+// If the keeper does not answer, the node kills all its own children but this one.
+TEST(MemoryHolder, is_not_killed_with_the_processes_of_the_goose) {
+  const pid_t process = fork();
+  if (process == 0) {
+    hold_memory_beyond_death();
+    const auto chosen = Containment::choose(Level::sweep, "memory-holder");
+    const bool are_dead = chosen && chosen->kill_all(getpid(), 0, std::chrono::seconds{1});
+    const std::vector<pid_t> left = children_of(getpid());
+    const auto holder = left.empty() ? std::nullopt : find_process(left.front());
+    _exit(are_dead && holder && !holder->has_ended ? 0 : 1);
+  }
+  int status = 0;
+  EXPECT_EQ(waitpid(process, &status, 0), process);
+  EXPECT_TRUE(WIFEXITED(status) && WEXITSTATUS(status) == 0);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

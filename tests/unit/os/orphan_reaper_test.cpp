@@ -1,0 +1,200 @@
+#include "os/process/orphan_reaper.hpp"
+
+#include <gtest/gtest.h>
+#include <linux/capability.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <chrono>
+#include <csignal>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace duckduckgoose::os {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::string own_run_id() { return "earlier-run-test-" + std::to_string(getpid()); }
+
+/// A child that has ended, so its id is free.
+Process dead_process() {
+  const pid_t id = fork();
+  if (id == 0) _exit(0);
+  EXPECT_EQ(waitpid(id, nullptr, 0), id);
+  return {.id = id, .parent = getpid(), .started = 1, .has_ended = true};
+}
+
+/// Starts a child that sleeps with `run_id` in its environment, and waits until it has become that
+/// program.
+pid_t left_behind(const std::string& run_id, uid_t user = getuid()) {
+  const pid_t id = fork();
+  if (id == 0) {
+    if (setuid(user) != 0) _exit(exit_code::not_executable);
+    const std::vector<std::string> words{"sleep", "1000"};
+    const std::vector<std::string> variables{"DUCK_RUN_ID=" + run_id};
+    execve("/bin/sleep", pointers_to(words).data(), pointers_to(variables).data());
+    _exit(exit_code::not_found);
+  }
+  while (!is_of_run(id, run_id)) std::this_thread::sleep_for(1ms);
+  return id;
+}
+
+/// The note of a run whose node and keeper are dead.
+RunMarker note_of(const std::string& run_id) {
+  RunMarker note = marker_of_this_run(*Containment::choose(Level::sweep, run_id));
+  note.node = dead_process();
+  note.keeper = dead_process();
+  return note;
+}
+
+std::vector<std::string> killed_by(const OrphanReaper& end) {
+  for (;;) {
+    if (auto killed = end.killed()) return *std::move(killed);
+    std::this_thread::sleep_for(1ms);
+  }
+}
+
+int signal_that_ended(pid_t child) {
+  int status = 0;
+  EXPECT_EQ(waitpid(child, &status, 0), child);
+  return WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+}
+
+/// Takes the right to kill the processes of other users from this thread.
+void may_not_kill_others() {
+  __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
+  std::array<__user_cap_data_struct, 2> rights{};
+  EXPECT_EQ(syscall(SYS_capget, &header, rights.data()), 0);
+  rights[0].effective &= ~(1U << CAP_KILL);
+  EXPECT_EQ(syscall(SYS_capset, &header, rights.data()), 0);
+}
+
+TEST(EarlierRun, is_killed_without_other_runs) {
+  const pid_t ours = left_behind(own_run_id());
+  const pid_t other = left_behind(own_run_id() + "0");
+  const auto note = marker_of_earlier_run(to_text(note_of(own_run_id())));
+  ASSERT_TRUE(note);
+  const OrphanReaper end{*note};
+  EXPECT_EQ(signal_that_ended(ours), SIGKILL);
+  EXPECT_EQ(killed_by(end), std::vector{"sleep (" + std::to_string(ours) + ")"});
+  EXPECT_TRUE(find_process(other));
+  kill(other, SIGTERM);
+  EXPECT_EQ(signal_that_ended(other), SIGTERM);
+}
+
+// People read these names. A process that may not be killed may start others for days.
+TEST(EarlierRun, names_only_some_of_many_processes) {
+  std::vector<pid_t> many;
+  for (int i = 0; i < 40; ++i) many.push_back(left_behind(own_run_id()));
+  const OrphanReaper end{note_of(own_run_id())};
+  for (const pid_t it : many) EXPECT_EQ(signal_that_ended(it), SIGKILL);
+  const std::vector<std::string> killed = killed_by(end);
+  EXPECT_LT(killed.size(), many.size());
+  EXPECT_EQ(killed.back(), "others");
+}
+
+// The next command may start only when the last process is dead, however long that takes.
+TEST(EarlierRun, is_over_when_a_process_that_survives_sigkill_for_a_while_is_dead) {
+  if (geteuid() != 0) GTEST_SKIP() << "only root can start a process that it may not kill then";
+  constexpr uid_t nobody = 65534;
+  const pid_t ours = left_behind(own_run_id(), nobody);
+  const RunMarker note = note_of(own_run_id());
+  std::optional<OrphanReaper> end;
+  std::thread{[&] {
+    may_not_kill_others();  // this thread, and those that it starts
+    end.emplace(note);
+  }}.join();
+  while (end->found().empty()) std::this_thread::sleep_for(1ms);
+  // For something that must not happen: meanwhile it looks more often than it looks in vain.
+  for (int look = 0; look < 10; ++look) {
+    for (const pid_t id : all_processes()) static_cast<void>(is_of_run(id, "another"));
+    std::this_thread::sleep_for(10ms);
+  }
+  EXPECT_FALSE(end->killed());
+  kill(ours, SIGKILL);
+  EXPECT_EQ(signal_that_ended(ours), SIGKILL);
+  EXPECT_EQ(killed_by(*end).size(), 1U);
+}
+
+// The note in a copied data directory is that of a running node.
+TEST(EarlierRun, of_a_node_that_runs_is_left_alone) {
+  RunMarker note = note_of(own_run_id());
+  EXPECT_TRUE(marker_of_earlier_run(to_text(note)));
+  note.node = *find_process(getpid());
+  EXPECT_FALSE(marker_of_earlier_run(to_text(note)));
+  ++note.node.started;
+  EXPECT_TRUE(marker_of_earlier_run(to_text(note))) << "another process has got its id";
+}
+
+TEST(EarlierRun, of_another_boot_or_container_left_nothing) {
+  RunMarker note = note_of(own_run_id());
+  note.world = "another";
+  EXPECT_FALSE(marker_of_earlier_run(to_text(note)));
+}
+
+TEST(EarlierRun, is_unknown_if_its_note_is_incomplete) {
+  EXPECT_FALSE(marker_of_earlier_run(""));
+  EXPECT_FALSE(marker_of_earlier_run("run_id 12\nworld"));
+  EXPECT_FALSE(marker_of_earlier_run("node 1 x\nkeeper\n\n\n"));
+}
+
+// The kernel gives an orphan another parent, perhaps the first process of a login session. That is
+// no keeper, and must not be killed as one.
+TEST(EarlierRun, has_no_keeper_if_that_was_dead_when_the_note_was_written) {
+  adopt_orphans();
+  int ends[2];
+  ASSERT_EQ(pipe(ends), 0);
+  const pid_t keeper = fork();
+  if (keeper == 0) {
+    const auto chosen = Containment::choose(Level::sweep, own_run_id());
+    const pid_t chooser = getpid();
+    if (fork() != 0) _exit(0);
+    while (getppid() == chooser) std::this_thread::sleep_for(1ms);
+    const pid_t noted = marker_of_this_run(*chosen).keeper.id;
+    _exit(write(ends[1], &noted, sizeof noted) == sizeof noted ? 0 : 1);
+  }
+  close(ends[1]);
+  pid_t noted = -1;
+  EXPECT_EQ(read(ends[0], &noted, sizeof noted), static_cast<ssize_t>(sizeof noted));
+  EXPECT_EQ(noted, 0);
+  close(ends[0]);
+  while (waitpid(-1, nullptr, 0) > 0) {
+  }
+}
+
+// The old keeper may still run the last hook. That must end before the first hook of the next run.
+TEST(EarlierRun, is_over_when_its_keeper_has_ended) {
+  const pid_t keeper = left_behind("some-keeper");
+  RunMarker note = note_of(own_run_id());
+  note.keeper = *find_process(keeper);
+  const OrphanReaper end{note};
+  std::this_thread::sleep_for(20ms);  // for something that must not happen
+  EXPECT_FALSE(end.killed());
+  kill(keeper, SIGTERM);
+  EXPECT_TRUE(killed_by(end).empty());
+  EXPECT_EQ(signal_that_ended(keeper), SIGTERM);
+}
+
+// It could wake later, and disturb the work of the next run.
+TEST(EarlierRun, is_over_when_its_keeper_hangs_and_is_killed) {
+  const pid_t keeper = left_behind("some-keeper");
+  kill(keeper, SIGSTOP);
+  RunMarker note = note_of(own_run_id());
+  note.keeper = *find_process(keeper);
+  const OrphanReaper end{note, 20ms};
+  int status = 0;
+  for (int i = 0; i < 5'000 && waitpid(keeper, &status, WNOHANG) == 0; ++i) {
+    std::this_thread::sleep_for(1ms);
+  }
+  EXPECT_TRUE(WIFSIGNALED(status)) << "it still stands still";
+  EXPECT_TRUE(killed_by(end).empty());
+  if (status == 0) kill(keeper, SIGKILL);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

@@ -1,0 +1,24 @@
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+#include "os/vip/virtual_address.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+// People copy the name of the interface from `ip address`.
+TEST(VirtualAddress, is_on_the_interface_that_ip_shows_before_the_one_below) {
+  for (const auto& [text, interface] :
+       {std::pair{"10.0.0.5@eth7@if5", "eth7"}, std::pair{"10.0.0.5/24@eth7.100@eth7", "eth7.100"},
+        std::pair{"fd00::5@eth7@if5", "eth7"}}) {
+    const auto address = parse_virtual_address(text);
+    ASSERT_TRUE(address) << address.error();
+    EXPECT_EQ(address->interface, interface);
+  }
+  EXPECT_FALSE(parse_virtual_address("10.0.0.5@@if5"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

@@ -1,0 +1,67 @@
+#include "os/vip/vip_release.hpp"
+
+#include <gtest/gtest.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sched.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+#include <thread>
+
+#include "os/clock.hpp"
+#include "os/descriptor.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+using std::chrono::milliseconds;
+
+/// Takes the only interface of this network down, or up again.
+void set_interface_up(bool is_up) {
+  const Descriptor any{socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  ifreq wanted{};
+  std::ranges::copy(std::string_view{"lo"}, wanted.ifr_name);
+  wanted.ifr_flags = is_up ? IFF_UP : 0;
+  ASSERT_EQ(ioctl(any.get(), SIOCSIFFLAGS, &wanted), 0);
+}
+
+bool receives_for(const VirtualAddress& address) {
+  const Descriptor receiver{socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  sockaddr_in place{};
+  place.sin_family = AF_INET;
+  std::ranges::copy(address.bytes, reinterpret_cast<char*>(&place.sin_addr));
+  return bind(receiver.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) == 0;
+}
+
+void leave_while_the_interface_is_down_for_a_moment() {
+  const VirtualAddress address = *parse_virtual_address("10.9.9.9@lo");
+  set_interface_up(true);
+  ASSERT_TRUE(keep_address(address, std::chrono::seconds{60}));
+  ASSERT_TRUE(receives_for(address));
+  VipRelease vip_release{{address}};
+  const Instant begin = now();
+  ASSERT_TRUE(vip_release.begin(begin));
+  EXPECT_FALSE(receives_for(address));
+  set_interface_up(false);
+  set_interface_up(true);
+  ASSERT_TRUE(receives_for(address)) << "the kernel has brought its route back";
+  vip_release.resume(begin + milliseconds{1});
+  EXPECT_TRUE(vip_release.is_going_on());
+  EXPECT_FALSE(receives_for(address)) << "another machine may have it already";
+}
+
+TEST(VipRelease, keeps_an_address_away_although_the_interface_comes_up_again) {
+  bool is_possible = false;
+  std::thread{[&is_possible] {
+    is_possible = unshare(CLONE_NEWNET) == 0;  // only for this thread
+    if (is_possible) leave_while_the_interface_is_down_for_a_moment();
+  }}.join();
+  if (!is_possible) GTEST_SKIP() << "only root may make a network";
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

@@ -1,0 +1,134 @@
+#include "os/process/watchdog_thread.hpp"
+
+#include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "os/clock.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+using namespace std::chrono_literals;
+
+Program sleeper() { return {.words = {"sleep", "1000"}, .environment = environment_with({})}; }
+
+Containment contained(const std::string& name) {
+  return Containment::choose(Level::sweep, "backstop-" + name + std::to_string(getpid())).value();
+}
+
+/// Waits for the end of a child, and returns its exit code as a shell gives it.
+int ended(pid_t child) {
+  int status = 0;
+  EXPECT_EQ(waitpid(child, &status, 0), child);
+  return exit_code_of(status);
+}
+
+TEST(WatchdogThread, kills_when_the_time_is_up) {
+  const Containment containment = contained("time");
+  WatchdogThread watchdog{containment};
+  const pid_t child = containment.start(sleeper()).value();
+  const Instant last = now() + 30ms;
+  watchdog.arm(last);
+  EXPECT_EQ(ended(child), exit_code::signalled + SIGKILL);
+  EXPECT_GE(now(), last);
+  EXPECT_TRUE(watchdog.has_killed());
+}
+
+TEST(WatchdogThread, can_be_put_off_and_disarmed) {
+  const Containment first = contained("first");
+  const Containment second = contained("second");
+  WatchdogThread idle{first};
+  WatchdogThread watchdog{second};
+  const pid_t spared = first.start(sleeper()).value();
+  const pid_t child = second.start(sleeper()).value();
+  const Instant soon = now() + 1s;  // even a slow machine runs the next lines before that
+  const Instant last = soon + 100ms;
+  idle.arm(soon);
+  idle.disarm();
+  watchdog.arm(soon);
+  watchdog.arm(last);
+  EXPECT_EQ(ended(child), exit_code::signalled + SIGKILL);
+  EXPECT_GE(now(), last);
+  EXPECT_EQ(waitpid(spared, nullptr, WNOHANG), 0);
+  EXPECT_FALSE(idle.has_killed());
+  EXPECT_TRUE(first.kill_all(getpid(), 0, 10s));
+}
+
+// The caller can do other things while they are killed.
+TEST(WatchdogThread, kills_at_once_and_reports_when_all_are_dead) {
+  const Containment containment = contained("at-once");
+  WatchdogThread watchdog{containment};
+  const pid_t child = containment.start(sleeper()).value();
+  EXPECT_FALSE(watchdog.kill()) << "nobody has looked yet";
+  EXPECT_EQ(ended(child), exit_code::signalled + SIGKILL);
+  while (!watchdog.kill()) usleep(1000);
+  watchdog.arm(now() + 1h);
+  EXPECT_TRUE(watchdog.has_killed()) << "until it is disarmed";
+  watchdog.disarm();
+  EXPECT_FALSE(watchdog.has_killed());
+}
+
+/// A keeper that has started a daemon, and its node, which hangs.
+struct Blocked {
+  Blocked() {
+    int ends[2] = {-1, -1};
+    EXPECT_EQ(pipe(ends), 0);
+    keeper = fork();
+    if (keeper == 0) be_keeper(ends[1]);
+    close(ends[1]);
+    EXPECT_EQ(read(ends[0], pids, sizeof pids), static_cast<ssize_t>(sizeof pids));
+    close(ends[0]);
+  }
+
+  [[noreturn]] static void be_keeper(int tell) {
+    adopt_orphans();
+    const Containment containment = contained("keeper");
+    int armed[2] = {-1, -1};
+    EXPECT_EQ(pipe(armed), 0);
+    pid_t pids[2] = {fork(), 0};
+    if (pids[0] == 0) {
+      WatchdogThread watchdog{containment};
+      watchdog.arm(now() + 1h);
+      std::ignore = write(armed[1], "!", 1);
+      while (true) pause();
+    }
+    char mark = 0;
+    EXPECT_EQ(read(armed[0], &mark, 1), 1);
+    // The kernel would kill a direct child with its parent, but not that child's own children.
+    const pid_t daemon = containment
+                             .start({.words = {"setsid", "--fork", "sleep", "1000"},
+                                     .environment = environment_with({})})
+                             .value();
+    waitpid(daemon, nullptr, 0);
+    for (const pid_t it : children_of(getpid())) {
+      if (it != pids[0]) pids[1] = it;
+    }
+    std::ignore = write(tell, pids, sizeof pids);
+    while (true) pause();
+  }
+
+  pid_t keeper = 0;
+  pid_t pids[2] = {0, 0};  ///< The ids of the node and the daemon.
+};
+
+// A node that waits for its disk does not notice that its keeper has died.
+TEST(WatchdogThread, kills_when_its_parent_has_died) {
+  adopt_orphans();
+  const Blocked blocked;
+  ASSERT_NE(blocked.pids[1], 0);
+  kill(blocked.keeper, SIGKILL);
+  EXPECT_EQ(ended(blocked.keeper), exit_code::signalled + SIGKILL);
+  EXPECT_EQ(ended(blocked.pids[1]), exit_code::signalled + SIGKILL);
+  kill(blocked.pids[0], SIGKILL);
+  EXPECT_EQ(ended(blocked.pids[0]), exit_code::signalled + SIGKILL);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::os

@@ -1,0 +1,427 @@
+#include <gtest/gtest.h>
+
+#include "scene.hpp"
+
+/// How the configuration changes: rule 7; logless dynamic reconfiguration, OPODIS 2021.
+namespace duckduckgoose::test {
+namespace {
+
+std::optional<Outcome> ask(Raft& raft, Instant now, Edit edit) {
+  return outcome_in(raft.step(now, ChangeRequest{std::move(edit), Ticket{1}}));
+}
+
+/// A leader that all voters and the observer n4 have acknowledged.
+Elected leader_with_observer() {
+  Elected it = settled_leader();
+  static_cast<void>(it.raft.step(it.now, LinkUp{life(n4), 10, "localhost:4004", true}));
+  it.now = it.raft.leader()->heartbeat_at;
+  const Effects round = it.raft.step(it.now, Tick{});
+  for (const NodeId id : {n2, n3, n4})
+    static_cast<void>(acknowledge(it.raft, it.now, id, round_in(round)));
+  return it;
+}
+
+TEST(Change, is_in_force_once_a_majority_has_acknowledged_exactly_it) {
+  auto [raft, now] = leader_with_observer();
+  const Effects effects = raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{3}});
+  EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{Term{2}, 3}));
+  EXPECT_TRUE(effects.persist.value().config.has(n4));
+  EXPECT_EQ(sent<Heartbeat>(effects).size(), 3U);
+  EXPECT_TRUE(effects.answers.empty());
+  EXPECT_TRUE(acknowledge(raft, now, n2, round_in(effects)).answers.empty()) << "two of four";
+  const Effects in_force = acknowledge(raft, now, n4, round_in(effects));
+  EXPECT_EQ(in_force.answers, (std::vector{Answer{Ticket{3}, Outcome::in_force, {}}}));
+}
+
+TEST(Change, is_sent_with_heartbeats_until_it_is_acknowledged) {
+  auto [raft, now] = settled_leader();
+  const auto carries = [](const Effects& effects, NodeId to) {
+    return std::ranges::any_of(effects.send,
+                               [to](const Message& it) { return it.to == to && it.config; });
+  };
+  Effects effects = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{3}});
+  static_cast<void>(acknowledge(raft, now, n2, round_in(effects)));
+  effects = raft.step(raft.leader()->heartbeat_at, Tick{});
+  EXPECT_FALSE(carries(effects, n2));
+  EXPECT_TRUE(carries(effects, n3));
+}
+
+// Rule 7a: the configuration is not changed before a majority has acknowledged the present one. The
+// answer names the voters that have not.
+TEST(Change, waits_until_the_present_configuration_is_on_a_majority) {
+  auto [raft, now] = leader();
+  now = raft.leader()->heartbeat_at;
+  static_cast<void>(raft.step(now, Tick{}));
+  const Effects effects = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{3}});
+  EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::voters_silent, {n2, n3}}}))
+      << "the new leader's rewrite of the term is itself a change to be acknowledged";
+}
+
+// Rule 7: a majority may have acknowledged the configuration of an earlier term. That says nothing
+// about the leader's own term.
+TEST(Change, waits_for_the_new_leaders_rewrite_of_the_term) {
+  Raft raft = node();
+  const Instant now = wait_until_it_asks(raft, at(0ms));
+  static_cast<void>(answer_vote(raft, now, n2));
+  const Effects first = answer_vote(raft, now, n2);
+  for (const NodeId id : {n2, n3}) static_cast<void>(acknowledge(raft, now, id, round_in(first)));
+  EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 2s}), Outcome::change_in_flight);
+
+  // With a promise of one minute the next heartbeat would otherwise come after six seconds.
+  EXPECT_LT(raft.leader()->heartbeat_at, now + 20ms);
+  const Instant then = now + 20ms;
+  EXPECT_EQ(ask(raft, then, ChangeSettings{.promise = 2s}), Outcome::change_in_flight);
+  EXPECT_TRUE(raft.has_claimed_configuration());
+}
+
+// n2 has acknowledged the configuration of the earlier term, and the new one is on its way. So n2
+// need not acknowledge that as well before it can take over.
+TEST(Change, of_the_term_alone_does_not_delay_a_handover) {
+  Raft raft = node();
+  Instant now = wait_until_it_asks(raft, at(0ms));
+  static_cast<void>(answer_vote(raft, now, n2));
+  const Effects first = answer_vote(raft, now, n2);
+  static_cast<void>(acknowledge(raft, now, n2, round_in(first)));
+  now = raft.leader()->heartbeat_at;
+  static_cast<void>(raft.step(now, Tick{}));
+  const Effects effects = raft.step(now, Drain{ReleaseReason::handover, n2, Ticket{3}});
+  EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::in_force, {}}}));
+}
+
+TEST(Change, is_made_one_at_a_time) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{3}}));
+  EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 3s}), Outcome::change_in_flight);
+}
+
+// Rule 7b: the lease must hold under the new configuration at that moment.
+TEST(Change, is_refused_when_the_lease_would_not_hold_under_it) {
+  auto [alone, now] = leader({.config = voters({n1})});
+  EXPECT_EQ(ask(alone, now, AddVoter{member(n2)}), Outcome::lease_would_end)
+      << "n2 has acknowledged nothing: the leader would lose its lease by its own change";
+  EXPECT_TRUE(alone.leader());
+}
+
+TEST(Change, counts_what_the_new_voter_has_acknowledged_as_an_observer) {
+  auto [alone, now] = leader({.config = voters({n1})});
+  static_cast<void>(alone.step(now, LinkUp{life(n2), 10, "localhost:4002", true}));
+  now = alone.leader()->heartbeat_at;
+  const Effects round = alone.step(now, Tick{});
+  static_cast<void>(acknowledge(alone, now, n2, round_in(round)));
+  const Effects changed = alone.step(now, ChangeRequest{AddVoter{member(n2)}, Ticket{1}});
+  EXPECT_EQ(alone.lease_end(), now + minus_clock_drift(1s));
+  EXPECT_EQ(changed.persist.value().promise_max, 1s)
+      << "from now on somebody relies on its promise to itself";
+}
+
+// n1 has given a hold of 9 s, and then lowers the promise to 1 s. n2 may join only when it can
+// promise for as long as the hold still lasts. Otherwise later majorities could elect another
+// leader inside the hold.
+TEST(Change, of_voters_waits_for_a_hold_that_was_given_under_a_longer_promise) {
+  Configuration config = voters({n1});
+  config.promise = 10s;
+  auto [alone, now] = leader({.config = config});
+  ASSERT_EQ(alone.step(now, Hold{9s}).held, now + 9s);
+  static_cast<void>(alone.step(now, ChangeRequest{ChangeSettings{.promise = 1s}, Ticket{1}}));
+  static_cast<void>(alone.step(now, LinkUp{life(n2), 10, "localhost:4002", true}));
+  const auto join = [&](Instant at_time) {
+    const Effects round = alone.step(at_time, Tick{});
+    static_cast<void>(acknowledge(alone, at_time, n2, round_in(round)));
+    return ask(alone, at_time, AddVoter{member(n2)});
+  };
+  EXPECT_EQ(join(alone.leader()->heartbeat_at), Outcome::lease_would_end);
+  Instant beat = alone.leader()->heartbeat_at;
+  while (std::max(now + 9s, alone.lease_end().value()) > beat + minus_clock_drift(1s)) {
+    static_cast<void>(alone.step(beat, Tick{}));
+    beat = alone.leader()->heartbeat_at;
+  }
+  EXPECT_EQ(join(alone.leader()->heartbeat_at), std::nullopt)
+      << "made, and waiting to be acknowledged";
+}
+
+/// n1 leads with a promise of 10 s, has given a hold of 9 s, and has lowered the promise to 1 s.
+Elected leader_inside_a_longer_hold() {
+  Configuration config = voters({n1, n2, n3, n4});
+  config.promise = 10s;
+  Elected it = settled_leader({.config = config});
+  EXPECT_EQ(it.raft.step(it.now, Hold{9s}).held, it.now + 9s);
+  const Effects lowered =
+      it.raft.step(it.now, ChangeRequest{ChangeSettings{.promise = 1s}, Ticket{1}});
+  for (const NodeId id : {n2, n3, n4}) {
+    static_cast<void>(acknowledge(it.raft, it.now, id, round_in(lowered)));
+  }
+  return it;
+}
+
+// n1 is deposed, and elected again inside its own hold. The votes of its new term are promises of
+// only 1 s, and the hold still lasts.
+TEST(Change, of_voters_waits_for_a_hold_of_an_earlier_tenure) {
+  auto [raft, now] = leader_inside_a_longer_hold();
+  const Instant held = raft.held_until();
+  const Sender stuck{.id = n4, .term = Term{5}, .config = raft.record().config};
+  const Message refusal = message(stuck, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old});
+  static_cast<void>(raft.step(now, Received{refusal}));
+  now = wait_until_it_asks(raft, now);
+  for (int ballots = 0; ballots < 4; ++ballots) {
+    static_cast<void>(answer_vote(raft, now, ballots % 2 == 0 ? n2 : n3));
+    if (raft.leader()) break;
+  }
+  const auto drop = [&] {
+    now = raft.leader()->heartbeat_at;
+    const Effects round = raft.step(now, Tick{});
+    for (const NodeId id : {n2, n3}) {
+      static_cast<void>(acknowledge(raft, now, id, round_in(round)));
+    }
+    return ask(raft, now, DropVoter{n4, std::nullopt});
+  };
+  EXPECT_EQ(drop(), Outcome::lease_would_end);
+  while (now + minus_clock_drift(1s) < held) EXPECT_EQ(drop(), Outcome::lease_would_end);
+  while (raft.record().config.has(n4) && now < held + 1s) static_cast<void>(drop());
+  EXPECT_FALSE(raft.record().config.has(n4));
+}
+
+TEST(Change, of_a_follower_is_refused) {
+  Raft follower = node();
+  EXPECT_EQ(ask(follower, at(1ms), ChangeSettings{.promise = 2s}), Outcome::not_leader);
+}
+
+TEST(Change, while_draining_is_refused) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, WorkBegan{}));
+  static_cast<void>(raft.step(now, Drain{}));
+  EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 2s}), Outcome::draining);
+}
+
+TEST(Change, that_changes_nothing_is_in_force_already) {
+  auto [raft, now] = settled_leader();
+  EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 1s}), Outcome::in_force);
+  EXPECT_EQ(ask(raft, now, AddVoter{member(n2)}), Outcome::in_force);
+}
+
+// The tokens of names contain the version, so a leader may need the next one without any change.
+TEST(Change, of_the_version_alone_is_made) {
+  auto [raft, now] = settled_leader();
+  const Configuration before = raft.record().config;
+  const Effects effects = raft.step(now, ChangeRequest{RenewVersion{}, Ticket{3}});
+  EXPECT_TRUE(effects.answers.empty());
+  EXPECT_FALSE(raft.configuration_is_in_force());
+  const Effects settled = acknowledge(raft, now, n2, round_in(effects));
+  EXPECT_EQ(settled.answers, (std::vector{Answer{Ticket{3}, Outcome::in_force, {}}}));
+  EXPECT_TRUE(raft.configuration_is_in_force());
+  Configuration after = raft.record().config;
+  EXPECT_EQ(after.stamp.version, before.stamp.version + 1);
+  after.stamp = before.stamp;
+  EXPECT_EQ(after, before);
+}
+
+TEST(Change, is_refused_with_the_reason) {
+  auto [raft, now] = settled_leader();
+  EXPECT_EQ(ask(raft, now, DropVoter{n1, RemovedBy::operator_}), Outcome::is_leader);
+  EXPECT_EQ(ask(raft, now, DropVoter{n5, std::nullopt}), Outcome::unknown_node);
+  EXPECT_EQ(ask(raft, now, Readdress{n5, "localhost:1"}), Outcome::unknown_node);
+  EXPECT_EQ(ask(raft, now, BarNode{n2}), Outcome::out_of_range);
+  EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 49ms}), Outcome::out_of_range);
+  EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 61s}), Outcome::out_of_range);
+  EXPECT_EQ(ask(raft, now, ChangeSettings{.limits = Limits{.voters = 4}}), Outcome::out_of_range);
+  EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo);
+}
+
+// Rule 7: a change adds or drops one voter, so that each majority before it and each one after it
+// have a voter in common.
+TEST(Change, adds_one_voter_at_a_time) {
+  auto [raft, now] = leader_with_observer();
+  static_cast<void>(raft.step(now, LinkUp{life(n5), 10, "localhost:4005", true}));
+  static_cast<void>(raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{1}}));
+  EXPECT_EQ(raft.record().config.members.size(), 4U);
+}
+
+// A removed id never votes again, and the configuration says who has removed it.
+TEST(Change, remembers_the_removed_node_and_who_removed_it) {
+  auto [raft, now] = settled_leader();
+  const Effects effects =
+      raft.step(now, ChangeRequest{DropVoter{n3, RemovedBy::operator_}, Ticket{1}});
+  EXPECT_EQ(effects.persist.value().config.removed_by(n3), RemovedBy::operator_);
+  static_cast<void>(acknowledge(raft, now, n2, round_in(effects)));
+  EXPECT_EQ(ask(raft, now, AddVoter{member(n3)}), Outcome::unknown_node);
+}
+
+TEST(Change, that_removes_an_observer_bars_it) {
+  auto [raft, now] = leader_with_observer();
+  const Effects effects = raft.step(now, ChangeRequest{BarNode{n4}, Ticket{1}});
+  EXPECT_EQ(effects.persist.value().config.removed_by(n4), RemovedBy::operator_);
+  EXPECT_EQ(sent<Heartbeat>(effects).size(), 2U) << "a barred node gets no rounds";
+  ASSERT_TRUE(effects.notice) << "but it is told";
+  EXPECT_TRUE(effects.notice.value().config.value().removed_by(n4));
+}
+
+TEST(Configuration, remembers_the_last_sixty_four_removed_ids) {
+  Configuration config;
+  for (std::uint64_t i = 0; i <= Configuration::removed_max; ++i)
+    config.mark_removed(NodeId{i}, RemovedBy::upkeep);
+  EXPECT_EQ(config.removed.size(), Configuration::removed_max);
+  EXPECT_FALSE(config.removed_by(NodeId{0}));
+  EXPECT_TRUE(config.removed_by(NodeId{1}));
+}
+
+// Rule 7: a leader may undo its own last change until a majority has acknowledged it. The former
+// members come back under the next version.
+TEST(Undo, brings_the_former_members_back_under_the_next_version) {
+  auto [raft, now] = leader_with_observer();
+  static_cast<void>(raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{3}}));
+  const Effects effects = raft.step(now, ChangeRequest{Undo{}, Ticket{4}});
+  EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::lost, {}}}));
+  EXPECT_EQ(raft.record().config.stamp, (ConfigVersion{Term{2}, 4}));
+  EXPECT_FALSE(raft.record().config.has(n4));
+  EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo) << "an undo is not undone";
+}
+
+TEST(Undo, is_refused_once_the_change_is_in_force) {
+  auto [raft, now] = settled_leader();
+  const Effects effects = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{1}});
+  static_cast<void>(acknowledge(raft, now, n2, round_in(effects)));
+  EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo);
+}
+
+// Rule 5: a round that went out under the old promise counts with the old promise.
+TEST(Settings, apply_to_later_heartbeats_only) {
+  auto [raft, now] = settled_leader();
+  const Instant beat = raft.leader()->heartbeat_at;
+  const Effects old_round = raft.step(beat, Tick{});
+  static_cast<void>(
+      raft.step(beat + 1ms, ChangeRequest{ChangeSettings{.promise = 10s}, Ticket{1}}));
+  const Sender voter{.id = n2, .term = Term{2}, .config = voters(three, {Term{2}, 2})};
+  static_cast<void>(raft.step(
+      beat + 2ms, Received{message(voter, HeartbeatReply{round_in(old_round), std::nullopt})}));
+  EXPECT_EQ(raft.lease_end(), beat + minus_clock_drift(1s));
+}
+
+// Rule 7: a node that does not lead installs a newer configuration from any node.
+TEST(Configuration, that_is_newer_is_installed_from_any_node) {
+  Raft observer = node({.self = n4});
+  const Sender other{.id = n5, .config = voters({n1, n2, n4}, {Term{1}, 2}), .to = n4};
+  static_cast<void>(observer.step(at(1ms), Received{message(other, HeartbeatReply{}, true)}));
+  EXPECT_TRUE(observer.is_voter());
+}
+
+TEST(Leader, keeps_its_configuration_unless_it_is_deposed) {
+  auto [raft, now] = settled_leader();
+  const Sender other{.id = n2, .term = Term{2}, .config = voters({n2, n3}, {Term{2}, 99})};
+  static_cast<void>(
+      raft.step(now, Received{message(other, HeartbeatReply{Round{1}, std::nullopt}, true)}));
+  EXPECT_TRUE(raft.leader());
+  EXPECT_TRUE(raft.record().config.has(n1));
+}
+
+TEST(Leader, deposed_by_a_newer_configuration_installs_it) {
+  auto [raft, now] = settled_leader();
+  const Sender other{.id = n4, .term = Term{3}, .config = voters({n2, n3, n4}, {Term{3}, 9})};
+  const Effects effects =
+      raft.step(now, Received{message(other, HeartbeatReply{Round{1}, std::nullopt}, true)});
+  EXPECT_TRUE(effects.withdraw);
+  EXPECT_FALSE(raft.is_voter());
+  EXPECT_FALSE(raft.may_campaign());
+}
+
+TEST(Configuration, forgets_those_that_upkeep_has_removed_first) {
+  Configuration config;
+  config.mark_removed(n1, RemovedBy::operator_);
+  config.mark_removed(n2, RemovedBy::upkeep);
+  for (std::uint64_t i = 0; i < Configuration::removed_max - 1; ++i) {
+    config.mark_removed(NodeId{1000 + i}, RemovedBy::operator_);
+  }
+  EXPECT_TRUE(config.removed_by(n1));
+  EXPECT_FALSE(config.removed_by(n2));
+}
+
+// The list is bounded, and so many others may have left since.
+TEST(Node, that_an_operator_has_removed_ignores_a_configuration_that_has_forgotten_it) {
+  Configuration removed = voters({n2, n3}, {Term{1}, 5});
+  removed.mark_removed(n1, RemovedBy::operator_);
+  Past past;
+  past.config = removed;
+  Raft raft = node(past);
+  Configuration next = voters({n2, n3}, {Term{1}, 99});
+  for (std::uint64_t i = 0; i < Configuration::removed_max; ++i) {
+    next.mark_removed(NodeId{1000 + i}, RemovedBy::operator_);
+  }
+  const Sender leader{.id = n2, .term = Term{1}, .config = next};
+  static_cast<void>(
+      raft.step(at(1ms), Received{message(leader, Notice{std::nullopt, Cause{}}, true)}));
+  EXPECT_EQ(raft.record().config.removed_by(n1), RemovedBy::operator_);
+}
+
+TEST(Enrolled, gives_a_fresh_node_its_cluster_and_any_term) {
+  Record fresh;
+  fresh.node = {n4, 1, true};
+  Raft raft{started_again(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
+  EXPECT_FALSE(raft.step(at(0ms), Tick{}).wake_at);
+  const Term far{5 * term_jump_max};
+  const Effects effects = raft.step(at(1ms), Enrolled{{"pond", cluster}, voters(three, {far, 3})});
+  EXPECT_EQ(effects.persist.value().cluster.id, cluster);
+  EXPECT_EQ(effects.persist.value().term, far);
+}
+
+TEST(Enrolled, that_is_the_only_voter_leads_at_once) {
+  Record fresh;
+  fresh.node = {n1, 1, true};
+  Raft raft{started_again(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
+  const Effects effects =
+      raft.step(at(1ms), Enrolled{{"pond", cluster}, voters({n1}, {Term{0}, 1})});
+  EXPECT_LE(effects.wake_at.value(), at(1ms));
+  EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::founded);
+}
+
+// For example, an operator has recovered the cluster.
+TEST(Node, that_is_told_why_there_is_no_leader_says_so_when_it_leads) {
+  const Cause cause{.code = CauseCode::founded, .previous = n1};
+  Raft raft{started_again(record_of({.config = voters({n1})})),
+            {.nonce = {4}, .seed = 4, .cause = cause},
+            at(0ms)};
+  EXPECT_EQ(raft.leadership().cause, cause);
+  EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.previous, n1);
+}
+
+// A voter that was off since the founding comes back to a cluster that has had many leaders.
+TEST(Node, that_last_heard_of_the_founding_is_not_the_first_leader) {
+  Raft raft{started_again(record_of({.config = voters({n1}, {Term{7}, 2})})),
+            {.nonce = {4}, .seed = 4, .cause = {.code = CauseCode::founded}},
+            at(0ms)};
+  EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::promise_ran_out);
+}
+
+TEST(Observers, that_get_heartbeats_are_at_most_eight) {
+  auto [raft, now] = settled_leader();
+  for (std::uint64_t i = 10; i < 30; ++i) {
+    const Effects linked = raft.step(now, LinkUp{life(NodeId{i}), 10, "localhost:1", true});
+    EXPECT_EQ(sent<Notice>(linked).size(), 1U) << "a node that links up is told who leads";
+  }
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  EXPECT_EQ(sent<Heartbeat>(round).size(), 2U + Raft::observers_in_rounds_max);
+  const Effects changed =
+      raft.step(raft.leader()->heartbeat_at, ChangeRequest{ChangeSettings{.promise = 2s}, {}});
+  EXPECT_TRUE(changed.notice) << "the others hear of a change at once";
+}
+
+// n2 acknowledges the change. After that comes its answer to the heartbeat before the change.
+TEST(Leader, forgets_no_acknowledgement_because_of_a_late_one) {
+  auto [raft, now] = settled_leader();
+  const Sender before{.id = n2, .term = Term{2}, .config = raft.record().config};
+  const Round old_round = round_in(raft.step(raft.leader()->heartbeat_at, Tick{}));
+  now = raft.leader()->round_at;
+  const Effects changed = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{1}});
+  EXPECT_EQ(outcome_in(acknowledge(raft, now, n2, round_in(changed))), Outcome::in_force);
+  static_cast<void>(
+      raft.step(now, Received{message(before, HeartbeatReply{old_round, std::nullopt})}));
+  EXPECT_EQ(raft.leader()->find(n2)->acknowledged, raft.record().config.stamp);
+}
+
+TEST(Leader, knows_what_each_node_has_acknowledged) {
+  auto [raft, now] = leader_with_observer();
+  EXPECT_EQ(raft.leader()->find(n4)->acknowledged, raft.record().config.stamp);
+  EXPECT_EQ(raft.leader()->find(n4)->heard, now);
+  EXPECT_EQ(raft.leader()->find(n5), nullptr);
+  EXPECT_EQ(raft.links().front().who, life(n4));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::test

@@ -1,0 +1,251 @@
+#include <gtest/gtest.h>
+
+#include "scene.hpp"
+
+/// How a leader hands over, and what keeps its Release back: rule 8.
+namespace duckduckgoose::test {
+namespace {
+
+// The tenure is withdrawn in the same step that sends the Release, so perform() withdraws it first.
+TEST(Handover, withdraws_and_releases_in_one_step) {
+  auto [raft, now] = settled_leader();
+  const auto tenure = raft.leadership().mine;
+  const Effects effects = raft.step(now + 1ms, Drain{.successor = n3, .ticket = Ticket{4}});
+  EXPECT_EQ(effects.withdraw, tenure);
+  ASSERT_EQ(sent<Release>(effects).size(), 2U);
+  EXPECT_EQ(sent<Release>(effects).front(),
+            (Release{raft.self(), Term{2}, ReleaseReason::handover, n3}));
+  EXPECT_EQ(outcome_in(effects), Outcome::in_force);
+  EXPECT_FALSE(raft.leader());
+}
+
+TEST(Handover, chooses_a_voter_that_was_heard_lately) {
+  auto [raft, now] = settled_leader();
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  static_cast<void>(acknowledge(raft, now + 101ms, n3, round_in(round)));
+  const Effects effects = raft.step(now + 102ms, Drain{});
+  EXPECT_EQ(sent<Release>(effects).front().successor, n3);
+}
+
+TEST(Handover, frees_the_old_leader_to_vote) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now + 1ms, Drain{}));
+  const Sender next{.id = n2, .term = Term{3}, .config = raft.record().config};
+  EXPECT_EQ(ballot_in(raft.step(now + 2ms, request_vote(next))), Ballot::granted);
+}
+
+// A leader that has handed over lets the others campaign first, and never leads again in that term.
+TEST(Handover, lets_the_others_campaign_first) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now + 1ms, Drain{}));
+  const Instant asks = wait_until_it_asks(raft, now + 1ms);
+  EXPECT_GE(asks, now + 1001ms);
+  EXPECT_EQ(std::get<PreCandidate>(raft.role()).asked, Term{3});
+}
+
+// A handover has two phases: while the command ends, the lease is still renewed.
+TEST(Handover, waits_for_the_work_to_end) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, WorkBegan{}));
+  const Effects drains = raft.step(now + 1ms, Drain{.ticket = Ticket{4}});
+  EXPECT_TRUE(drains.answers.empty());
+  EXPECT_TRUE(sent<Release>(drains).empty());
+  EXPECT_TRUE(raft.leader());
+  EXPECT_EQ(raft.step(now + 2ms, Hold{1s}).held, now + 2ms)
+      << "no new hold is given while draining";
+  EXPECT_FALSE(sent<Heartbeat>(raft.step(raft.leader()->heartbeat_at, Tick{})).empty());
+  const Effects ended = raft.step(raft.leader()->heartbeat_at, WorkEnded{});
+  EXPECT_EQ(outcome_in(ended), Outcome::in_force);
+  EXPECT_EQ(sent<Release>(ended).size(), 2U);
+}
+
+// n2 could not do the leader's work a moment ago. If n1 handed over to n2, no node would lead until
+// n3 noticed that.
+TEST(Handover, passes_over_a_voter_that_stands_aside) {
+  auto [raft, now] = settled_leader();
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  const Instant then = now + 150ms;
+  static_cast<void>(acknowledge(raft, then, n3, round_in(round)));
+  static_cast<void>(acknowledge(raft, then, n2, round_in(round), 1s));
+  const Effects refused = raft.step(then, Drain{.successor = n2});
+  ASSERT_EQ(refused.answers.size(), 1U);
+  EXPECT_EQ(refused.answers.front().outcome, Outcome::voters_silent);
+  const auto releases = sent<Release>(raft.step(then, Drain{}));
+  ASSERT_FALSE(releases.empty());
+  EXPECT_EQ(releases.front().successor, n3);
+}
+
+TEST(Handover, is_refused_if_all_other_voters_stand_aside) {
+  auto [raft, now] = settled_leader();
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  const Instant then = now + 150ms;
+  for (const NodeId it : {n2, n3}) {
+    static_cast<void>(acknowledge(raft, then, it, round_in(round), 100ms));
+  }
+  const Effects refused = raft.step(then, Drain{});
+  ASSERT_EQ(refused.answers.size(), 1U);
+  EXPECT_EQ(refused.answers.front().outcome, Outcome::no_successor);
+  EXPECT_NE(raft.leader(), nullptr);
+  EXPECT_FALSE(sent<Release>(raft.step(then + 100ms, Drain{})).empty()) << "now they can lead";
+}
+
+// If the on-duck hook fails, there is no Release, and the promise runs out.
+TEST(Handover, waits_for_the_end_of_the_lease_when_the_work_ended_badly) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, WorkBegan{}));
+  static_cast<void>(raft.step(now + 1ms, Drain{}));
+  const Instant lease_end = raft.lease_end().value();
+  ASSERT_TRUE(sent<Release>(raft.step(now + 2ms, WorkEnded{.ok = false})).empty());
+  EXPECT_EQ(raft.held_until(), lease_end);
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  static_cast<void>(acknowledge(raft, now + 150ms, n2, round_in(round)));
+  EXPECT_TRUE(sent<Release>(raft.step(lease_end - 1us, Tick{})).empty());
+  EXPECT_EQ(sent<Release>(raft.step(lease_end, Tick{})).size(), 2U);
+}
+
+TEST(Handover, waits_for_a_hold_to_pass) {
+  auto [raft, now] = settled_leader();
+  const Instant held = raft.step(now, Hold{300ms}).held.value();
+  EXPECT_EQ(held, now + 300ms);
+  ASSERT_TRUE(raft.step(now + 1ms, Drain{}).answers.empty());
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  static_cast<void>(acknowledge(raft, now + 150ms, n2, round_in(round)));
+  const Effects inside = raft.step(held - 1us, Tick{});
+  EXPECT_TRUE(sent<Release>(inside).empty());
+  EXPECT_EQ(inside.wake_at, held);
+  EXPECT_EQ(sent<Release>(raft.step(held, Tick{})).size(), 2U);
+}
+
+TEST(Handover, waits_for_the_longest_hold_to_pass) {
+  auto [raft, now] = settled_leader();
+  const Instant held = raft.step(now, Hold{300ms}).held.value();
+  static_cast<void>(raft.step(now + 1ms, Hold{10ms}));
+  static_cast<void>(raft.step(now + 2ms, Drain{}));
+  EXPECT_TRUE(sent<Release>(raft.step(held - 1us, LinkDown{n5})).empty());
+  EXPECT_EQ(sent<Release>(raft.step(held, Tick{})).size(), 2U);
+}
+
+TEST(Hold, ends_no_later_than_the_lease) {
+  auto [raft, now] = settled_leader();
+  EXPECT_EQ(raft.step(now, Hold{1h}).held, raft.lease_end());
+}
+
+TEST(Hold, is_not_given_by_a_follower) {
+  Raft follower = node();
+  EXPECT_EQ(follower.step(at(1ms), Hold{1s}).held, at(1ms));
+}
+
+// A leader is deposed inside its own hold, campaigns and loses. It must not send the Release of a
+// lost candidate yet, because that would end the promises of the hold as well.
+TEST(Hold, of_an_earlier_tenure_keeps_the_release_of_a_lost_candidate_back) {
+  auto [raft, now] = settled_leader();
+  const Instant held = raft.step(now, Hold{800ms}).held.value();
+  const Sender higher{.id = n3, .term = Term{5}, .config = raft.record().config};
+  const Message refusal = message(higher, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old});
+  static_cast<void>(raft.step(now + 1ms, Received{refusal}));
+  const Instant asks = wait_until_it_asks(raft, now + 1ms);
+  static_cast<void>(answer_vote(raft, asks, n2));
+  const Effects lost = answer_vote(raft, asks, n2, Ballot::vote_is_given);
+  EXPECT_TRUE(turned(lost, TraceKind::lost));
+  EXPECT_TRUE(sent<Release>(lost).empty());
+  EXPECT_TRUE(sent<Release>(raft.step(held - 1us, LinkDown{n5})).empty());
+  EXPECT_FALSE(sent<Release>(raft.step(held, LinkDown{n5})).empty());
+}
+
+TEST(Handover, is_refused_without_a_possible_successor) {
+  auto [raft, now] = settled_leader();
+  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n4})), Outcome::unknown_node);
+  auto [alone, then] = leader({.config = voters({n1})});
+  for (const auto reason :
+       {ReleaseReason::handover, ReleaseReason::stopped, ReleaseReason::removed}) {
+    EXPECT_EQ(outcome_in(alone.step(then, Drain{.reason = reason})), Outcome::no_successor);
+  }
+  EXPECT_TRUE(alone.leader());
+  static_cast<void>(alone.step(then, StandAside{then + 1s}));
+  EXPECT_EQ(outcome_in(alone.step(then, Drain{})), Outcome::in_force);
+  EXPECT_FALSE(alone.leader());
+}
+
+TEST(Handover, is_refused_to_a_voter_that_is_silent) {
+  auto [raft, now] = leader();
+  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n3})), Outcome::voters_silent);
+}
+
+// n3 has the newest configuration, but has answered nothing for a promise. It may be dead.
+TEST(Handover, is_refused_to_a_voter_that_was_silent_for_a_promise) {
+  auto [raft, now] = settled_leader();
+  const Instant heard = raft.leader()->find(n3)->heard;
+  while (raft.leader()->heartbeat_at < heard + 1s) {
+    now = raft.leader()->heartbeat_at;
+    static_cast<void>(acknowledge(raft, now, n2, round_in(raft.step(now, Tick{}))));
+  }
+  ASSERT_EQ(raft.leader()->find(n3)->acknowledged, raft.record().config.stamp);
+  EXPECT_EQ(outcome_in(raft.step(heard + 1s, Drain{.successor = n3})), Outcome::voters_silent);
+  EXPECT_TRUE(raft.leader());
+}
+
+// n2 has the configuration that the leader found, but not the change since then. Voters that have
+// the change would refuse n2.
+TEST(Handover, is_refused_to_a_voter_that_lacks_a_change) {
+  Raft raft = node();
+  Instant now = wait_until_it_asks(raft, at(0ms));
+  static_cast<void>(answer_vote(raft, now, n2));
+  const Effects first = answer_vote(raft, now, n2);
+  static_cast<void>(acknowledge(raft, now, n2, round_in(first)));
+  now = raft.leader()->heartbeat_at;
+  static_cast<void>(acknowledge(raft, now, n3, round_in(raft.step(now, Tick{}))));
+  const Effects changed = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{1}});
+  static_cast<void>(acknowledge(raft, now, n3, round_in(changed)));
+  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n2})), Outcome::voters_silent);
+}
+
+TEST(Handover, is_refused_while_another_is_under_way) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, WorkBegan{}));
+  static_cast<void>(raft.step(now, Drain{}));
+  EXPECT_EQ(outcome_in(raft.step(now, Drain{})), Outcome::draining);
+}
+
+TEST(Handover, of_a_follower_is_refused) {
+  Raft follower = node();
+  EXPECT_EQ(outcome_in(follower.step(at(1ms), Drain{})), Outcome::not_leader);
+}
+
+TEST(Handover, that_outlasts_the_lease_is_reported_as_lost) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, WorkBegan{}));
+  static_cast<void>(raft.step(now, Drain{.ticket = Ticket{4}}));
+  const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
+  EXPECT_EQ(outcome_in(lapsed), Outcome::lost);
+  EXPECT_TRUE(sent<Release>(lapsed).empty()) << "the command may still live";
+}
+
+// Heartbeats of n1 that come late bind n2 and n3 for another promise, although n1 leads no more.
+// The Release frees them.
+TEST(Leader, whose_lease_has_ended_releases_its_voters) {
+  auto [raft, now] = settled_leader();
+  const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
+  EXPECT_TRUE(lapsed.withdraw);
+  const Release expected{raft.self(), Term{2}, ReleaseReason::lease_ran_low, std::nullopt};
+  EXPECT_EQ(sent<Release>(lapsed), (std::vector{expected, expected})) << "to n2 and n3";
+}
+
+// The command may outlive the lease if no process could end it in time.
+TEST(Leader, whose_lease_has_ended_releases_nothing_before_its_command_is_dead) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, WorkBegan{}));
+  const Instant end = raft.lease_end().value();
+  EXPECT_TRUE(sent<Release>(raft.step(end, Tick{})).empty());
+  EXPECT_EQ(sent<Release>(raft.step(end + 1ms, WorkEnded{})).size(), 2U);
+}
+
+TEST(Candidate, that_stands_aside_releases_its_voters) {
+  Raft raft = node();
+  const Instant now = wait_until_it_asks(raft, at(0ms));
+  static_cast<void>(answer_vote(raft, now, n2));
+  const Effects effects = raft.step(now, StandAside{now + 1s});
+  EXPECT_EQ(sent<Release>(effects).size(), 2U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::test

@@ -1,0 +1,148 @@
+#include <gtest/gtest.h>
+
+#include "scene.hpp"
+
+/// Which messages a node reads at all: membership is by id, not by address (rule 9).
+namespace duckduckgoose::test {
+namespace {
+
+std::optional<Refusal> refused(Raft& raft, Message message) {
+  const Effects effects = raft.step(at(10ms), Received{std::move(message)});
+  const auto reply = reply_in<Rejected>(effects);
+  return reply ? std::optional{reply->refusal} : std::nullopt;
+}
+
+Message beat(const Sender& sender) { return message(sender, Heartbeat{Round{1}, 1s, {}}); }
+
+TEST(Message, of_another_cluster_is_refused) {
+  Raft raft = node();
+  Message foreign = beat({.id = n2});
+  foreign.cluster = ClusterId{78};
+  EXPECT_EQ(refused(raft, foreign), Refusal::other_cluster);
+  EXPECT_EQ(raft.record().promise_max, 0s);
+}
+
+TEST(Message, to_another_node_is_refused) {
+  Raft raft = node();
+  EXPECT_EQ(refused(raft, beat({.id = n2, .to = n3})), Refusal::other_node);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .to = NodeId{}})), Refusal::other_node)
+      << "only a notice may name no receiver";
+}
+
+TEST(Message, to_a_fresh_node_is_refused) {
+  Record fresh;
+  fresh.node = {n1, 1, true};
+  Raft raft{started_again(fresh), {}, at(0ms)};
+  Message early = beat({.id = n2});
+  early.cluster = ClusterId{};
+  EXPECT_EQ(refused(raft, early), Refusal::other_cluster);
+}
+
+TEST(Message, of_an_earlier_start_is_refused) {
+  Raft raft = node();
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 2, .saves = 40})), Refusal::old_incarnation);
+}
+
+// A process with an old copy of n2's data has no more saves than n2 has shown before. That gives it
+// away.
+TEST(Message, of_an_old_copy_of_the_data_is_refused) {
+  Raft raft = node();
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 30})), Refusal::old_copy);
+}
+
+// The process with the old copy goes on and saves what it hears. Its data are as old as before.
+TEST(Message, of_an_old_copy_is_refused_however_often_it_saves) {
+  Raft raft = node();
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 31})), Refusal::old_copy);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 14, .saves = 31})), Refusal::old_copy)
+      << "nor however often it is started: it has forgotten votes";
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 31})), std::nullopt)
+      << "the start that was met before the copy is still heard";
+}
+
+TEST(Message, that_comes_late_may_show_fewer_saves) {
+  Raft raft = node();
+  EXPECT_EQ(refused(raft, beat({.id = n2, .saves = 30})), std::nullopt);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .saves = 29})), std::nullopt);
+}
+
+// n2 has shown 30 saves. A late message says 29 again; a copy with 30 is an old one all the same.
+TEST(Message, that_comes_late_does_not_hide_an_old_copy) {
+  Raft raft = node();
+  for (const std::uint64_t saves : {30U, 29U}) {
+    EXPECT_EQ(refused(raft, beat({.id = n2, .saves = saves})), std::nullopt);
+  }
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 2, .saves = 30})), Refusal::old_copy);
+}
+
+// Two processes run on copies of one directory. Neither is heard until one of them is started
+// again.
+TEST(Message, of_either_of_two_clones_is_refused) {
+  Raft raft = node();
+  Message clone = beat({.id = n2});
+  clone.from.nonce.back() = 1;
+  EXPECT_EQ(refused(raft, beat({.id = n2})), std::nullopt);
+  EXPECT_EQ(refused(raft, clone), Refusal::clone);
+  EXPECT_EQ(refused(raft, beat({.id = n2})), Refusal::clone);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 2, .saves = 40})), std::nullopt);
+}
+
+TEST(Message, with_the_id_of_its_receiver_is_refused_as_a_clones) {
+  Raft raft = node();
+  EXPECT_EQ(refused(raft, beat({.id = n1, .to = n1})), Refusal::clone);
+}
+
+TEST(Message, that_was_refused_is_told_to_its_sender_and_traced_on_both_sides) {
+  Raft raft = node();
+  const Message foreign = beat({.id = n2, .to = n3});
+  const Effects here = raft.step(at(1ms), Received{foreign});
+  EXPECT_EQ(to_text(here.trace.front()), "refused 0000000000000002: to another node");
+  Raft sender = node({.self = n2});
+  const Effects there = sender.step(at(1ms), Received{here.send.front()});
+  EXPECT_EQ(to_text(there.trace.front()), "was refused by 0000000000000001: to another node");
+  EXPECT_TRUE(there.send.empty());
+}
+
+TEST(Link, of_an_old_copy_is_refused) {
+  auto [raft, now] = settled_leader();
+  static_cast<void>(raft.step(now, LinkUp{life(n4, 3), 30, "localhost:4004", true}));
+  static_cast<void>(raft.step(now, LinkDown{n2}));
+  const Effects old = raft.step(now, LinkUp{life(n2, 2), 9, "localhost:4002", true});
+  EXPECT_TRUE(turned(old, TraceKind::refused));
+  EXPECT_EQ(raft.links().size(), 1U);
+}
+
+TEST(Record, keeps_the_incarnations_of_the_voters_that_the_node_has_met) {
+  Raft raft = node();
+  static_cast<void>(raft.step(at(1ms), request_pre_vote({.id = n4})));
+  const Effects effects = raft.step(at(2ms), heartbeat({.id = n2, .saves = 33}));
+  EXPECT_EQ(effects.persist.value().seen, (std::vector{Seen{life(n2), 33}}));
+  Raft again{started_again(raft.record()), {}, at(3ms)};
+  EXPECT_EQ(refused(again, beat({.id = n2, .starts = 2, .saves = 33})), Refusal::old_copy);
+}
+
+// Otherwise the copy would pass for the real n2 after a power cut of all machines, as soon as it
+// has saved more often.
+TEST(Record, keeps_that_an_old_copy_was_met) {
+  Raft raft = node();
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
+  EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
+  Record record = raft.record();
+  record.seen = raft.seen();
+  Raft again{started_again(record), {}, at(3ms)};
+  EXPECT_EQ(refused(again, beat({.id = n2, .starts = 5, .saves = 31})), Refusal::old_copy);
+}
+
+TEST(Step, counts_its_saves_and_shows_them_in_every_message) {
+  Raft raft = node();
+  const Effects effects = raft.step(at(1ms), heartbeat({.id = n2}));
+  EXPECT_EQ(effects.persist.value().saves, 12U);
+  EXPECT_EQ(effects.send.front().saves, 12U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::test

@@ -1,0 +1,132 @@
+#include <gtest/gtest.h>
+
+#include "scene.hpp"
+
+/// What the core does with the order in which its host prefers the nodes, and with nodes that may
+/// not lead or want no vote.
+namespace duckduckgoose::test {
+namespace {
+
+Raft linked_to(Raft raft, const std::vector<NodeId>& ids) {
+  for (const NodeId id : ids) {
+    static_cast<void>(raft.step(at(0ms), LinkUp{life(id), 10, member(id).address, true}));
+  }
+  return raft;
+}
+
+/// n1 follows n3 since at(0ms), and is linked to n2 and n3.
+Raft follower_of_n3() {
+  Raft raft = linked_to(node(), {n2, n3});
+  static_cast<void>(raft.step(at(0ms), heartbeat({.id = n3})));
+  return raft;
+}
+
+TEST(Preference, decides_who_follows_a_leader) {
+  auto [raft, now] = settled_leader();
+  const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
+  static_cast<void>(acknowledge(raft, now + 101ms, n2, round_in(round)));
+  static_cast<void>(raft.step(now + 102ms, Prefer{{n1, n3, n2}}));
+  const Effects effects = raft.step(now + 102ms, Drain{});
+  EXPECT_EQ(sent<Release>(effects).front().successor, n3) << "although n2 was heard later";
+}
+
+TEST(Preference, decides_who_campaigns_first_after_a_proven_death) {
+  const Release death{life(n3), {}, ReleaseReason::dead, std::nullopt};
+  Raft raft = follower_of_n3();
+  EXPECT_TRUE(turned(raft.step(at(1ms), released(death, {.id = n3})), TraceKind::campaigns));
+  raft = follower_of_n3();
+  static_cast<void>(raft.step(at(0ms), Prefer{{n2, n1, n3}}));
+  const Effects effects = raft.step(at(1ms), released(death, {.id = n3}));
+  EXPECT_FALSE(turned(effects, TraceKind::campaigns));
+  EXPECT_EQ(effects.wake_at, at(51ms)) << "the turn of n2 is a twentieth of the promise";
+}
+
+// Nobody can prove that the machine of n3 has lost its power.
+TEST(Preference, decides_who_campaigns_first_after_a_silent_death) {
+  for (const bool is_noticed : {false, true}) {
+    for (const bool is_first : {true, false}) {
+      Raft raft = follower_of_n3();
+      static_cast<void>(
+          raft.step(at(1ms), Prefer{is_first ? std::vector{n1, n2} : std::vector{n2, n1}}));
+      Instant heard = at(100ms);
+      static_cast<void>(raft.step(heard, heartbeat({.id = n3}, Round{2})));
+      if (is_noticed) static_cast<void>(raft.step(at(200ms), LinkDown{n3}));
+      const Instant asks = wait_until_it_asks(raft, at(200ms));
+      EXPECT_GE(asks, heard + 1s);
+      EXPECT_EQ(asks < heard + 1050ms, is_first);
+    }
+  }
+}
+
+// If the best voter has died before, it is not linked, and no node waits for it.
+TEST(Preference, of_a_dead_voter_delays_nobody) {
+  Raft raft = follower_of_n3();
+  static_cast<void>(raft.step(at(1ms), Prefer{{n2, n1, n3}}));
+  static_cast<void>(raft.step(at(2ms), LinkDown{n2}));
+  static_cast<void>(raft.step(at(100ms), heartbeat({.id = n3}, Round{2})));
+  EXPECT_LT(wait_until_it_asks(raft, at(200ms)), at(1150ms));
+}
+
+TEST(Preference, decides_which_observers_get_heartbeats) {
+  auto [raft, now] = settled_leader();
+  std::vector<NodeId> expected{n2, n3};
+  for (std::uint64_t number = 10; number < 30; ++number) {
+    static_cast<void>(raft.step(now, LinkUp{life(NodeId{number}), 10, "", true}));
+    if (number < 18) expected.push_back(NodeId{number});
+  }
+  EXPECT_EQ(raft.rounds_to(), expected) << "those with the lowest ids";
+  static_cast<void>(raft.step(now, Prefer{{NodeId{29}, NodeId{28}, NodeId{99}, n2}}));
+  expected.resize(expected.size() - 2);
+  expected.insert(expected.end(), {NodeId{28}, NodeId{29}});
+  EXPECT_EQ(raft.rounds_to(), expected) << "n99 is not linked";
+}
+
+TEST(Observer, that_only_watches_follows_the_leader_and_acknowledges_nothing) {
+  const Past past{.self = n4};
+  Raft raft{started_again(record_of(past)), {.nonce = nonce_of(n4), .only_watches = true}, at(0ms)};
+  const Effects effects = raft.step(at(1ms), heartbeat({.id = n2, .to = n4}));
+  EXPECT_TRUE(effects.send.empty());
+  EXPECT_EQ(raft.leadership().leader, life(n2));
+}
+
+// Otherwise a voter that is started again as an observer would cost the cluster a vote.
+TEST(Voter, that_wants_no_vote_keeps_its_promises_until_another_has_its_vote) {
+  Raft raft{started_again(record_of({})), {.nonce = nonce_of(n1), .only_watches = true}, at(0ms)};
+  EXPECT_TRUE(reply_in<HeartbeatReply>(raft.step(at(1ms), heartbeat({.id = n2}))));
+}
+
+// A restarted voter may not campaign before its earlier promises are over. If the leader handed
+// over to it, another node would become the leader.
+TEST(Voter, that_has_just_restarted_says_that_it_cannot_lead_yet) {
+  Raft raft = node({.promised = 400ms});
+  const auto aside = [&](Duration since) {
+    return reply_in<HeartbeatReply>(raft.step(at(since), heartbeat({.id = n2}))).value().aside;
+  };
+  EXPECT_EQ(aside(100ms), 300ms);
+  EXPECT_EQ(aside(400ms), std::nullopt);
+}
+
+TEST(Change, that_forbids_a_voter_to_lead_leaves_it_its_vote) {
+  auto [raft, now] = settled_leader();
+  const Effects effects = raft.step(now, ChangeRequest{LetLead{n2, false}, Ticket{3}});
+  const Configuration& config = effects.persist.value().config;
+  EXPECT_TRUE(config.has(n2));
+  EXPECT_FALSE(config.may_lead(n2));
+  EXPECT_EQ(outcome_in(acknowledge(raft, now, n3, round_in(effects))), Outcome::in_force);
+  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n2})), Outcome::unknown_node);
+  const Effects again = raft.step(now, ChangeRequest{LetLead{n2, true}, Ticket{4}});
+  EXPECT_TRUE(again.persist.value().config.may_lead(n2));
+}
+
+TEST(Change, does_not_forbid_the_leader_to_lead) {
+  auto [raft, now] = settled_leader();
+  const auto ask = [&](NodeId id, bool may_lead) {
+    return outcome_in(raft.step(now, ChangeRequest{LetLead{id, may_lead}, Ticket{3}}));
+  };
+  EXPECT_EQ(ask(n1, false), Outcome::is_leader);
+  EXPECT_EQ(ask(n1, true), Outcome::in_force) << "it may already";
+  EXPECT_EQ(ask(n4, false), Outcome::unknown_node);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::test

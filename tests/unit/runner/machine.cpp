@@ -1,0 +1,109 @@
+#include "machine.hpp"
+
+#include <gtest/gtest.h>
+
+#include <stdexcept>
+#include <variant>
+
+#include "wire/runner_protocol.hpp"
+
+namespace duckduckgoose::runner::testing {
+
+namespace {
+
+const std::string socket_of_node = "/run/duckduckgoose/4001.sock";
+
+std::string words_of(const names::RunnerRequest& ask) {
+  const auto* const is = ask.is == names::ClaimState::runs     ? "runs"
+                         : ask.is == names::ClaimState::leaves ? "leaves"
+                         : ask.is == names::ClaimState::waits  ? "waits"
+                                                               : "over";
+  return is + (ask.token ? " " + std::to_string(ask.token->value) : "");
+}
+
+}  // namespace
+
+Machine::Machine(const std::function<void(supervise::JobSettings&)>& adapt) {
+  world.programs.behaviour = [this](const fake::Program& it) {
+    const auto found = behaviours.find(it.what.words.back());
+    return found == behaviours.end() ? fake::Behaviour{.runs_for = 1ms} : found->second;
+  };
+  cluster.on_program = [this](const fake::Program& it) {
+    programs.push_back(it.what.words.back() + (it.exit_code ? " ends" : " starts"));
+    constexpr std::string_view prefix = "DUCK_";
+    if (!it.exit_code) variables.clear();
+    for (const std::string& variable : it.what.environment) {
+      const std::size_t end = variable.find('=');
+      if (!variable.starts_with(prefix)) continue;
+      variables[variable.substr(prefix.size(), end - prefix.size())] = variable.substr(end + 1);
+    }
+  };
+  cluster.keeper_delay = [] { return Duration{0}; };
+  runner.on_line = [this](std::string_view line) { log += line; };
+  runner.settings.job->job.command = {"command"};
+  if (adapt) adapt(*runner.settings.job);
+  start_node();
+  runner.start();
+}
+
+void Machine::start_node() {
+  node_loop_ = std::make_unique<net::Loop>();
+  server_ = *net::LocalServer::listen(*node_loop_, socket_of_node, [this](auto line) {
+    net::LocalConnection& its = *lines_.emplace_back(std::move(line));
+    its.listen(
+        {.on_line = [this, &its](std::string_view text) { hear(its, text); }, .on_end = [] {}});
+  });
+}
+
+void Machine::end_node() {
+  lines_.clear();
+  server_.reset();
+  node_loop_.reset();
+}
+
+void Machine::say(const std::string& line) const {
+  for (const auto& it : lines_) it->send(line);
+}
+
+void Machine::call() const { say(wire::encode_line(names::RunnerWakeup{})); }
+
+void Machine::give(std::uint64_t token) {
+  told.token = Token{token};
+  call();
+}
+
+Duration Machine::until(const std::function<bool()>& holds) {
+  const Instant began = world.now();
+  while (!holds()) {
+    if (world.now() > began + 100s) throw std::runtime_error{"it never happens:\n" + log};
+    run_for(1ms);
+  }
+  return world.now() - began;
+}
+
+void Machine::hear(net::LocalConnection& line, std::string_view text) {
+  const auto it = wire::decode_runner_message(text);
+  ASSERT_TRUE(it) << text;
+  if (std::holds_alternative<names::RunnerHello>(*it)) {
+    ++hellos;
+    line.send(
+        wire::encode_line(names::NodeHello{.version = "1", .id = NodeId{7}, .refused = refused}));
+  } else if (const auto* const ask = std::get_if<names::RunnerRequest>(&*it)) {
+    if (said.empty() || said.back() != words_of(*ask)) said.push_back(words_of(*ask));
+    if (answers) line.send(wire::encode_line(answer_to(*ask)));
+  } else if (const auto* const report = std::get_if<names::Report>(&*it)) {
+    trouble = report->trouble;
+  }
+}
+
+/// As a node does it whose goose gives it the name. A token is given only once.
+names::RunnerResponse Machine::answer_to(const names::RunnerRequest& ask) const {
+  const bool wants = ask.is == names::ClaimState::waits && ask.token != told.token;
+  const bool has = ask.is == names::ClaimState::runs || ask.is == names::ClaimState::leaves;
+  if (!told.token || !(wants || (has && ask.token == told.token))) return {.number = ask.number};
+  names::RunnerResponse answer = told;
+  answer.number = ask.number;
+  return answer;
+}
+
+}  // namespace duckduckgoose::runner::testing

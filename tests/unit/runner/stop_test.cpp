@@ -1,0 +1,74 @@
+#include <gtest/gtest.h>
+
+#include "machine.hpp"
+
+/// The end of a runner that is told to stop.
+namespace duckduckgoose::runner::testing {
+namespace {
+
+Duration until_ended(Machine& it) {
+  it.stop();
+  return it.until([&] { return it.runner.ended.has_value(); });
+}
+
+// The next runner of this name finds by that note what this one has left behind.
+TEST(Stop, removes_the_note_of_the_run_only_if_all_is_done) {
+  for (const bool fails : {false, true}) {
+    Machine it{[](auto& job) { job.job.on_duck = "on-duck"; }};
+    it.behaviours["on-duck"] = {.runs_for = 1ms, .exit_code = fails ? 1 : 0};
+    it.run_for(1s);
+    until_ended(it);
+    EXPECT_EQ(it.world.machine(0).disk.text_at("/mail/run").empty(), !fails);
+    EXPECT_EQ(it.runner.ended->exit_code, fails ? exit_code::try_again : exit_code::success);
+  }
+}
+
+// If the node does not hear the last words, the keeper says them later.
+TEST(Stop, waits_a_moment_for_a_node_that_does_not_answer) {
+  Machine it;
+  it.give(7);
+  it.until_runs();
+  it.answers = false;
+  const Duration took = until_ended(it);
+  EXPECT_EQ(it.said.back(), "over 7");
+  EXPECT_GE(took, NameLeaseSource::hearing_time);
+  EXPECT_LT(took, NameLeaseSource::hearing_time + 10ms);
+}
+
+TEST(Stop, waits_for_no_node_that_has_answered_or_is_gone) {
+  for (const bool is_gone : {false, true}) {
+    Machine it;
+    it.give(7);
+    it.until_runs();
+    if (is_gone) it.end_node();
+    EXPECT_LT(until_ended(it), 10ms);
+    EXPECT_EQ(it.programs.back(), "command ends");
+  }
+}
+
+// Only then may another machine begin.
+TEST(Stop, says_that_the_turn_is_over_when_the_command_is_dead) {
+  Machine it;
+  it.behaviours["command"].stops_after = 1s;
+  it.give(7);
+  it.until_runs();
+  it.stop();
+  EXPECT_GE(it.until_said("over 7"), 1s);
+}
+
+TEST(Stop, leaves_a_name_whose_hook_fails_to_the_keeper) {
+  Machine it{[](auto& job) { job.job.on_duck = "on-duck"; }};
+  it.give(7);
+  it.until_runs();
+  it.behaviours["on-duck"] = {.runs_for = 1ms, .exit_code = 1};
+  it.told.end = true;
+  it.call();
+  it.until([&] { return it.programs.back() == "on-duck ends"; });
+  it.run_for(100ms);
+  EXPECT_LT(until_ended(it), 10ms);
+  EXPECT_EQ(it.said.back(), "runs 7") << "the time of the turn is not over";
+  EXPECT_EQ(it.runner.ended->exit_code, exit_code::try_again);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::runner::testing

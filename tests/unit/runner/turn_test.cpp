@@ -1,0 +1,282 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <functional>
+#include <initializer_list>
+
+#include "machine.hpp"
+
+/// A turn is the time for which a name is on this machine: when it begins, goes on and ends.
+namespace duckduckgoose::runner::testing {
+namespace {
+
+constexpr fake::Behaviour ok{.runs_for = 1ms};
+constexpr fake::Behaviour badly{.runs_for = 1ms, .exit_code = 1};
+
+void with_hook(supervise::JobSettings& job) { job.job.on_duck = "on-duck"; }
+
+/// Another machine gets the name, and the on-duck hook fails.
+void leave_work_undone(Machine& it) {
+  it.give(7);
+  it.until_runs();
+  it.behaviours["on-duck"] = badly;
+  it.told.end = true;
+  it.call();
+  it.until([&] { return it.programs.back() == "on-duck ends"; });
+}
+
+// Otherwise each call of the node would keep the name on a machine where nothing runs.
+TEST(Turn, that_left_something_undone_ends_with_its_time_however_often_the_node_calls) {
+  Machine it{with_hook};
+  leave_work_undone(it);
+  Duration lasted{0};
+  for (; it.said.back() == "runs 7" && lasted < 10s; lasted += 100ms) {
+    it.call();
+    it.run_for(100ms);
+  }
+  EXPECT_EQ(it.said.back(), "over 7");
+  EXPECT_GT(lasted, 3500ms) << "so long the next machine must wait";
+  EXPECT_LT(lasted, 4500ms);
+}
+
+TEST(Turn, after_one_that_left_something_undone_goes_on_as_long_as_the_node_says) {
+  Machine it{with_hook};
+  leave_work_undone(it);
+  it.until_said("over 7");
+  it.behaviours["on-duck"] = ok;
+  it.until_said("waits 7");
+  it.told.end = false;
+  it.give(8);
+  it.until_runs();
+  it.run_for(20s);
+  EXPECT_EQ(it.programs.back(), "command starts");
+}
+
+// If the runner did not say that it keeps the name, the next machine that comes would take it from
+// a command that may be well again.
+TEST(Turn, goes_on_if_no_other_machine_takes_the_name_of_a_command_that_fails) {
+  Machine it;
+  it.behaviours["command"] = badly;
+  it.give(7);
+  it.until_said("leaves 7");
+  EXPECT_EQ(std::ranges::count(it.programs, "command starts"), 3);
+  EXPECT_EQ(it.until_said("runs 7"), 1s) << "half a promise";
+  it.end_node();
+  it.start_node();  // it has to hear of the trouble, too
+  it.trouble.clear();
+  it.until([&] { return it.trouble == "its command fails again and again"; });
+  it.behaviours["command"] = {};
+  it.until_runs();
+  it.run_for(20s);
+  EXPECT_EQ(it.said.back(), "runs 7");
+  EXPECT_EQ(it.programs.back(), "command starts");
+}
+
+TEST(Turn, ends_if_another_machine_takes_the_name_of_a_command_that_fails) {
+  Machine it;
+  it.behaviours["command"] = badly;
+  it.give(7);
+  it.until_said("leaves 7");
+  it.told.end = true;
+  it.call();
+  EXPECT_LT(it.until_said("over 7"), 100ms);
+  it.until([&] {
+    return it.trouble ==
+           "this machine does not take mail for 1 min, because its command fails again and again";
+  });
+  EXPECT_GT(it.until_said("waits 7"), 59s);
+}
+
+// The last machine has fallen silent. If no process was left there to remove the address, its
+// kernel does that, and later if the promise was short.
+TEST(Turn, takes_an_address_when_the_last_machine_cannot_have_it_any_more) {
+  struct Case {
+    Duration promise_before, promise;
+    bool is_late;
+    Duration waits;
+  };
+  for (const auto& [before, promise, is_late, waits] : {Case{2s, 2s, false, 0ms},
+                                                        {2s, 2s, true, 650ms},
+                                                        {100ms, 2s, true, 2170ms},
+                                                        {2s, 100ms, true, 2170ms}}) {
+    Machine it{[](auto& job) { job.job.addresses = {{.text = "10.0.9.9", .interface = "eth0"}}; }};
+    bool is_here = false;
+    it.world.addresses.on_change = [&](std::size_t, bool comes) { is_here = comes; };
+    it.told.promise = before;
+    it.give(7);
+    it.until([&] { return is_here; });
+    it.told.end = true;
+    it.until_said("waits 7");
+    it.told = {.lasts = 4s, .promise = promise, .cluster_id = it.told.cluster_id, .late = is_late};
+    it.give(8);
+    const Duration waited = it.until([&] { return is_here; });
+    EXPECT_GE(waited, waits);
+    EXPECT_LE(waited, waits + 10ms);
+  }
+}
+
+// A restart of the node must not cost the name, also if the promise is very short.
+TEST(Turn, makes_the_runner_look_for_its_node_every_10_ms) {
+  enum class Name { never, here, gone };
+  for (const Name name : {Name::never, Name::here, Name::gone}) {
+    Machine it;
+    it.run_for(10ms);
+    if (name != Name::never) {
+      it.give(7);
+      it.until_runs();
+    }
+    if (name == Name::gone) {
+      it.told.end = true;
+      it.until_said("waits 7");
+    }
+    it.end_node();
+    it.run_for(1600ms);
+    it.start_node();
+    const Duration found_after = it.until([&] { return it.hellos == 2; });
+    if (name == Name::here) {
+      EXPECT_LE(found_after, 11ms);
+    } else {
+      EXPECT_GT(found_after, 500ms) << "the pauses grow from 50 ms to 1 s";
+    }
+    it.run_for(1ms);
+    it.say("quack\n");  // no node says that
+    EXPECT_LE(it.until([&] { return it.hellos == 3; }), 51ms) << "they begin anew";
+  }
+}
+
+TEST(Turn, ends_with_its_time_if_the_node_does_not_answer) {
+  Machine it;
+  it.give(7);
+  it.until_runs();
+  it.answers = false;
+  it.run_for(2s);
+  it.answers = true;  // the runner has asked again meanwhile, and does so now
+  it.run_for(20s);
+  EXPECT_EQ(it.programs.back(), "command starts");
+  it.answers = false;
+  const Duration went_on = it.until([&] { return it.programs.back() == "command ends"; });
+  EXPECT_GT(went_on, 2500ms);
+  EXPECT_LT(went_on, 4s);
+}
+
+// The other machine may be gone again before the command has ended.
+TEST(Turn, of_an_unhealthy_command_ends_as_soon_as_another_machine_has_waited) {
+  Machine it{[](auto& job) { job.job.health = "health"; }};
+  it.behaviours["health"] = badly;
+  it.behaviours["command"].stops_after = 3s;
+  it.give(7);
+  it.until_said("leaves 7");
+  it.told.end = true;
+  it.call();
+  it.run_for(100ms);
+  it.told.end = false;
+  const std::size_t known = it.said.size();
+  EXPECT_GT(it.until_said("over 7"), 2500ms);
+  EXPECT_EQ(it.said.size(), known + 1) << "it has said that it runs";
+}
+
+TEST(Turn, is_over_at_once_when_a_command_that_leaves_nothing_behind_has_ended_well) {
+  Machine it{[](auto& job) { job.on_exit = supervise::OnExit::handover; }};
+  it.behaviours["command"] = ok;
+  it.give(7);
+  EXPECT_LT(it.until_said("waits 7"), 10ms);
+  it.give(8);  // no other machine waits
+  EXPECT_EQ(it.until_runs(), NameLeaseSource::rest);
+  it.until_said("waits 8");
+  it.give(9);
+  it.run_for(100ms);
+  it.told.end = true;  // nothing runs yet
+  it.call();
+  EXPECT_LT(it.until_said("waits 9"), 10ms);
+}
+
+// There is more to undo than the command, and another machine may have the name only after that.
+TEST(Turn, with_more_than_a_command_lasts_until_all_is_undone) {
+  using Adapt = std::function<void(supervise::JobSettings&)>;
+  for (const Adapt& adapt : std::initializer_list<Adapt>{
+           [](auto& job) { job.job.on_goose = "on-goose"; }, with_hook,
+           [](auto& job) { job.job.health = "health"; },
+           [](auto& job) { job.job.addresses = {{.text = "10.0.9.9", .interface = "eth0"}}; }}) {
+    Machine it{[&](auto& job) {
+      adapt(job);
+      job.on_exit = supervise::OnExit::handover;
+    }};
+    it.behaviours["command"] = ok;
+    it.give(7);
+    it.until_said("leaves 7");
+    it.told.end = true;
+    it.call();
+    it.until_said("waits 7");
+  }
+}
+
+TEST(Turn, tells_the_command_whose_it_is) {
+  for (const bool is_late : {false, true}) {
+    Machine it;
+    it.told.late = is_late;
+    it.give(7);
+    it.until_runs();
+    EXPECT_EQ(it.variables["NAME"], "mail");
+    EXPECT_EQ(it.variables["TOKEN"], "7");
+    EXPECT_EQ(it.variables["ID"], "0000000000000007");
+    EXPECT_EQ(it.variables["CLUSTER"], "default");
+    EXPECT_EQ(it.variables["CAUSE"],
+              is_late ? "no other machine claims mail" : "the last machine has given mail up");
+  }
+}
+
+TEST(Turn, tells_its_last_hook_why_it_ends) {
+  struct Case {
+    fake::Behaviour command, health;
+    std::string cause;
+  };
+  for (const auto& [command, health, cause] :
+       {Case{{}, ok, "mail moves to another machine"}, Case{{}, badly, "its health command failed"},
+        Case{badly, ok, "its command failed"}}) {
+    Machine it{[](auto& job) {
+      job.job.on_duck = "on-duck";
+      job.job.health = "health";
+    }};
+    it.behaviours = {{"command", command}, {"health", health}};
+    it.give(7);
+    it.until_said(health.exit_code + command.exit_code > 0 ? "leaves 7" : "runs 7");
+    it.told.end = true;
+    it.call();
+    it.until([&] { return it.programs.back() == "on-duck ends"; });
+    EXPECT_EQ(it.variables["CAUSE"], cause);
+  }
+}
+
+// When the keeper goes on, this machine wants the name again.
+TEST(Turn, neither_lasts_nor_begins_while_the_keeper_stands_still) {
+  for (const bool has_name : {true, false}) {
+    Machine it;
+    it.run_for(10ms);
+    if (has_name) {
+      it.give(7);
+      it.until_runs();
+    }
+    it.runner.freeze_keeper();
+    it.until_said(has_name ? "over 7" : "over");
+    EXPECT_EQ(it.programs.size(), has_name ? 2U : 0U) << "the command is dead";
+    it.runner.resume();
+    EXPECT_LT(it.until_said(has_name ? "waits 7" : "waits"), 150ms);
+    it.give(8);
+    it.until_runs();
+  }
+}
+
+// An operator may have changed who may have the name.
+TEST(Turn, may_begin_after_a_refusal) {
+  Machine it;
+  it.refused = "this node has too many names";
+  it.run_for(1s);
+  it.refused.reset();
+  it.give(7);
+  EXPECT_EQ(it.said.size(), 0U);
+  it.until_runs();
+  EXPECT_EQ(it.hellos, 2) << "it asks again after 5 s";
+}
+
+}  // namespace
+}  // namespace duckduckgoose::runner::testing

@@ -1,0 +1,45 @@
+ddg_add_tests(sim_tests
+  SOURCES checker_test.cpp clock_test.cpp configurations_test.cpp determinism_test.cpp
+    graphs_test.cpp holder_search_test.cpp scenario_test.cpp small_worlds_test.cpp world_test.cpp
+  LIBS ddg_sim)
+ddg_add_tests(cluster_tests
+  SOURCES next_goose_test.cpp old_copy_test.cpp sim_keeper_test.cpp sim_cluster_test.cpp
+    replacing_test.cpp watching_duck_test.cpp wrong_name_test.cpp
+  LIBS ddg_cluster)
+
+# sim.NAME LABEL TIMEOUT ARGUMENT...: one call of the program.
+function(add_sim_test name label timeout)
+  add_test(NAME sim.${name} COMMAND duckduckgoose-sim ${ARGN})
+  set_tests_properties(sim.${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout})
+endfunction()
+
+file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.txt)
+foreach(scenario IN LISTS scenarios)
+  cmake_path(GET scenario STEM name)
+  add_sim_test(scenario.${name} quick 120 run ${scenario})
+endforeach()
+
+# The sanitizers make it ten times slower. All graphs are for the release build; there scripts/test
+# also runs the many seeds, on all cores.
+if(DDG_SANITIZE)
+  add_sim_test(stores quick 600 stores --seeds 30 --from 100001)
+  add_sim_test(chaos quick 600 chaos --seeds 300 --from 100001)
+  add_sim_test(chaos_names quick 600 chaos --names --seeds 100 --from 100001)
+else()
+  add_sim_test(stores quick 600 stores --seeds 500 --from 100001)
+  add_sim_test(chaos quick 600 chaos --seeds 2000 --from 100001)
+  add_sim_test(chaos_names quick 600 chaos --names --seeds 600 --from 100001)
+endif()
+if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
+  add_sim_test(search slow 600 search --states 250000)
+  add_sim_test(graphs slow 600 graphs)
+  set_tests_properties(sim.graphs PROPERTIES COST 200)  # takes longest: is begun first
+endif()
+
+# Wrong usage is one sentence and exit code 2.
+foreach(usage "chaos --seeds 0" "chaos --frm 1" "stores --only x" "replay x" "graphs --only directed:4096:0" "search --states 0" "search --only x" "run" "fly")
+  string(MAKE_C_IDENTIFIER "${usage}" name)
+  add_test(NAME sim.refuses.${name}
+    COMMAND sh -c "\"$1\" $2; test $? -eq 2" refuses $<TARGET_FILE:duckduckgoose-sim> ${usage})
+  set_tests_properties(sim.refuses.${name} PROPERTIES LABELS quick TIMEOUT 60)
+endforeach()

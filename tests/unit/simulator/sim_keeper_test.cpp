@@ -1,0 +1,410 @@
+#include "cluster/sim_keeper.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/program_checker.hpp"
+#include "cluster/sim_cluster.hpp"
+#include "fake/http.hpp"
+
+namespace duckduckgoose::sim {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Not;
+
+/// Voters with keepers. The goose runs a command and hooks.
+struct Working {
+  explicit Working(
+      const std::function<void(supervise::JobSettings&)>& adapt = [](supervise::JobSettings&) {},
+      std::size_t founders = 3) {
+    cluster.on_program = [this](const fake::Program& it) {
+      programs.push_back(name_of_place(it.machine) + " " + it.what.words.back() +
+                         (it.exit_code ? " ends" : " starts"));
+    };
+    cluster.world.programs.behaviour = [this](const fake::Program& it) {
+      if (it.what.words.back() == "command") return command;
+      return fake::Behaviour{.runs_for = 1ms};
+    };
+    settings.listen = "0.0.0.0";
+    settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
+    settings.join.resize(founders);
+    settings.expect = founders;
+    settings.insecure = true;
+    settings.keeper = 0;
+    settings.job = supervise::JobSettings{.job = {.command = {"command"},
+                                                  .on_goose = "on-goose",
+                                                  .on_duck = "on-duck",
+                                                  .health = "",
+                                                  .containment = *os::Containment::choose({}, "")}};
+    adapt(*settings.job);
+    for (std::size_t place = 0; place < founders; ++place) {
+      cluster.add(settings);
+      cluster.start(place);
+    }
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.agree(); }, 10s));
+    cluster.run_for(1s);
+    goose = *cluster.goose();
+    programs.clear();
+  }
+
+  /// The command of this node has ended before all else, and then its last hook has run.
+  void expect_cleaned_up_first(const std::string& node) {
+    programs.resize(3);
+    EXPECT_THAT(programs, ElementsAre(node + " command ends", node + " on-duck starts",
+                                      node + " on-duck ends"));
+  }
+
+  node::Settings settings;
+  fake::Behaviour command;
+  std::vector<std::string> programs;
+  std::size_t goose = 0;
+  SimCluster cluster{1};
+};
+
+TEST(SimKeeper, proves_the_death_of_its_node_within_milliseconds) {
+  Working it;
+  it.cluster.kill(it.goose);
+  it.cluster.run_for(20ms);
+  EXPECT_TRUE(it.cluster.goose().has_value());
+  EXPECT_NE(it.cluster.goose(), it.goose);
+}
+
+TEST(SimKeeper, ends_the_command_and_runs_the_last_hook_before_the_next_goose_begins) {
+  Working it;
+  const std::string old = name_of_place(it.goose);
+  it.cluster.kill(it.goose);
+  it.cluster.run_for(1s);
+  const std::string next = name_of_place(*it.cluster.goose());
+  EXPECT_THAT(it.programs, ElementsAre(old + " command ends", old + " on-duck starts",
+                                       old + " on-duck ends", next + " on-goose starts",
+                                       next + " on-goose ends", next + " command starts"));
+}
+
+TEST(SimKeeper, that_is_dead_leaves_the_last_hook_to_its_node) {
+  Working it;
+  const std::string old = name_of_place(it.goose);
+  it.cluster.kill_keeper(it.goose);
+  it.cluster.run_for(1s);
+  it.expect_cleaned_up_first(old);
+  EXPECT_FALSE(it.cluster[it.goose].lives());
+  EXPECT_TRUE(it.cluster.agree());
+}
+
+// No process but the node can end a command that ignores SIGTERM then.
+TEST(SimKeeper, that_hangs_leaves_the_command_to_its_node) {
+  Working it;
+  const std::string old = name_of_place(it.goose);
+  it.cluster.freeze_keeper(it.goose);
+  it.cluster.run_for(2s);
+  it.expect_cleaned_up_first(old);
+  EXPECT_NE(it.cluster.goose(), it.goose);
+  it.cluster.resume(it.goose);
+  it.cluster.run_for(1s);
+  EXPECT_TRUE(it.cluster.agree());
+}
+
+// The keeper kills all that is left of the goose's work when it wakes, and so the hook, too.
+TEST(SimKeeper, that_kills_the_last_hook_of_its_node_makes_that_unhealthy_until_the_next_run) {
+  Working it;
+  const std::string old = name_of_place(it.goose);
+  const auto has = [&](const std::string& what) {
+    return std::ranges::find(it.programs, old + " on-duck " + what) != it.programs.end();
+  };
+  it.cluster.world.programs.behaviour = [](const fake::Program& program) {
+    return fake::Behaviour{.runs_for = program.what.words.back() == "on-duck" ? 100ms : 1ms};
+  };
+  it.cluster.freeze_keeper(it.goose);
+  ASSERT_TRUE(it.cluster.run_until([&] { return has("starts"); }, 5s));
+  it.cluster.resume(it.goose);
+  ASSERT_TRUE(it.cluster.run_until([&] { return has("ends"); }, 1s));
+  EXPECT_FALSE(it.cluster.status(it.goose).healthy);
+  it.cluster.run_for(2s);
+  EXPECT_TRUE(it.cluster.status(it.goose).healthy);
+}
+
+// If the node did not hear first that its keeper has cleaned up, it would run the hook again,
+// beside the next goose.
+TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is_over) {
+  Working it;
+  std::string log;
+  it.cluster.on_line = [&](std::size_t, std::string_view line) { log += line; };
+  const std::string old = name_of_place(it.goose);
+  it.cluster.world.call(it.cluster[it.goose].process(), [&] { it.cluster.world.spend(1500ms); });
+  it.cluster.run_for(2s);
+  EXPECT_NE(it.cluster.goose(), it.goose);
+  EXPECT_EQ(std::ranges::count(it.programs, old + " on-duck starts"), 1);
+  it.expect_cleaned_up_first(old);
+  EXPECT_TRUE(it.cluster.status(it.goose).healthy);
+  EXPECT_THAT(log, Not(HasSubstr("the keeper is late")));
+}
+
+// n2 answers late, and n3 answers in time. So the lease is longer as soon as n3 has a vote, too. If
+// the backstop of the goose knew only the lease before, it would end the command too early, and
+// would keep the keeper from running the last hook.
+TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters) {
+  Working it{[](supervise::JobSettings& job) { job.grace = 20ms; }, 1};
+  fake::World& world = it.cluster.world;
+  const std::size_t second = it.cluster.add(it.settings);
+  bool is_saving = false;
+  it.cluster.on_line = [&](std::size_t, std::string_view line) {
+    if (line.contains("two more nodes can vote")) {
+      world.call(it.cluster[second].process(), [&] { world.spend(150ms); });
+    } else if (line.contains("2 voters survive no failure")) {
+      is_saving = true;
+      world.faults.save_time = 1500ms;
+    }
+  };
+  it.cluster.start(second);
+  it.cluster.start(it.cluster.add(it.settings));
+  ASSERT_TRUE(it.cluster.run_until([&] { return is_saving; }, 10s));
+  it.programs.clear();
+  it.cluster.run_for(2s);
+  it.expect_cleaned_up_first(name_of_place(it.goose));
+}
+
+// The goose waits for its disk until its lease is over. So its backstop kills the hook, which the
+// keeper has started. Then the new voter answers, and the tenure goes on.
+TEST(SimKeeper, runs_a_hook_that_was_stopped_again_before_the_next_goose_begins) {
+  Working it{[](supervise::JobSettings&) {}, 1};
+  it.cluster.on_line = [&](std::size_t, std::string_view line) {
+    if (line.contains("two more nodes can vote")) it.cluster.world.faults.save_time = 1500ms;
+    if (line.contains("event=stood_still")) it.cluster.world.faults.save_time = 1ms;
+  };
+  it.cluster.world.programs.behaviour = [&](const fake::Program& program) {
+    if (program.what.words.back() == "command") return it.command;
+    return fake::Behaviour{.runs_for = program.what.words.back() == "on-duck" ? 300ms : 1ms};
+  };
+  it.cluster.on_program = [&](const fake::Program& program) {
+    const std::string end = program.exit_code ? std::to_string(*program.exit_code) : "starts";
+    const std::string name = name_of_place(program.machine);
+    const bool is_duck = name != "n1" && program.what.words.back() == "on-duck";
+    if (!is_duck) it.programs.push_back(name + " " + program.what.words.back() + " " + end);
+  };
+  it.cluster.start(it.cluster.add(it.settings));
+  it.cluster.start(it.cluster.add(it.settings));
+  ASSERT_TRUE(it.cluster.run_until([&] { return it.programs.size() > 5; }, 20s));
+  it.programs.resize(6);
+  EXPECT_THAT(it.programs, ElementsAre("n1 command 143", "n1 on-duck starts", "n1 on-duck 137",
+                                       "n1 on-duck starts", "n1 on-duck 0", "n2 on-goose starts"));
+}
+
+TEST(SimKeeper, kills_a_goose_that_hangs) {
+  Working it;
+  it.cluster.freeze(it.goose);
+  it.cluster.run_for(500ms);
+  EXPECT_FALSE(it.cluster[it.goose].lives());
+  EXPECT_TRUE(it.cluster.agree());
+}
+
+void post(SimCluster& cluster, std::size_t place, const std::string& target,
+          const std::string& body) {
+  fake::ask({.from = cluster[place].machine,
+             .to = cluster[place].machine,
+             .port = 4001,
+             .method = net::Method::post,
+             .target = target,
+             .body = body},
+            1s, [](const auto&) {});
+}
+
+// Nothing else runs that the keeper would have to wait for.
+TEST(SimKeeper, hands_over_as_soon_as_a_health_check_has_ended) {
+  Working it{[](supervise::JobSettings& job) {
+    job.job.command.clear();
+    job.job.health = "health";
+  }};
+  it.cluster.world.programs.behaviour = [](const fake::Program& program) {
+    return fake::Behaviour{.runs_for = program.what.words.back() == "health" ? 1500ms : 1ms};
+  };
+  const std::string check = name_of_place(it.goose) + " health starts";
+  ASSERT_TRUE(it.cluster.run_until(
+      [&] { return !it.programs.empty() && it.programs.back() == check; }, 10s));
+  post(it.cluster, it.goose, "/handover", "{}");
+  it.cluster.run_for(500ms);
+  EXPECT_TRUE(it.cluster.goose());
+  EXPECT_NE(it.cluster.goose(), it.goose);
+}
+
+// The beats that waited for the keeper have old leases.
+TEST(SimKeeper, that_was_held_up_leaves_the_command_of_a_healthy_goose_alone) {
+  Working it;
+  it.cluster.world.call(it.cluster[it.goose].keeper->process(),
+                        [&] { it.cluster.world.spend(900ms); });
+  it.cluster.run_for(3s);
+  EXPECT_EQ(it.cluster.goose(), it.goose);
+  EXPECT_THAT(it.programs, ElementsAre());
+}
+
+// Nothing would run there, and no other node could begin.
+TEST(SimKeeper, that_hangs_keeps_its_node_from_being_the_goose_again) {
+  Working it;
+  it.cluster.freeze_keeper(it.goose);
+  it.cluster.run_for(3s);
+  const auto next = it.cluster.goose();
+  ASSERT_TRUE(next);
+  ASSERT_NE(next, it.goose);
+  it.cluster.kill(3 - it.goose - *next);
+  post(it.cluster, *next, "/handover", "{}");
+  it.cluster.run_for(5s);
+  EXPECT_EQ(it.cluster.goose(), next);
+}
+
+/// Five voters whose goose has an address.
+struct Addressed {
+  explicit Addressed(std::uint64_t seed, Duration promise = 100ms) : cluster{seed} {
+    cluster.world.addresses.on_change = [this](std::size_t, bool is_here) {
+      machines += is_here ? 1 : -1;
+      most = std::max(most, machines);
+    };
+    node::Settings settings;
+    settings.listen = "0.0.0.0";
+    for (int i = 1; i <= 5; ++i) settings.join.push_back("10.0.0." + std::to_string(i) + ":4001");
+    settings.expect = 5;
+    settings.insecure = true;
+    settings.promise = promise;
+    settings.keeper = 0;
+    settings.job =
+        supervise::JobSettings{.job = {.command = {},
+                                       .on_goose = "",
+                                       .on_duck = "",
+                                       .health = "",
+                                       .addresses = {{.text = "10.0.9.9", .interface = "eth0"}},
+                                       .containment = *os::Containment::choose({}, "")}};
+    for (std::size_t place = 0; place < 5; ++place) {
+      cluster.add(settings);
+      cluster.start(place);
+    }
+    EXPECT_TRUE(cluster.run_until([&] { return machines == 1 && cluster.agree(); }, 100s));
+  }
+
+  int machines = 0;  ///< So many have the address.
+  int most = 0;
+  SimCluster cluster;
+};
+
+// The address stays for up to 2.24 s on a machine without node and keeper. With a longer promise
+// the next goose waits for less long, but the last goose may have had the shorter one.
+TEST(SimKeeper, leaves_the_address_to_one_machine_while_the_promise_becomes_longer) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    Addressed it{seed};
+    const std::size_t goose = *it.cluster.goose();
+    const std::size_t told = (goose + 1) % 5;  // only this voter hears of the new promise in time
+    for (std::size_t place = 0; place < 5; ++place) {
+      if (place != told && place != goose) it.cluster.world.cut(goose, place);
+    }
+    post(it.cluster, goose, "/settings", R"({"promise_ms":2000})");
+    it.cluster.run_for(5ms);
+    it.cluster.kill_both(goose);
+    it.cluster.run_for(5s);
+    EXPECT_EQ(it.cluster.status(told).promise_ms, 2000U);
+    EXPECT_EQ(it.machines, 1);
+    EXPECT_EQ(it.most, 1) << "seed " << seed;
+  }
+}
+
+// The lease still rests on the old promise when the keeper hears of the new one.
+TEST(SimKeeper, leaves_the_goose_alone_while_the_promise_changes) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    Addressed it{seed};
+    const std::size_t goose = *it.cluster.goose();
+    for (const char* const promise : {"2000", "100", "1000"}) {
+      post(it.cluster, goose, "/settings", R"({"promise_ms":)" + std::string{promise} + "}");
+      it.cluster.run_for(3s);
+      EXPECT_EQ(it.cluster.goose(), goose) << "seed " << seed << ", " << promise;
+    }
+  }
+}
+
+// The others wait for the address as the old promise asks, which is not at all.
+TEST(SimKeeper, does_not_renew_the_address_for_a_promise_that_no_other_node_has_heard_of) {
+  Addressed it{1, 10s};
+  it.cluster.run_for(10s);
+  const std::size_t goose = *it.cluster.goose();
+  for (std::size_t place = 0; place < 5; ++place) {
+    it.cluster.world.cut(goose, place);
+    it.cluster.world.cut(place, goose);
+  }
+  post(it.cluster, goose, "/settings", R"({"promise_ms":100})");
+  ASSERT_TRUE(it.cluster.run_until(
+      [&] { return it.cluster.status(goose).lease_ms.value_or(0) <= 500; }, 10s));
+  it.cluster.kill_both(goose);
+  it.cluster.run_for(10s);
+  EXPECT_EQ(it.most, 1);
+}
+
+// The next goose dies before it has the address, and the one before becomes the goose again. Its
+// machine has not removed the address yet, but receives nothing for it.
+TEST(SimKeeper, receives_packets_again_if_it_gets_the_address_back_at_once) {
+  int times = 0;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    Addressed it{seed, 1s};
+    it.cluster.run_for(3s);
+    const std::size_t first = *it.cluster.goose();
+    post(it.cluster, first, "/handover", "{}");
+    for (int i = 0; i < 10000 && it.cluster.goose().value_or(first) == first; ++i) {
+      it.cluster.run_for(100us);
+    }
+    if (it.machines > 0) continue;  // the next goose has taken the address at once
+    it.cluster.kill(*it.cluster.goose());
+    it.cluster.run_for(50ms);
+    if (it.cluster.goose() == first) ++times;
+    it.cluster.run_for(3s);
+    EXPECT_EQ(it.machines, 1) << "seed " << seed;
+    EXPECT_EQ(it.most, 1) << "seed " << seed;
+  }
+  EXPECT_GT(times, 0);
+}
+
+/// The programs of two machines in one cluster, and what the checker says.
+struct Seen {
+  void run(std::size_t place, SimProgram program) {
+    began(place, program);
+    programs.ended(place, program, 0, Instant{});
+  }
+  void began(std::size_t place, SimProgram program) {
+    programs.began(place, program, ClusterId{1}, Instant{});
+  }
+  [[nodiscard]] std::string violation() const {
+    return checker.violation() ? checker.violation()->invariant : "";
+  }
+
+  ClusterChecker checker;
+  ProgramChecker programs{checker, 2};
+};
+
+TEST(ProgramChecker, finds_two_commands_at_a_time) {
+  Seen it;
+  for (std::size_t place = 0; place < 2; ++place) it.run(place, SimProgram::on_duck);
+  it.run(0, SimProgram::on_goose);
+  it.began(0, SimProgram::command);
+  EXPECT_EQ(it.violation(), "");
+  it.began(1, SimProgram::on_goose);
+  EXPECT_EQ(it.violation(), "one command");
+}
+
+TEST(ProgramChecker, finds_a_goose_that_did_not_wait_for_the_last_hook) {
+  Seen it;
+  for (std::size_t place = 0; place < 2; ++place) it.run(place, SimProgram::on_duck);
+  it.run(0, SimProgram::on_goose);
+  it.run(0, SimProgram::command);
+  it.began(1, SimProgram::on_goose);
+  EXPECT_EQ(it.violation(), "on-duck first");
+}
+
+TEST(ProgramChecker, finds_a_goose_that_does_not_clean_up_first) {
+  Seen it;
+  it.began(0, SimProgram::on_goose);
+  EXPECT_EQ(it.violation(), "order of hooks");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,108 @@
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "cluster/sim_cluster.hpp"
+
+/// The name of n2 leads to the machine of n1 for a while. So n1 meets itself there, and may take
+/// that name for its own.
+namespace duckduckgoose::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint64_t seeds = 4;
+
+struct WrongName {
+  explicit WrongName(std::uint64_t seed) : cluster{seed} {
+    cluster.on_line = [this](std::size_t place, std::string_view line) {
+      log += name_of_place(place) + " " + std::string{line};
+    };
+    node::Settings settings;
+    settings.listen = "0.0.0.0";
+    settings.join = {"n1:4001", "n2:4001", "n3:4001"};
+    settings.expect = 3;
+    settings.insecure = true;
+    for (int i = 0; i < 3; ++i) cluster.start(cluster.add(settings));
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.agree(); }, 10s)) << log;
+    cluster.run_for(5s);
+    cluster.wipe(0);
+    cluster.world.names["n2"].address = "10.0.0.1";
+    cluster.start(0);
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.agree() && all_vote(); }, 60s)) << log;
+    was_wrong = address_of(0) == "n2:4001";
+  }
+
+  [[nodiscard]] bool all_vote() {
+    for (std::size_t place = 0; place < 3; ++place) {
+      if (cluster.status(place).role == wire::ShownRole::observer) return false;
+    }
+    return true;
+  }
+  [[nodiscard]] std::string address_of(std::size_t place) { return cluster[place].node->address(); }
+  /// No two voters have the same address. n2 may go on with its numeric one.
+  [[nodiscard]] bool addresses_are_right() {
+    std::set<std::string> all;
+    for (const auto& it : cluster.status(*cluster.goose()).members) all.insert(it.address);
+    all.erase(address_of(1) == "10.0.0.2:4001" ? "10.0.0.2:4001" : "n2:4001");
+    return all == std::set<std::string>{"n1:4001", "n3:4001"};
+  }
+  void correct_name() { cluster.world.names["n2"].address = "10.0.0.2"; }
+
+  std::string log;
+  SimCluster cluster;
+  bool was_wrong = false;
+};
+
+TEST(WrongName, is_given_up_when_it_leads_to_its_own_node_again) {
+  int wrong = 0;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    WrongName it{seed};
+    wrong += it.was_wrong ? 1 : 0;
+    it.correct_name();
+    const auto is_right = [&] { return it.cluster.agree() && it.addresses_are_right(); };
+    EXPECT_TRUE(it.cluster.run_until(is_right, 40s)) << it.address_of(0) << "\n" << it.log;
+    EXPECT_EQ(it.address_of(0), "n1:4001");
+  }
+  EXPECT_GT(wrong, 0) << "no node has taken a wrong name: test nothing";
+}
+
+// The new nodes ask n1, which is in a cluster whose only voter seems to be at n2.
+TEST(WrongName, does_not_keep_new_nodes_out_of_a_recovered_cluster) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    WrongName it{seed};
+    it.cluster.wipe(1);
+    it.cluster.wipe(2);
+    ASSERT_TRUE(it.cluster.recover(0));
+    it.correct_name();
+    for (std::size_t place = 0; place < 3; ++place) it.cluster.start(place);
+    const auto is_whole = [&] { return it.cluster.agree() && it.all_vote(); };
+    EXPECT_TRUE(it.cluster.run_until(is_whole, 60s)) << it.cluster.status(1).cause << "\n"
+                                                     << it.log;
+    it.cluster.run_for(40s);
+    EXPECT_TRUE(it.addresses_are_right()) << it.log;
+  }
+}
+
+// The voters have lost their disks one after the other. So all nodes only watch a dead cluster, and
+// no name leads to the address at which n2 voted.
+TEST(WrongName, does_not_lead_back_to_a_dead_cluster) {
+  int numeric = 0;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    WrongName it{seed};
+    numeric += it.address_of(1) == "10.0.0.2:4001";
+    it.correct_name();
+    it.cluster.wipe(0);
+    it.cluster.wipe(1);
+    for (std::size_t place = 0; place < 2; ++place) it.cluster.start(place);
+    it.cluster.run_for(5s);
+    it.cluster.wipe(2);
+    it.cluster.start(2);
+    EXPECT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 60s)) << it.log;
+  }
+  EXPECT_GT(numeric, 0);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::sim

@@ -1,0 +1,258 @@
+#include "supervise/keeper/keeper.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "fake/world.hpp"
+
+namespace duckduckgoose::keeper {
+namespace {
+
+using namespace std::chrono_literals;
+using keeper::ProgramKind;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+/// One keeper and its node on a pretended machine. The test decides what happens between any two
+/// calls of the keeper, which no real process can do.
+class Scene final : public Host {
+ public:
+  /// `warm`: as os::Job has it.
+  explicit Scene(const std::vector<std::string>& command = {}, std::optional<Duration> warm = {}) {
+    world_.add_machine("10.0.0.1");
+    keeper_process_ = world_.visit(0, [this] { return world_.begin_process(); });
+    node_ = world_.visit(0, [this] { return world_.begin_process(); });
+    world_.pair(keeper_process_, node_);
+    world_.programs.on_change = [this](const fake::Program& program) {
+      const bool has_ended = program.exit_code.has_value();
+      last_program_ = program.id;
+      programs.push_back(program.what.words.back() + (has_ended ? " ends" : " starts"));
+    };
+    world_.call(keeper_process_, [&] {
+      os::Job job{.command = command,
+                  .on_goose = "on-goose",
+                  .on_duck = warm ? "on-duck" : "",
+                  .health = "",
+                  .containment = *os::Containment::choose({}, "a run"),
+                  .warm = warm};
+      keeper_.emplace(*this, static_cast<pid_t>(node_),
+                      command.empty() ? std::nullopt : std::optional{std::move(job)});
+    });
+  }
+
+  /// The keeper reads these messages in one turn.
+  void hear(std::vector<keeper::FromNode> messages) {
+    for (const keeper::FromNode& it : messages) messages_.push_back(encode(it));
+    run_once();
+  }
+  /// The node says this after the keeper has read its messages, and dies before the keeper looks
+  /// for dead children.
+  void die_after(const keeper::FromNode& last_word) {
+    last_word_ = encode(last_word);
+    run_once();
+  }
+  [[nodiscard]] bool has_ended() const { return keeper_->has_ended(); }
+  void take_turn_at(Instant at) {
+    world_.run_until(at);
+    run_once();
+  }
+
+  [[nodiscard]] fake::Programs& all_programs() { return world_.programs; }
+  [[nodiscard]] pid_t last_program() const { return last_program_; }
+  void let_programs_end_after(Duration time) {
+    world_.programs.behaviour = [time](const fake::Program& /*program*/) {
+      return fake::Behaviour{.runs_for = time};
+    };
+  }
+  /// The command runs until a signal ends it.
+  void let_hooks(fake::Behaviour behaviour, std::optional<Duration> command_stops_after) {
+    world_.programs.behaviour = [=](const fake::Program& program) {
+      if (program.what.words.back() != "command") return behaviour;
+      return fake::Behaviour{.stops_after = command_stops_after};
+    };
+  }
+  /// Takes a turn every millisecond.
+  void go_on_for(Duration time) {
+    for (const Instant end = now() + time; now() < end;) take_turn_at(now() + 1ms);
+  }
+
+  [[nodiscard]] Instant now() const override { return world_.now(); }
+  [[nodiscard]] pid_t id() const override { return static_cast<pid_t>(keeper_process_); }
+  [[nodiscard]] std::optional<int> next_signal() override { return next_of(signals_); }
+  [[nodiscard]] std::optional<std::string_view> next_message() override {
+    const auto next = next_of(messages_);
+    if (!next) return std::nullopt;
+    message_ = *next;
+    return message_;
+  }
+  [[nodiscard]] std::optional<Death> next_death() override {
+    if (last_word_) {
+      messages_.push_back(*std::exchange(last_word_, std::nullopt));
+      return Death{.process = static_cast<pid_t>(node_), .exit_code = 137, .signal = SIGKILL};
+    }
+    const auto* const child = world_.programs.ended_child(keeper_process_);
+    if (child == nullptr) return std::nullopt;
+    const pid_t id = child->id;
+    return Death{.process = id, .exit_code = *world_.programs.reap(id)};
+  }
+  [[nodiscard]] os::Liveness& liveness() override { return shared; }
+  void tell(const keeper::FromKeeper& /*message*/) override {}
+  void kill_node() override {}
+  void say(const std::string& /*message*/) override {}
+  std::size_t prepare(keeper::Proof proof) override { return proof.voters.size(); }
+  void release() override { released_at = now(); }
+  [[nodiscard]] Told told() override { return {}; }
+  void wake_at(std::optional<Instant> /*at*/) override {}
+
+  os::Liveness shared{};
+  std::vector<std::string> programs;
+  std::optional<Instant> released_at;
+
+ private:
+  template <class T>
+  static std::optional<T> next_of(std::deque<T>& queue) {
+    if (queue.empty()) return std::nullopt;
+    T next = std::move(queue.front());
+    queue.pop_front();
+    return next;
+  }
+  void run_once() {
+    world_.call(keeper_process_, [this] { keeper_->run_once(); });
+  }
+
+  fake::World world_{1};
+  fake::ProcessId keeper_process_ = 0;
+  fake::ProcessId node_ = 0;
+  std::deque<int> signals_;
+  std::deque<std::string> messages_;
+  pid_t last_program_ = 0;
+  std::string message_;  ///< The one that is being read.
+  std::optional<std::string> last_word_;
+  std::optional<Keeper> keeper_;
+};
+
+// Between the look at the messages and the look at the children a node can give a hold, and die.
+TEST(Keeper, reads_the_last_messages_of_a_dead_node_before_it_tells_the_voters) {
+  Scene scene;
+  const Instant began = scene.now();
+  scene.hear({keeper::Proof{.request = "it is dead", .answer = "taken", .voters = {{"a place"}}},
+              keeper::Beat{.promise = 1s, .lease_end = began + 900ms}});
+  scene.die_after(keeper::Held{began + 500ms});
+  EXPECT_FALSE(scene.released_at);
+  scene.take_turn_at(began + 499ms);
+  EXPECT_FALSE(scene.released_at);
+  scene.take_turn_at(began + 500ms);
+  EXPECT_EQ(scene.released_at, began + 500ms);
+}
+
+// A keeper that stood still reads the messages of two tenures at once. The node asks for the
+// command of the second one only after the on-goose hook.
+TEST(Keeper, starts_nothing_that_was_due_in_an_earlier_tenure) {
+  Scene scene{{"command"}};
+  const keeper::Beat beat{.promise = 1s, .lease_end = scene.now() + 900ms};
+  scene.hear({beat, keeper::StartProgram{ProgramKind::command}, keeper::BeginWork{}});
+  EXPECT_THAT(scene.programs, IsEmpty());
+  scene.hear({beat, keeper::StartProgram{ProgramKind::on_goose}});
+  EXPECT_THAT(scene.programs, ElementsAre("on-goose starts"));
+}
+
+TEST(Keeper, never_kills_a_process_that_got_the_id_of_an_ended_command) {
+  Scene scene{{"command"}};
+  scene.let_programs_end_after(1ms);
+  const keeper::Beat beat{.promise = 1s, .lease_end = scene.now() + 900ms};
+  scene.hear({beat, keeper::BeginWork{}, keeper::StartProgram{ProgramKind::command}});
+  scene.take_turn_at(scene.now() + 2ms);
+  EXPECT_THAT(scene.programs, ElementsAre("command starts", "command ends"));
+  scene.take_turn_at(scene.now() + 2ms);
+  const pid_t id = scene.last_program();
+  scene.all_programs().give_to_others(id);
+  scene.hear({keeper::StartProgram{ProgramKind::on_goose}});
+  scene.take_turn_at(scene.now() + 2ms);
+  scene.take_turn_at(scene.now() + 2ms);
+  EXPECT_EQ(scene.programs.back(), "on-goose ends");
+  EXPECT_TRUE(scene.all_programs().is_of_others(id)) << "it was killed";
+}
+
+/// A standby during the on-duck hook of a turn.
+struct Standby {
+  explicit Standby(fake::Behaviour hook, std::optional<Duration> command_stops_after = 0ms) {
+    scene.let_hooks(hook, command_stops_after);
+    scene.hear({keeper::StartWarmCommand{}, beat, keeper::BeginWork{work, "", {}},
+                keeper::StopWork{{beat.at + 500ms}, ""}});
+    scene.go_on_for(2ms);
+    EXPECT_THAT(scene.programs, ElementsAre("command starts", "on-duck starts"));
+    scene.programs.clear();
+  }
+  Scene scene{{"command"}, 2s};
+  keeper::Beat beat{.promise = 1s, .lease_end = scene.now() + 900ms, .at = scene.now()};
+  keeper::WorkBegan work{.grace = 250ms, .last_hook = 2s, .is_warm = true};
+};
+
+TEST(KeeperOfStandby, lets_it_run_if_the_hook_succeeds) {
+  Standby it{{.runs_for = 10ms}};
+  it.scene.go_on_for(600ms);
+  EXPECT_THAT(it.scene.programs, ElementsAre("on-duck ends"));
+}
+
+TEST(KeeperOfStandby, ends_it_if_the_hook_fails_and_can_start_it_again) {
+  Standby it{{.runs_for = 10ms, .exit_code = 1}};
+  it.scene.go_on_for(50ms);
+  EXPECT_THAT(it.scene.programs, ElementsAre("on-duck ends", "command ends"));
+  it.scene.hear({keeper::StartWarmCommand{}});
+  it.scene.go_on_for(600ms);
+  EXPECT_EQ(it.scene.programs.back(), "command starts");
+}
+
+TEST(KeeperOfStandby, kills_it_with_the_hook_that_is_late) {
+  Standby it{{}, std::nullopt};
+  it.scene.go_on_for(490ms);
+  EXPECT_THAT(it.scene.programs, IsEmpty());
+  it.scene.go_on_for(20ms);
+  EXPECT_THAT(it.scene.programs, testing::UnorderedElementsAre("on-duck ends", "command ends"));
+}
+
+// The hook may stop the server, and then prepare its next start.
+TEST(KeeperOfStandby, lets_the_hook_finish_that_has_ended_the_command) {
+  Standby it{{.runs_for = 100ms}};
+  it.scene.hear({keeper::KillProgram{ProgramKind::command}});
+  it.scene.go_on_for(50ms);
+  EXPECT_THAT(it.scene.programs, ElementsAre("command ends"));
+  it.scene.go_on_for(100ms);
+  EXPECT_EQ(it.scene.programs.back(), "on-duck ends");
+}
+
+TEST(KeeperOfStandby, ends_it_if_the_node_has_died_during_a_hook) {
+  Scene scene{{"command"}, 2s};
+  scene.let_hooks({.runs_for = 10ms}, 0ms);
+  scene.hear({keeper::Beat{}, keeper::StartWarmCommand{},
+              keeper::BeginWork{{.last_hook = 2s, .is_warm = true}, "", {}}});
+  scene.go_on_for(1ms);
+  scene.die_after(keeper::CleanExit{});
+  scene.take_turn_at(scene.now() + 20ms);
+  scene.take_turn_at(scene.now() + 1ms);  // it has ended
+  EXPECT_THAT(scene.programs,
+              ElementsAre("command starts", "on-duck starts", "on-duck ends", "command ends"));
+}
+
+TEST(KeeperOfStandby, kills_it_after_the_node_if_it_does_not_end) {
+  Scene scene{{"command"}, 2s};
+  scene.let_hooks({}, std::nullopt);
+  scene.hear({keeper::Beat{}, keeper::StartWarmCommand{}});
+  scene.die_after(keeper::CleanExit{});
+  scene.go_on_for(1990ms);
+  EXPECT_THAT(scene.programs, ElementsAre("command starts"));
+  EXPECT_FALSE(scene.has_ended());
+  scene.go_on_for(20ms);
+  EXPECT_EQ(scene.programs.back(), "command ends");
+  EXPECT_TRUE(scene.has_ended());
+}
+
+}  // namespace
+}  // namespace duckduckgoose::keeper

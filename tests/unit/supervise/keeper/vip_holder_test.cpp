@@ -1,0 +1,217 @@
+#include "supervise/keeper/vip_holder.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "fake/world.hpp"
+#include "supervise/keeper_core/vip_timing.hpp"
+
+namespace duckduckgoose::keeper {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+
+/// The clock of a keeper, which a test moves while the kernel sets an address. The class VipHolder
+/// uses nothing else of its host.
+struct Clock final : Host {
+  [[nodiscard]] Instant now() const override { return time; }
+  [[nodiscard]] pid_t id() const override { return 1; }
+  [[nodiscard]] std::optional<int> next_signal() override { return {}; }
+  [[nodiscard]] std::optional<std::string_view> next_message() override { return {}; }
+  [[nodiscard]] std::optional<Death> next_death() override { return {}; }
+  [[nodiscard]] os::Liveness& liveness() override { return shared; }
+  void tell(const keeper::FromKeeper& /*message*/) override {}
+  void kill_node() override {}
+  void say(const std::string& /*message*/) override {}
+  std::size_t prepare(keeper::Proof /*proof*/) override { return 0; }
+  void release() override {}
+  [[nodiscard]] Told told() override { return {}; }
+  void wake_at(std::optional<Instant> /*at*/) override {}
+
+  Instant time{1h};
+  os::Liveness shared{};
+};
+
+struct AddressesOfKeeper : ::testing::Test {
+  AddressesOfKeeper() {
+    for (const char* const address : {"10.0.0.1", "10.0.0.2"}) world.add_machine(address);
+    world.addresses.on_change = [this](std::size_t machine, bool has_it) {
+      if (machine == 0) had_it.push_back(has_it);
+      if (on_change) on_change();
+    };
+  }
+
+  [[nodiscard]] static os::Job job(bool is_guarded) {
+    return {.command = {},
+            .on_goose = "",
+            .on_duck = "",
+            .health = "",
+            .addresses = {{.text = "10.0.0.5", .interface = "eth0", .is_guarded = is_guarded}},
+            .containment = *os::Containment::choose({}, "a run")};
+  }
+  /// The keeper takes a turn at this time.
+  void maintain(VipHolder& addresses, Duration at, Duration left = 900ms, Duration promise = 1s) {
+    world.run_until(began + at);
+    clock.time = began + at;
+    world.call(keeper, [&] {
+      EXPECT_TRUE(addresses.maintain({.promise = promise, .lease_end = clock.time + left}));
+    });
+  }
+
+  fake::World world{1};
+  fake::ProcessId keeper = world.visit(0, [this] { return world.begin_process(); });
+  Clock clock{};
+  const Instant began = world.now();
+  std::vector<bool> had_it{};
+  std::function<void()> on_change{};
+};
+
+TEST_F(AddressesOfKeeper, go_again_if_the_lease_has_ended_while_the_kernel_set_them) {
+  on_change = [this] { clock.time += 1s; };  // this process stood still
+  VipHolder addresses{clock, job(false)};
+  addresses.want({});
+  maintain(addresses, 0s);
+  EXPECT_THAT(had_it, ElementsAre(true, false));
+  EXPECT_FALSE(addresses.are_here());
+}
+
+TEST_F(AddressesOfKeeper, are_closed_after_half_a_promise_if_nobody_renews_them) {
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  maintain(addresses, 0ms);
+  maintain(addresses, 100ms);
+  world.run_until(began + 599ms);
+  EXPECT_THAT(had_it, ElementsAre(true));
+  world.run_until(began + 601ms);
+  EXPECT_THAT(had_it, ElementsAre(true, false));
+  maintain(addresses, 700ms);
+  EXPECT_THAT(had_it, ElementsAre(true, false, true));
+}
+
+TEST_F(AddressesOfKeeper, are_not_opened_when_little_is_left_of_the_lease) {
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  maintain(addresses, 0ms);
+  maintain(addresses, 400ms, 500ms);
+  world.run_until(began + 501ms);
+  EXPECT_THAT(had_it, ElementsAre(true, false));
+}
+
+// The lifetime of the address is much shorter than a long promise.
+TEST_F(AddressesOfKeeper, stay_here_also_with_a_long_promise) {
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  maintain(addresses, 0s, 59s, 60s);
+  for (int turn = 0; turn < 100; ++turn) {
+    maintain(addresses, *addresses.wake_at() - began, 59s, 60s);
+    world.call(keeper, [&] { static_cast<void>(addresses.neighbours_asked()); });
+  }
+  EXPECT_GT(clock.time, began + 30s);
+  EXPECT_THAT(had_it, ElementsAre(true));
+}
+
+/// The lease is not renewed any more, and the keeper only takes the turns that it must.
+struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Duration> {
+  /// How much is left of the lease when the address goes.
+  Duration left_at_end(bool is_guarded) {
+    const Duration promise = GetParam();
+    std::optional<Instant> gone_at;
+    on_change = [&] { gone_at = had_it.back() ? gone_at : gone_at.value_or(world.now()); };
+    VipHolder addresses{clock, job(is_guarded)};
+    addresses.want({});
+    for (Duration at{0}; at < promise;) {
+      maintain(addresses, at, promise - at, promise);
+      world.call(keeper, [&] { static_cast<void>(addresses.neighbours_asked()); });
+      at = std::min(*addresses.wake_at() - began, at + keeper::poll_interval(promise));
+    }
+    world.run_until(began + promise + 10s);
+    return began + promise - gone_at.value();
+  }
+};
+
+TEST_P(AddressesInLastLease, stay_until_the_command_has_to_end_and_not_beyond_the_lease) {
+  const Duration left = left_at_end(true);
+  EXPECT_GT(left, 0s);
+  EXPECT_LT(left, std::min<Duration>(keeper::grace_default(GetParam()), 500ms));
+}
+
+TEST_P(AddressesInLastLease, stay_as_long_as_possible_without_a_guard) {
+  const Duration left = left_at_end(false);
+  EXPECT_GE(left, -keeper::address_outlives_lease(GetParam()));
+  EXPECT_LT(left, 1400ms);
+}
+
+INSTANTIATE_TEST_SUITE_P(Promises, AddressesInLastLease,
+                         testing::Values(1s, 2s, 5s, 10s, 60s, 10min));
+
+// Otherwise the keeper would take one turn after the other, without a pause.
+TEST_F(AddressesOfKeeper, wait_for_the_lease_without_a_turn_at_once) {
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  maintain(addresses, 0ms, 500ms);
+  EXPECT_EQ(addresses.wake_at(), std::nullopt);
+  maintain(addresses, 100ms);
+  for (int turn = 0; turn < 4; ++turn) maintain(addresses, 1500ms, 500ms);
+  EXPECT_GT(*addresses.wake_at(), clock.time);
+}
+
+TEST_F(AddressesOfKeeper, come_back_if_somebody_has_removed_the_rules_and_are_guarded_again) {
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  maintain(addresses, 0ms);
+  world.addresses.remove_guard(0, "10.0.0.5");
+  maintain(addresses, 1s);
+  EXPECT_TRUE(world.addresses.is_guarded(0, "10.0.0.5"));
+  EXPECT_TRUE(addresses.are_here());
+}
+
+// Otherwise the neighbours would go on to send to the machine that had them meanwhile.
+TEST_F(AddressesOfKeeper, are_announced_each_time_that_they_come) {
+  VipHolder addresses{clock, job(true)};
+  for (const Duration came : {0s, 10s}) {
+    addresses.want({});
+    maintain(addresses, came, 9s, 10s);
+    EXPECT_EQ(addresses.wake_at(), clock.time + 100ms) << "for the next announcement";
+    for (Duration at = came; at < came + 4s; at += 100ms) maintain(addresses, at, 9s, 10s);
+    world.call(keeper, [&] { EXPECT_TRUE(addresses.leave()); });
+  }
+}
+
+/// The kernel of another machine keeps the address for longer than it should.
+TEST_F(AddressesOfKeeper, wait_as_long_as_a_neighbour_answers) {
+  world.addresses.keep(1, "10.0.0.5", 1min);
+  VipHolder addresses{clock, job(false)};
+  addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
+  for (Duration at{0}; at < 3s; at += 10ms) maintain(addresses, at);
+  EXPECT_FALSE(addresses.are_here());
+  world.addresses.remove(1, "10.0.0.5");
+  for (Duration at = 3s; at < 3050ms; at += 10ms) maintain(addresses, at);
+  EXPECT_TRUE(addresses.are_here());
+}
+
+TEST_F(AddressesOfKeeper, do_not_wait_for_an_answer_after_the_time_that_others_may_need) {
+  VipHolder addresses{clock, job(false)};
+  addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
+  for (Duration at{0}; at <= 1440ms; at += 10ms) maintain(addresses, at);
+  EXPECT_FALSE(addresses.are_here());
+  maintain(addresses, 1450ms);
+  EXPECT_TRUE(addresses.are_here());
+}
+
+TEST_F(AddressesOfKeeper, do_not_wait_for_a_neighbour_for_ever) {
+  world.addresses.keep(1, "10.0.0.5", 1min);
+  VipHolder addresses{clock, job(false)};
+  addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
+  for (Duration at{0}; at <= 6s; at += 10ms) maintain(addresses, at);
+  EXPECT_TRUE(addresses.are_here());
+}
+
+}  // namespace
+}  // namespace duckduckgoose::keeper

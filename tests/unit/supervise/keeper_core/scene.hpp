@@ -1,0 +1,92 @@
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "supervise/keeper_core/keeper_core.hpp"
+
+namespace duckduckgoose::keeper {
+
+using namespace std::chrono_literals;
+
+inline Instant at(Duration since) { return Instant{since}; }
+
+/// The orders of one step, in words: "kill node, end work". Empty if there are none.
+inline std::string words(const Effects& orders) {
+  std::string text;
+  const auto add = [&](bool is_so, const char* word) {
+    if (is_so) text += (text.empty() ? "" : ", ") + std::string{word};
+  };
+  add(orders.kill_node, "kill node");
+  add(orders.end_work, "end work");
+  add(orders.kill_work, "kill work");
+  add(orders.kill_standby, "kill standby");
+  add(orders.last_hook, "last hook");
+  add(orders.over && orders.over->ok, "over");
+  add(orders.over && !orders.over->ok, "over badly");
+  add(orders.release, "release");
+  add(orders.end, "end");
+  return text;
+}
+
+/// A keeper that wakes whenever it has asked for that, and returns its orders in words.
+class Scene {
+ public:
+  /// Runs until `now`, and then gives the event.
+  std::string give(Duration now, const Event& event) {
+    std::string text = run(now - 1us);
+    const std::string more = give_alone(now, event);
+    return text.empty() || more.empty() ? text + more : text + "; " + more;
+  }
+
+  /// Sets the state in which the keeper sees its node from now on. Without this the keeper sees
+  /// nothing.
+  void sees(std::function<ProcessSample(Instant now)> sample) { sight_ = std::move(sample); }
+
+  /// Gives the event without any wake-up before it: the keeper was held up until `now`.
+  std::string give_alone(Duration now, const Event& event) {
+    const bool looks = std::holds_alternative<Tick>(event);
+    const Effects orders = core_.step(at(now), looks ? Event{tick(at(now))} : event);
+    wake_at_ = orders.wake_at;
+    return words(orders);
+  }
+
+  /// Wakes the keeper whenever that is due, until `end`. Returns "[275ms] kill node", for example.
+  std::string run(Duration end) {
+    std::string text;
+    while (wake_at_ && *wake_at_ <= at(end)) {
+      const Instant now = *wake_at_;
+      const Effects orders = core_.step(now, tick(now));
+      wake_at_ = orders.wake_at;
+      if (const std::string order = words(orders); !order.empty()) {
+        const auto ms = now.time_since_epoch() / 1ms;
+        text += (text.empty() ? "" : "; ") + ("[" + std::to_string(ms) + "] ") + order;
+      }
+      EXPECT_TRUE(!wake_at_ || *wake_at_ > now) << "asks to be woken for ever";
+      if (wake_at_ && *wake_at_ <= now) return text + " ...";
+    }
+    return text;
+  }
+
+  [[nodiscard]] const std::optional<Instant>& wake_at() const { return wake_at_; }
+
+ private:
+  [[nodiscard]] Tick tick(Instant now) const { return sight_ ? Tick{sight_(now)} : Tick{}; }
+
+  KeeperCore core_;
+  std::function<ProcessSample(Instant)> sight_;
+  std::optional<Instant> wake_at_;
+};
+
+inline constexpr Duration promise = 1s;
+
+inline Beat as_goose(Duration lease_end) {
+  return {.promise = promise, .lease_end = at(lease_end)};
+}
+inline Beat as_duck() { return {.promise = promise, .lease_end = {}}; }
+
+}  // namespace duckduckgoose::keeper

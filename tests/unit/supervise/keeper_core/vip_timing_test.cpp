@@ -1,0 +1,40 @@
+#include "supervise/keeper_core/vip_timing.hpp"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+
+namespace duckduckgoose::keeper {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(Address, is_not_renewed_when_little_is_left_of_the_lease) {
+  EXPECT_EQ(lease_needed_to_renew(1s, false), 800ms);
+  EXPECT_EQ(lease_needed_to_renew(60s, false), 2250ms);
+  EXPECT_EQ(address_lifetime(800ms, false), 1s);
+  EXPECT_EQ(address_lifetime(9900ms, false), 8s);
+}
+
+// The next goose waits for address_outlives_lease() after the end of the lease.
+TEST(Address, without_a_guard_is_gone_when_the_next_goose_takes_it) {
+  for (Duration promise = 100ms; promise <= 60s; promise += 100ms) {
+    for (Duration left = lease_needed_to_renew(promise, false); left <= promise; left += 10ms) {
+      EXPECT_LE(address_lifetime(left, false) + kernel_is_late,
+                left + address_outlives_lease(promise));
+    }
+  }
+  EXPECT_EQ(address_outlives_lease(1s), 1450ms);
+  EXPECT_EQ(address_outlives_lease(3s), 0s);
+}
+
+// The clock of the kernel may be 8 % slow, and count in steps of 10 ms.
+TEST(Address, with_a_guard_is_closed_before_the_lease_ends) {
+  for (Duration promise = 50ms; promise <= 10min; promise += 10ms) {
+    ASSERT_LE(address_open_for(promise) * 108 / 100 + 10ms, lease_needed_to_renew(promise, true))
+        << promise.count();
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::keeper

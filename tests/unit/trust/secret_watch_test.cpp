@@ -1,0 +1,71 @@
+#include "trust/secret_watch.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+namespace duckduckgoose::trust {
+namespace {
+
+using testing::HasSubstr;
+
+TEST(SecretChanges, report_nothing_about_a_file_that_is_half_written) {
+  const auto of = [](const std::string& text) { return *Secrets::parse(text); };
+  const std::string old = Secret::draw().text() + "\n";
+  const std::string both = Secret::draw().text() + "\n" + old;
+  const std::string half = both.substr(0, old.size());
+  SecretChanges looks{of(old)};
+  EXPECT_FALSE(looks.add(of(half)));
+  EXPECT_FALSE(looks.add(of(both)));
+  EXPECT_EQ(looks.add(of(both)), of(both));
+  EXPECT_FALSE(looks.add(of(both)));
+}
+
+class SecretWatchTest : public testing::Test {
+ protected:
+  SecretWatchTest() {
+    std::string pattern = testing::TempDir() + "watch-XXXXXX";
+    folder_ = mkdtemp(pattern.data());
+    path_ = folder_ + "/secret";
+  }
+  ~SecretWatchTest() override { std::filesystem::remove_all(folder_); }
+
+  void put(const std::string& text) const {
+    std::ofstream{path_ + ".new"} << text;
+    std::filesystem::permissions(path_ + ".new", std::filesystem::perms::owner_read);
+    std::filesystem::rename(path_ + ".new", path_);
+  }
+
+  static std::expected<Secrets, std::string> next(SecretWatch& watch) {
+    for (;;) {  // the time limit of the test ends this
+      if (auto news = watch.take()) return *std::move(news);
+      std::this_thread::sleep_for(std::chrono::milliseconds{10});
+    }
+  }
+
+  std::string folder_;
+  std::string path_;
+};
+
+TEST_F(SecretWatchTest, reports_each_change_once) {
+  const Secret first = Secret::draw();
+  const Secret second = Secret::draw();
+  put(first.text());
+  SecretWatch watch{path_, read_secret_file(path_)->secrets};
+  put(first.text() + "\n# the same\n");
+  put(second.text() + "\n" + first.text());
+  EXPECT_EQ(next(watch)->all(), (std::vector{second, first}));
+  put("");
+  EXPECT_THAT(next(watch).error(), HasSubstr("has no secret in it"));
+  std::filesystem::remove(path_);
+  EXPECT_THAT(next(watch).error(), HasSubstr("No such file"));
+  put(first.text());
+  EXPECT_EQ(next(watch)->all(), std::vector{first});
+}
+
+}  // namespace
+}  // namespace duckduckgoose::trust

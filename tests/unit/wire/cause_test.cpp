@@ -1,0 +1,156 @@
+#include "wire/cause.hpp"
+
+#include <gtest/gtest.h>
+
+namespace duckduckgoose::wire {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr NodeId a{1};
+constexpr NodeId b{2};
+constexpr NodeId c{3};
+
+/// Gives the nodes A, B and C these names.
+class Letters final : public Names {
+ public:
+  [[nodiscard]] std::string name_of(NodeId id) const override {
+    return std::string(1, static_cast<char>('A' + static_cast<int>(id.value) - 1));
+  }
+};
+
+std::string told(const Cause& cause, std::optional<NodeId> goose = a) {
+  return std::string{code_of(cause)} + ": " + message_of(cause, goose, Letters{});
+}
+
+Cause handover(ReleaseReason reason) {
+  return {.code = CauseCode::handover, .previous = b, .release = reason, .electors = {a, c}};
+}
+
+TEST(Cause, a_handover_names_its_reason) {
+  EXPECT_EQ(told(handover(ReleaseReason::stopped)),
+            "handover: B was stopped by its operator and handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::handover)), "handover: B handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::removed)),
+            "removed: B had to leave the cluster and handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::unhealthy)),
+            "unhealthy: B failed its health command and handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::command_failed)),
+            "command_failed: B failed at its command, hook or address and handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::command_ended)),
+            "handover: B finished its command and handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::keeper_silent)),
+            "unguarded: B got no answer from its keeper and handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::keeper_dead)),
+            "unguarded: B lost its keeper and handed over to A");
+  EXPECT_EQ(told(handover(ReleaseReason::lease_ran_low)),
+            "lease_ran_low: B could not renew its lease in time and handed over to A");
+}
+
+TEST(Cause, without_a_goose_says_why_the_last_one_ended) {
+  EXPECT_EQ(told(handover(ReleaseReason::stopped), std::nullopt),
+            "handover: B was stopped by its operator");
+  EXPECT_EQ(told(handover(ReleaseReason::handover), std::nullopt), "handover: B handed over");
+  EXPECT_EQ(told({.code = CauseCode::founded}, std::nullopt),
+            "founded: the cluster was founded and has had no goose yet");
+  EXPECT_EQ(
+      told({.code = CauseCode::lost_majority, .previous = a, .heard = 1, .of = 3}, std::nullopt),
+      "lost_majority: A heard from only 1 of 3 voters");
+}
+
+TEST(Cause, an_election_names_the_voters) {
+  EXPECT_EQ(
+      told(
+          {.code = CauseCode::promise_ran_out, .previous = b, .quiet = 1004ms, .electors = {a, c}}),
+      "promise_ran_out: no contact with the goose B for 1.0 s; elected by A, C");
+  EXPECT_EQ(told({.code = CauseCode::lost_majority,
+                  .previous = b,
+                  .heard = 1,
+                  .of = 3,
+                  .electors = {a, c}}),
+            "lost_majority: B heard from only 1 of 3 voters; elected by A, C");
+  EXPECT_EQ(told({.code = CauseCode::founded, .electors = {a, b, c}}),
+            "founded: A is the first goose of the cluster; elected by A, B, C");
+  EXPECT_EQ(told({.code = CauseCode::founded, .electors = {a}}), "founded: A founded the cluster");
+}
+
+TEST(Cause, of_a_recovered_cluster_does_not_call_it_founded) {
+  Cause cause{.code = CauseCode::founded, .previous = a};
+  EXPECT_EQ(told(cause, std::nullopt),
+            "recovered: the cluster was recovered on A and has had no goose since");
+  cause.electors = {a};
+  EXPECT_EQ(told(cause), "recovered: the cluster was recovered on A");
+}
+
+TEST(Cause, of_the_same_goose_again_names_it_once) {
+  Cause cause = handover(ReleaseReason::lease_ran_low);
+  EXPECT_EQ(told(cause, b),
+            "lease_ran_low: B could not renew its lease in time, and no other node took over");
+  cause = {
+      .code = CauseCode::lost_majority, .previous = b, .heard = 1, .of = 3, .electors = {b, c}};
+  EXPECT_EQ(told(cause, b), "lost_majority: B heard from only 1 of 3 voters; elected again by C");
+  cause.electors = {b};
+  EXPECT_EQ(told(cause, b), "lost_majority: B heard from only 1 of 3 voters; elected again");
+}
+
+TEST(Cause, other_reasons) {
+  EXPECT_EQ(told({}, std::nullopt), "none_yet: no goose was seen yet");
+  EXPECT_EQ(told({.code = CauseCode::proof_of_death,
+                  .previous = b,
+                  .release = ReleaseReason::dead,
+                  .electors = {a, c}}),
+            "proof_of_death: B died, and its keeper told the voters; elected by A, C");
+  EXPECT_EQ(told({.code = CauseCode::newer_term, .previous = b, .electors = {a, c}}),
+            "newer_term: B stepped down, because another node had started an election; elected "
+            "by A, C");
+  EXPECT_EQ(told({.code = CauseCode::promise_ran_out, .quiet = 500ms, .electors = {a}}),
+            "promise_ran_out: it had heard of no goose since its start; elected by A");
+}
+
+std::string told(const NoGoose& why) { return std::string{code_of(why)} + ": " + message_of(why); }
+
+TEST(NoGoose, says_what_is_missing) {
+  EXPECT_EQ(
+      told(WaitingToFound{"waits for a node of cluster default: localhost:4001 (refused)"}),
+      "waiting_to_found: this node waits for a node of cluster default: localhost:4001 (refused)");
+  EXPECT_EQ(told(WaitingToFound{}), "waiting_to_found: this node waits for a cluster to join");
+  EXPECT_EQ(told(NoMajority{3, {{"B", "refused"}, {"C", "no answer for 5 s"}}}),
+            "no_majority: 2 of 3 voters unreachable: B (refused), C (no answer for 5 s)");
+  EXPECT_EQ(told(NoMajority{1, {{"B", "refused"}}}),
+            "no_majority: 1 of 1 voter unreachable: B (refused)");
+  EXPECT_EQ(told(NoMajority{3, {{"B", "refused"}, {"C", "refused"}}, true}),
+            "no_majority: 2 of 3 voters unreachable: B (refused), C (refused); if they never come "
+            "back, stop a voter that is left, run `duckduckgoose recover` on its data, and start "
+            "it again");
+}
+
+TEST(NoGoose, says_how_long_a_promise_still_binds) {
+  EXPECT_EQ(told(Promised{.left = 700ms, .restarted_ago = Duration{300ms}}),
+            "promised: this node restarted 300 ms ago and may vote in 700 ms");
+  EXPECT_EQ(told(Promised{.left = 700ms, .to = "B"}),
+            "promised: this node promised its vote to B for 700 ms more");
+}
+
+TEST(NoGoose, other_reasons) {
+  EXPECT_EQ(told(ForeignCluster{"localhost:4002", "default", ClusterId{1}, ClusterId{2}}),
+            "foreign_cluster: localhost:4002 is in another cluster that is also named default: "
+            "0000000000000001, this node is in 0000000000000002; stop the nodes of the wrong one, "
+            "reset them, and start them again");
+  EXPECT_EQ(told(DiskFailed{"fsync of record.new: No space left on device"}),
+            "disk_failed: the record could not be saved: fsync of record.new: No space left on "
+            "device");
+  EXPECT_EQ(told(StandingAside{42s, "its command fails again and again"}),
+            "standing_aside: this node will not be the goose for 42 s, because its command fails "
+            "again and again; no other node has taken over");
+  EXPECT_EQ(told(HookFailed{"exit code 2"}),
+            "hook_failed: the on-duck hook of this node failed (exit code 2), so the node does not "
+            "become the goose until it succeeds");
+  EXPECT_EQ(told(CleaningUp{"runs its on-duck hook before it may become the goose"}),
+            "cleaning_up: this node runs its on-duck hook before it may become the goose");
+  EXPECT_EQ(told(Electing{Term{8}}), "electing: the voters elect a goose in term 8");
+  EXPECT_EQ(told(Electing{Term{8}, "no contact with the goose B for 5 s"}),
+            "electing: no contact with the goose B for 5 s");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::wire

@@ -1,0 +1,89 @@
+#include "wire/input.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace duckduckgoose::wire {
+namespace {
+
+using namespace std::string_literals;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+TEST(Files, are_read_in_each_encoding_of_windows) {
+  EXPECT_EQ(in_utf8("a\r\nb"), "a\r\nb");
+  EXPECT_EQ(in_utf8("\xef\xbb\xbf"
+                    "a"),
+            "a");
+  EXPECT_EQ(in_utf8("\xff\xfe"
+                    "a\0\n\0"s),
+            "a\n");
+  EXPECT_EQ(in_utf8("\xfe\xff\0a\0\n"s), "a\n");
+  EXPECT_EQ(in_utf8("a\0b\0"s), "ab");
+  EXPECT_EQ(in_utf8("\0a\0b"s), "ab");
+  EXPECT_EQ(in_utf8("\xff\xfe\xe4\0\x1c\x20"s), "\u00e4\u201c");
+  EXPECT_EQ(in_utf8("\xff\xfe"
+                    "a\0b"s),
+            "a")
+      << "the last character is cut off";
+}
+
+TEST(Values, lose_what_came_with_them_by_accident) {
+  for (const char* typed :
+       {"a:1", " a:1 ", "\ta:1\r\n", "\"a:1\"", "'a:1'", "`a:1`", "\" 'a:1' \"", "\u201ca:1\u201d",
+        "\u201ea:1\u201c", "\u2018a:1\u2019", "\u00aba:1\u00bb", "\u00a0a:1\u202f",
+        "\ufeff"
+        "a:1",
+        "a\u200b:1",
+        "\xa0\x93"
+        "a:1\x94"}) {
+    EXPECT_EQ(normalize(typed), "a:1") << typed;
+  }
+  EXPECT_EQ(normalize("db\u20111\u22122\u20133"), "db-1-2-3");
+  EXPECT_EQ(normalize("\uff41\uff1a\uff14\uff10"), "a:40") << "from an East Asian keyboard";
+  EXPECT_EQ(normalize("\"\""), "");
+  EXPECT_EQ(normalize(""), "");
+}
+
+TEST(Values, keep_what_may_belong_to_them) {
+  for (const char* typed :
+       {"\"a:1", "a:1'", "\"a\" or \"b\"", "a b", "\"", "g\u00e4nse", "\U0001f986"}) {
+    EXPECT_EQ(normalize(typed), typed);
+  }
+}
+
+TEST(Lists, have_anything_between_their_items_that_no_item_has) {
+  for (const char* typed :
+       {"a:1,b:2", "a:1, b:2", " a:1 ,\tb:2 ", "a:1,b:2,", ",a:1,,b:2", "a:1 b:2", "a:1\n  b:2\r\n",
+        "\"a:1,b:2\"", "'a:1','b:2'", "['a:1', 'b:2']", R"(["a:1","b:2"])", "[a:1 b:2]"}) {
+    EXPECT_THAT(items_in(typed), ElementsAre("a:1", "b:2")) << typed;
+  }
+  EXPECT_THAT(items_in("[::1]:1,[::2]"), ElementsAre("[::1]:1", "[::2]"));
+  EXPECT_THAT(items_in("[[::1]:1, [::2]:2]"), ElementsAre("[::1]:1", "[::2]:2"));
+  for (const char* typed : {"", " ", ",", "[]", "\"\""}) EXPECT_THAT(items_in(typed), IsEmpty());
+}
+
+TEST(Mistakes, are_named_with_what_to_write) {
+  for (const char* typed : {"3 # machines", "3\t# machines", "# machines"}) {
+    EXPECT_THAT(common_mistake(typed), HasSubstr("comment on a line of its own"));
+  }
+  for (const char* typed : {"$HOSTNAME:4001", "${NAME}", "{{ name }}", "<host>:4001",
+                            "REPLACE: the line that `x` has written"}) {
+    EXPECT_THAT(common_mistake(typed), HasSubstr("placeholder")) << typed;
+  }
+  EXPECT_THAT(common_mistake("a:1;b:2"), HasSubstr("comma"));
+  EXPECT_THAT(common_mistake("\"a:1"), HasSubstr("without quotes"));
+  EXPECT_THAT(common_mistake("mail\r"), HasSubstr("Windows"));
+  EXPECT_EQ(common_mistake("a#1:4001"), "");
+}
+
+TEST(Names, differ_by_more_than_capital_letters) {
+  EXPECT_TRUE(is_same_name("Db-1.Example:4001", "dB-1.eXAMPLE:4001"));
+  EXPECT_FALSE(is_same_name("a:1", "a:10"));
+  EXPECT_EQ(to_lower("Db-1 \u00c4"), "db-1 \u00c4");
+  EXPECT_EQ(to_upper("duck_Join"), "DUCK_JOIN");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::wire

@@ -1,0 +1,69 @@
+#include "wire/runner_protocol.hpp"
+
+#include <gtest/gtest.h>
+
+namespace duckduckgoose::wire {
+namespace {
+
+std::string why_refused(std::string_view text) {
+  const auto line = decode_runner_message(text);
+  return line ? "accepted" : line.error().reason;
+}
+
+TEST(Line, refuses_what_breaks_a_rule_and_names_it) {
+  EXPECT_EQ(why_refused(""), "not JSON at byte 0: incomplete JSON");
+  EXPECT_EQ(why_refused("[]"), "a line must be an object");
+  EXPECT_EQ(why_refused("{}"), "type: is missing");
+  EXPECT_EQ(why_refused(std::string(line_bytes_max + 1, ' ')),
+            "4097 bytes of JSON, at most 4096 are read");
+  EXPECT_EQ(why_refused(R"({"type":"ask","number":1,"is":"flies"})"),
+            "is: the word \"flies\" is not known");
+  EXPECT_EQ(why_refused(R"({"type":"ask","number":1,"is":"runs","token":5})"),
+            "has no token, cluster_id and left_us of its turn");
+  const auto hello = [](std::string_view protocol, std::string_view name,
+                        std::string_view priority) {
+    std::string text = R"({"type":"runner","version":"1","run":"630dcd2966c4336691125448bbb25b4f")";
+    text.append(R"(,"protocol":)").append(protocol).append(R"(,"name":")").append(name);
+    return why_refused(text.append(R"(","priority":)").append(priority).append("}"));
+  };
+  EXPECT_EQ(hello("[1,1]", "mail", "255"), "accepted");
+  EXPECT_EQ(hello("[2,1]", "mail", "100"), "2 to 1 is no range of protocol versions");
+  EXPECT_EQ(hello("[1,1]", "-mail", "100").substr(0, 16), "name: \"-mail\" is");
+  EXPECT_EQ(hello("[1,1]", "mail", "0"), "priority: 0 is not from 1 to 255");
+}
+
+TEST(Line, of_a_report_leaves_out_the_notes_that_do_not_fit) {
+  const std::string note(line_bytes_max / 3, 'x');
+  const std::string text = encode_line(names::Report{.trouble = "ill", .notes = {4, note}});
+  const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));
+  ASSERT_TRUE(line) << line.error().reason;
+  EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = {2, note}}));
+}
+
+TEST(Line, may_be_of_a_type_that_is_not_known) {
+  EXPECT_EQ(decode_runner_message(R"({"type":"sing"})"), RunnerMessage{UnknownMessage{"sing"}});
+  EXPECT_EQ(decode_node_message(R"({"type":"ask"})"), NodeMessage{UnknownMessage{"ask"}});
+}
+
+// Otherwise a line that was read and written would differ.
+TEST(Line, has_no_time_left_without_a_name) {
+  const auto line = decode_runner_message(R"({"type":"ask","number":1,"is":"waits","left_us":5})");
+  EXPECT_EQ(line, RunnerMessage{names::RunnerRequest{.number = 1}});
+}
+
+TEST(Line, has_no_token_without_a_time_and_a_cluster) {
+  const auto line = decode_node_message(R"({"type":"answer","number":1,"token":5})");
+  ASSERT_FALSE(line);
+  EXPECT_EQ(line.error().reason,
+            "has not all or none of token, lasts_us, promise_us and cluster_id");
+}
+
+TEST(Line, names_a_cluster_as_every_other_place_does) {
+  const std::string text =
+      R"({"type":"node","protocol":[1,1],"version":"1","id":"9f3c1a7be204d856")";
+  EXPECT_TRUE(decode_node_message(text + R"(,"cluster":"prod"})"));
+  EXPECT_FALSE(decode_node_message(text + R"(,"cluster":""})"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::wire
