@@ -17,7 +17,7 @@ from statistics import median
 from cluster import KILL, TERM, Kind
 from costs import IDLE_S, Idle
 from measures import ms, stripped_mb
-from pond import PROGRAM, ROOT, Pond, secret
+from ddg import PROGRAM, ROOT, DdgCluster, secret
 from table import figure, quantile
 
 COMPARED = ROOT / "build" / "compared"
@@ -113,19 +113,19 @@ def failover(kind: Kind, other: Path, rounds: int) -> Iterator[Comparison]:
         taken: dict[Path, list[float]] = {PROGRAM: [], other: []}
         for number in range(rounds):
             with contextlib.ExitStack() as undo:
-                ponds = {it: undo.enter_context(Pond(3, program=it)) for it in taken}
+                clusters = {it: undo.enter_context(DdgCluster(3, program=it)) for it in taken}
                 for program in (PROGRAM, other) if number % 2 else (other, PROGRAM):
-                    taken[program].append(ponds[program].fail(kind))
-                    ponds[program].close()  # its survivors would disturb the other cluster
+                    taken[program].append(clusters[program].fail(kind))
+                    clusters[program].close()  # its survivors would disturb the other cluster
         yield Comparison(f"{kind.title}{how}", "ms", 2, ms(taken[PROGRAM]), ms(taken[other]))
     yield from with_and_without_secret(other, measured)
 
 
 def idle(other: Path, rounds: int) -> Iterator[Comparison]:
     def measured(how: str) -> Iterator[Comparison]:
-        with Pond(3) as pond, Pond(3, program=other) as other_pond:
-            time.sleep(Pond.RESTS_AFTER_S)
-            this, that = Idle(pond), Idle(other_pond)
+        with DdgCluster(3) as ddg, DdgCluster(3, program=other) as other_ddg:
+            time.sleep(DdgCluster.RESTS_AFTER_S)
+            this, that = Idle(ddg), Idle(other_ddg)
             for _ in range(max(1, rounds // 8)):
                 for it in (this, that):
                     it.begin()

@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from cluster import LIMIT_S, wait_for
-from pond import PROGRAM, ROOT, Node, Pond
+from ddg import PROGRAM, ROOT, DdgCluster, Node
 
 FLOCK = ROOT / "build" / "release" / "duckduckgoose-flock"
 MEMORY = Path("/dev/shm")
@@ -46,10 +46,10 @@ class Host:
         self._reader.join(LIMIT_S)
 
 
-class Flock(Pond):
+class Flock(DdgCluster):
     """Three voters with their keepers, and `ducks` that only watch."""
 
-    NEEDS = Pond.NEEDS | {str(FLOCK): "the release build"}
+    NEEDS = DdgCluster.NEEDS | {str(FLOCK): "the release build"}
 
     def __init__(self, ducks, *arguments):
         super().__init__(VOTERS, *arguments)

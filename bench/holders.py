@@ -16,7 +16,7 @@ from types import TracebackType
 
 from cluster import LIMIT_S, Cluster, Member, is_alive, kill, wait_for
 from etcd import Etcd
-from pond import PROGRAM, Pond
+from ddg import PROGRAM, DdgCluster
 
 SCRIPT = """#!/bin/sh
 trap 'exit 0' TERM
@@ -43,7 +43,7 @@ def descendants(pid: int) -> list[int]:
 
 
 @dataclass
-class Machine:
+class Contender:
     """A member of the cluster, and the client that wants the name there."""
 
     member: Member
@@ -64,33 +64,33 @@ class Machine:
 class Holders:
     """Three machines and one name. The faults hit the machine that has it."""
 
-    cluster: type[Cluster] = Pond
+    cluster: type[Cluster] = DdgCluster
     arguments: tuple[str, ...] = ()
 
     def words(self, member: Member, command: str) -> tuple[list[str], dict[str, str]]:
         """What a client is started with, and its variables."""
         raise NotImplementedError
 
-    def clients_process(self, machine: Machine) -> int:
+    def clients_process(self, machine: Contender) -> int:
         """The process of the client that speaks to the cluster."""
         return machine.client_pid()
 
     def __enter__(self) -> "Holders":
         with contextlib.ExitStack() as undo:
-            self.pond = undo.enter_context(self.cluster(3, *self.arguments))
-            pipe = Path(self.pond.folder, "starts")
+            self.ddg = undo.enter_context(self.cluster(3, *self.arguments))
+            pipe = Path(self.ddg.folder, "starts")
             os.mkfifo(pipe)
             self._starts = os.open(pipe, os.O_RDWR | os.O_NONBLOCK)
             undo.callback(os.close, self._starts)
             self._groups: list[int] = []
             undo.callback(self._end_clients)
-            script = Path(self.pond.folder, "command")
+            script = Path(self.ddg.folder, "command")
             script.write_text(SCRIPT.format(pipe))
             script.chmod(0o700)
             self.machines = []
-            for member in self.pond.members:
+            for member in self.ddg.members:
                 words, env = self.words(member, str(script))
-                self.machines.append(Machine(member, None, words, env))
+                self.machines.append(Contender(member, None, words, env))
             for machine in self.machines:
                 self._start(machine)
             self.command = self.next_start()[1]
@@ -113,7 +113,7 @@ class Holders:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(group, signal.SIGKILL)
 
-    def _start(self, machine: Machine) -> None:
+    def _start(self, machine: Contender) -> None:
         machine.start()
         self._groups.append(machine.client_pid())
 
@@ -125,7 +125,7 @@ class Holders:
             raise TimeoutError(f"no command has started within {LIMIT_S:.0f} s")
         return now, int(os.read(self._starts, 100).split()[-1])
 
-    def holder(self) -> Machine:
+    def holder(self) -> Contender:
         return next(it for it in self.machines
                     if it.client and self.command in descendants(it.client.pid))
 
@@ -171,7 +171,7 @@ class Names(Holders):
         run = [str(PROGRAM), "run", "--name", "mail", "--on-exit", "handover", "--", command]
         return run, {"DUCK_PORT": member.name, "DUCK_JOIN": ""}
 
-    def clients_process(self, machine: Machine) -> int:
+    def clients_process(self, machine: Contender) -> int:
         return children(machine.client_pid())[0]
 
     def node_restarts(self) -> bool:
@@ -187,7 +187,7 @@ class Names(Holders):
         time.sleep(0.1)
         node.process = subprocess.Popen(words, env=os.environ | {"DUCK_JOIN": ""},
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_for(self.pond.is_whole)
+        wait_for(self.ddg.is_whole)
         time.sleep(3)  # Without an answer its command would have ended by now.
         return is_alive(self.command)
 

@@ -3,10 +3,10 @@
 from pathlib import Path
 
 from cluster import KILL_BOTH, STOP_BOTH, TERM, Setting
-from machines import CABLE, POWER, SHARED, Machine, Machines, ip
+from machines import CABLE, POWER, SHARED, NetnsCluster, NetnsHost, ip
 
 
-class Router(Machine):
+class Router(NetnsHost):
     @property
     def processes(self):
         """The process that speaks VRRP, and its parent, which would start it again."""
@@ -14,8 +14,8 @@ class Router(Machine):
         return {"node": sorted(pids, reverse=True)}
 
 
-class Keepalived(Machines):
-    NEEDS = Machines.NEEDS | {"keepalived": "keepalived"}
+class Keepalived(NetnsCluster):
+    NEEDS = NetnsCluster.NEEDS | {"keepalived": "keepalived"}
 
     def machine(self, number):
         config = Path(self.folder, f"{number}.conf")

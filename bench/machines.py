@@ -7,14 +7,10 @@ import ctypes
 import os
 import signal
 import subprocess
-import sys
 import time
 
 from cluster import Cluster, Kind, Member, wait_for
-from pond import ROOT
-
-sys.path.append(str(ROOT / "tests" / "outside"))
-from answers import Answers  # noqa: E402
+from support.vip_probe import Answers
 
 SHARED = "10.77.0.100"  # the address that the leader has
 CLONE_NEWNET = 0x40000000
@@ -44,7 +40,7 @@ def inside(namespace):
             libc.setns(mine.fileno(), CLONE_NEWNET)
 
 
-class Machine(Member):
+class NetnsHost(Member):
     """One machine with its process."""
 
     def __init__(self, number, bridge, command):
@@ -71,7 +67,7 @@ class Machine(Member):
         wait_for(lambda: not ip("netns", "pids", self.namespace))
 
 
-class Machines(Cluster):
+class NetnsCluster(Cluster):
     NEEDS = {"ip": "iproute2"}
     NEEDS_ROOT = True
 

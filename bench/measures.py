@@ -13,7 +13,7 @@ import vip
 from cluster import KILL, TERM, free_ports, wait_for
 from costs import IDLE_S, Idle
 from etcd import Etcd
-from pond import PROGRAM, ROOT, Founders, Node, Pond, secret
+from ddg import PROGRAM, ROOT, DdgCluster, Founders, Node, secret
 from table import Missing, Row
 
 LOAD_S = 3
@@ -58,7 +58,7 @@ def founding(rounds):
 def change_of_goose(rounds, kind, *arguments):
     taken = []
     for _ in range(rounds):
-        with Pond(3, *arguments) as cluster:
+        with DdgCluster(3, *arguments) as cluster:
             taken.append(cluster.fail(kind))
     return ms(taken)
 
@@ -111,7 +111,7 @@ def idle(rounds):
 
 
 def idle_costs(rounds, which):
-    with Pond(3) as cluster:
+    with DdgCluster(3) as cluster:
         costs = Idle(cluster)
         for _ in range(max(1, rounds // 4)):
             costs.begin()
@@ -138,7 +138,7 @@ def status_load(rounds):
         yield Missing("GET /status a second", "wrk is not installed")
         return
     ours, theirs = [], []
-    with Pond(1) as cluster:
+    with DdgCluster(1) as cluster:
         url = f"http://127.0.0.1:{cluster.members[0].port}/status"
         if shutil.which("etcd"):
             with Etcd(1) as etcd:

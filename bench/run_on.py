@@ -6,7 +6,7 @@ import platform
 import subprocess
 from pathlib import Path
 
-from pond import ROOT
+from ddg import ROOT
 
 
 @functools.cache  # One run is of one commit.

@@ -13,7 +13,7 @@ from cluster import wait_for
 from kernel import Recording
 from messages import Sniffer
 from path import SPENT, path, spent
-from pond import Pond
+from ddg import DdgCluster
 from table import table
 
 RECORDINGS = 5
@@ -41,11 +41,11 @@ class Recorded:
 
     def __init__(self, kind, size):
         self.kind = kind
-        with Pond(size) as pond, tempfile.TemporaryDirectory() as folder:
-            goose, others = pond.leader()
-            time.sleep(pond.RESTS_AFTER_S)
-            nodes = {member: member.pids("node")[0] for member in pond.members}
-            keepers = {member: member.pids("keeper")[0] for member in pond.members}
+        with DdgCluster(size) as ddg, tempfile.TemporaryDirectory() as folder:
+            goose, others = ddg.leader()
+            time.sleep(ddg.RESTS_AFTER_S)
+            nodes = {member: member.pids("node")[0] for member in ddg.members}
+            keepers = {member: member.pids("keeper")[0] for member in ddg.members}
             owners = {port: pid for pid in nodes.values() for port in ports_of(pid)}
             with Recording([*nodes.values(), *keepers.values()], folder) as kernel, \
                     Sniffer() as sniffer:
@@ -117,8 +117,8 @@ def told(kind, size, rounds):
     """The lines that show the median recording of `size` nodes."""
     plain = []
     for _ in range(rounds):
-        with Pond(size) as pond:
-            plain.append(1e9 * pond.fail(kind))
+        with DdgCluster(size) as ddg:
+            plain.append(1e9 * ddg.fail(kind))
     recorded = sorted((Recorded(kind, size) for _ in range(RECORDINGS)),
                       key=lambda one: one.end - one.begin)
     it = recorded[len(recorded) // 2]

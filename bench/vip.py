@@ -3,11 +3,11 @@
 from pathlib import Path
 
 from cluster import KILL, KILL_BOTH, KILL_KEEPER, STOP, STOP_BOTH, TERM, Setting
-from machines import CABLE, POWER, SHARED, Machine, Machines, address_of
-from pond import PROGRAM
+from machines import CABLE, POWER, SHARED, NetnsCluster, NetnsHost, address_of
+from ddg import PROGRAM
 
 
-class Host(Machine):
+class Host(NetnsHost):
     @property
     def processes(self):
         keeper = self.process.pid
@@ -15,8 +15,8 @@ class Host(Machine):
         return {"node": [int(it) for it in node], "keeper": [keeper]}
 
 
-class Hosts(Machines):
-    NEEDS = Machines.NEEDS | {str(PROGRAM): "the release build"}
+class Hosts(NetnsCluster):
+    NEEDS = NetnsCluster.NEEDS | {str(PROGRAM): "the release build"}
 
     def machine(self, number):
         slots = ",".join(f"{address_of(it)}:4001" for it in range(self.size))

@@ -22,7 +22,7 @@ find_package(CLI11 2.1 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 
 # All targets find the same headers, wherever the libraries lie, because they share precompiled
-# ones. tests/tidy/tree.py says which folder may include which library.
+# ones. tests/lint/tree.py says which folder may include which library.
 add_library(ddg_options INTERFACE)
 target_include_directories(ddg_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(ddg_options SYSTEM INTERFACE ${OPENSSL_INCLUDE_DIR})

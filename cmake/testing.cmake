@@ -53,16 +53,34 @@ function(ddg_run_tests program name)
   endforeach()
 endfunction()
 
-# ddg_add_process_test(NAME SCRIPT [ARGS argument...] [LABEL quick|slow] [TIMEOUT seconds])
+# ddg_add_python_test(NAME SCRIPT [ARGS argument...] [IMPORTS folder] [LABEL quick|slow]
+#                     [TIMEOUT seconds])
 #
-# A test of ctest that is a Python script and starts programs. These tests mostly wait, so they
-# start before the tests that compute.
+# A test of ctest that runs SCRIPT as a module of the package `tests`. IMPORTS is one more folder of
+# the repository whose modules the script imports.
+function(ddg_add_python_test name script)
+  cmake_parse_arguments(arg "" "IMPORTS;LABEL;TIMEOUT" "ARGS" LABEL quick TIMEOUT 60 ${ARGN})
+  file(RELATIVE_PATH module ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${script})
+  cmake_path(REMOVE_EXTENSION module)
+  string(REPLACE "/" "." module ${module})
+  set(path ${PROJECT_SOURCE_DIR})
+  if(arg_IMPORTS)
+    string(APPEND path ":${PROJECT_SOURCE_DIR}/${arg_IMPORTS}")
+  endif()
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B -m ${module} ${arg_ARGS})
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL}
+    ENVIRONMENT "PYTHONPATH=${path}")
+endfunction()
+
+# ddg_add_process_test(NAME SCRIPT ...), with the arguments of ddg_add_python_test
+#
+# A Python test that starts programs. Its TIMEOUT is 900 s by default. These tests mostly wait, so
+# they start before the tests that compute.
 function(ddg_add_process_test name script)
-  cmake_parse_arguments(arg "" "LABEL;TIMEOUT" "ARGS" LABEL quick TIMEOUT 900 ${ARGN})
-  add_test(NAME ${name} COMMAND
-    ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${arg_ARGS})
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL} COST 100)
-  if(arg_LABEL STREQUAL "slow" AND NOT DDG_ALL_TESTS)
+  ddg_add_python_test(${name} ${script} TIMEOUT 900 ${ARGN})
+  set_tests_properties(${name} PROPERTIES COST 100)
+  get_test_property(${name} LABELS label)
+  if(label STREQUAL "slow" AND NOT DDG_ALL_TESTS)
     set_tests_properties(${name} PROPERTIES DISABLED TRUE)
   endif()
 endfunction()

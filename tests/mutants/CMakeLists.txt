@@ -107,7 +107,7 @@ add_test(NAME mutants.none.nodes COMMAND mutated_duckduckgoose-sim nodes --seeds
 set_tests_properties(mutants.none.scenarios mutants.none.nodes mutants.none.cluster PROPERTIES
   TIMEOUT 600 LABELS quick)
 
-# The runner on a pretended machine, and the names of a node.
+# The runner on a fake machine, and the names of a node.
 file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/runner/*.cpp)
 ddg_add_mutated(runner_tests ${tests})
 target_link_libraries(mutated_runner_tests PRIVATE ddg_mutated_runner)

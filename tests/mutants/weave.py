@@ -83,12 +83,11 @@ def read_mutants(path):
 
 
 def process_test(listing, tests):
-    """The command that runs tests of one script in tests/cli/: "only_test.py Hold.test_ends"."""
-    script = tests[0].split()[0]
+    """The command for tests of one script in tests/e2e/cli/: "only_test.py Hold.test_ends"."""
+    module = "tests.e2e.cli." + tests[0].split()[0].removesuffix(".py")
     names = [test.split()[1] for test in tests]
-    return " ".join(["/usr/bin/python3 -B", str(listing.parent / "with_mutant.py"),
-                     "$<TARGET_FILE:mutated_duckduckgoose>",
-                     str(listing.parent.parent / "cli" / script), *names])
+    return " ".join(["/usr/bin/python3 -B", f'"{listing.parent}/with_mutant.py"',
+                     "$<TARGET_FILE:mutated_duckduckgoose>", module, *names])
 
 
 def test_of(mutant, killer, listing):
@@ -101,7 +100,7 @@ def test_of(mutant, killer, listing):
         return process_test(listing, [what]), f'PASS_REGULAR_EXPRESSION "{ONE_FAILED}"'
     if program == "scenario":
         scenario = listing.parent.parent / "unit/simulator/scenarios" / f"{what}.txt"
-        return f"{simulator} run {scenario}", "WILL_FAIL TRUE"
+        return f'{simulator} run "{scenario}"', "WILL_FAIL TRUE"
     if program == "nodes":
         return f"{simulator} nodes --from {what} --seeds 1000", "WILL_FAIL TRUE"
     if program == "search":

@@ -1,6 +1,6 @@
-"""Runs tests of one script with the mutant that DUCK_MUTANT names.
+"""Runs tests of one module with the mutant that DUCK_MUTANT names.
 
-    with_mutant.py PROGRAM SCRIPT TEST...
+    with_mutant.py PROGRAM MODULE TEST...
 
 The tests start their programs without variables such as this one. So this gives them a program that
 sets it.
@@ -8,16 +8,19 @@ sets it.
 
 import os
 import pathlib
+import shlex
 import subprocess
 import sys
 import tempfile
 
-program, script, *tests = sys.argv[1:]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+program, module, *tests = sys.argv[1:]
 with tempfile.TemporaryDirectory() as folder:
     started = pathlib.Path(folder, "duckduckgoose")
     started.write_text(f"""#!/bin/sh
-DUCK_MUTANT={os.environ.get("DUCK_MUTANT", "")} exec {program} "$@"
+DUCK_MUTANT={os.environ.get("DUCK_MUTANT", "")} exec {shlex.quote(program)} "$@"
 """, encoding="utf-8")
     started.chmod(0o755)
-    sys.exit(subprocess.run([sys.executable, "-B", script, started, *tests],
-                            check=False).returncode)
+    sys.exit(subprocess.run([sys.executable, "-B", "-m", module, started, *tests],
+                            env=os.environ | {"PYTHONPATH": str(ROOT)}, check=False).returncode)

@@ -8,22 +8,20 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
-BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-import pond  # noqa: E402
+from tests.support import harness
 
+BUILD = pathlib.Path(harness.PROGRAM).resolve()  # The first argument is a folder in this test.
 # Debian's libc and OpenSSL for arm64 lie where the package of the program would find them.
 EMULATOR = f"""#!/bin/sh
 exec qemu-aarch64 -L '{BUILD}/sysroot' '%s' "$@"
 """
 
 
-class Arm64(pond.PondTest):
+class Arm64(harness.ClusterTest):
     def setUp(self):
         super().setUp()
-        pond.PROGRAM = f"{self.folder}/emulated"
+        harness.PROGRAM = f"{self.folder}/emulated"
 
     def unpack(self, pattern, command):
         """Unpacks a file of scripts/package, and makes its program the one of the test."""
@@ -31,7 +29,7 @@ class Arm64(pond.PondTest):
         subprocess.run(command.format(file), shell=True, check=True, cwd=self.folder)
         program, = (it for it in pathlib.Path(self.folder).rglob("duckduckgoose")
                     if it.is_file() and not it.is_symlink() and os.access(it, os.X_OK))
-        emulated = pathlib.Path(pond.PROGRAM)
+        emulated = pathlib.Path(harness.PROGRAM)
         emulated.write_text(EMULATOR % program)
         emulated.chmod(0o755)
 
@@ -39,21 +37,21 @@ class Arm64(pond.PondTest):
         told = f"{self.folder}/told"
         job = "run", "--", "sh", "-c", f"echo $DUCK_TOKEN >>{told}; exec sleep infinity"
         first = self.node().start(*job)
-        pond.until("there is a goose", first.is_goose)
+        harness.until("there is a goose", first.is_goose)
         nodes = [first, *(self.node().start(*job, DUCK_JOIN=first.address) for _ in range(2))]
         self.until_voters(nodes, 3)
 
         def tokens():
             return pathlib.Path(told).read_text(encoding="utf-8").split()
 
-        pond.until("the goose runs the command", lambda: os.path.exists(told) and tokens())
+        harness.until("the goose runs the command", lambda: os.path.exists(told) and tokens())
         code, out, err = nodes[1].command("status")
         self.assertEqual(code, 0, err)
         self.assertIn("3 of 3 voters, survives 1 failure", out)
 
         os.kill(first.pid(), signal.SIGKILL)
         goose = self.until_one_goose(nodes[1:])
-        pond.until("the next goose runs it", lambda: len(tokens()) == 2)
+        harness.until("the next goose runs it", lambda: len(tokens()) == 2)
         self.assertEqual(int(tokens()[1]), goose.status()["token"])
 
     def test_program_of_the_package_runs_a_command_on_the_goose(self):
@@ -66,4 +64,4 @@ class Arm64(pond.PondTest):
 
 
 if __name__ == "__main__":
-    pond.main()
+    harness.main()

@@ -23,7 +23,8 @@ import sys
 import time
 import unittest
 
-import debian
+from tests.support import debian
+from tests.support.processes import output_of
 
 README, FOLDER = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 NOT_COPIED = shutil.ignore_patterns("build", ".git", "__pycache__")
@@ -71,11 +72,11 @@ def processor_seconds():
     return used.ru_utime + used.ru_stime
 
 
-class Machine:
+class BareSystem:
     def __init__(self, name, suite):
         self.root = FOLDER / name
         shutil.rmtree(self.root, ignore_errors=True)
-        debian.output_of("debootstrap", "--variant=minbase", f"--cache-dir={FOLDER / 'cache/base'}",
+        output_of("debootstrap", "--variant=minbase", f"--cache-dir={FOLDER / 'cache/base'}",
                          suite, str(self.root), debian.mirror())
         (self.root / "var/cache/ccache").mkdir()
         (self.root / "etc/ccache.conf").write_text("cache_dir = /var/cache/ccache\numask = 000\n")
@@ -115,10 +116,10 @@ class Bare(unittest.TestCase):
             self.assertEqual(code, 0, f"{command}: see {machine.root}.log")
 
     def test_root_types_them_in_order(self):
-        self.follow(Machine("root", "trixie"), "root", commands() + commands()[:2])
+        self.follow(BareSystem("root", "trixie"), "root", commands() + commands()[:2])
 
     def test_user_types_them_backwards(self):
-        machine = Machine("user", "bookworm")
+        machine = BareSystem("user", "bookworm")
         self.assertEqual(machine.run("bash", "-euc", ADD_USER), 0)
         self.follow(machine, "anna",
                     [it.replace("apt ", "sudo apt ") for it in reversed(commands())])

@@ -7,10 +7,9 @@ usage: image_test.py FOLDER-OF-THE-IMAGE; needs what machines.py needs
 
 import re
 
-import machines
-import pages
-import pond  # machines has added its folder to the path
-import readme
+from tests.lint.readme import readme
+from tests.packaging import machines
+from tests.support import harness, pages
 
 # This machine may be a container itself, which may not raise limits.
 SETTINGS = """[containers]
@@ -45,9 +44,9 @@ class Image(machines.MachinesTest):
 
     def kill_goose(self):
         """Kills the goose's container. Starts it again when another machine has the goose."""
-        killed = pond.until("there is a goose", self.goose)
+        killed = harness.until("there is a goose", self.goose)
         killed.run("podman kill duckduckgoose")
-        pond.until("there is another goose", self.goose)
+        harness.until("there is another goose", self.goose)
         killed.run("podman start duckduckgoose")
 
     def test_makes_a_cluster_as_the_page_says(self):
@@ -56,7 +55,7 @@ class Image(machines.MachinesTest):
         self.follow(setup)
         record = "podman exec duckduckgoose duckduckgoose record | grep ^node.id"
         ids = self.on_each(record)
-        pond.until("Podman finds all nodes healthy", lambda: set(self.on_each(
+        harness.until("Podman finds all nodes healthy", lambda: set(self.on_each(
             "podman inspect --format '{{.State.Health.Status}}' duckduckgoose")) == {"healthy\n"})
 
         self.kill_goose()
@@ -85,7 +84,7 @@ class Image(machines.MachinesTest):
         self.kill_goose()
         self.until_one_works()
 
-        goose = pond.until("there is a goose", self.goose)
+        goose = harness.until("there is a goose", self.goose)
         goose.run("podman stop duckduckgoose")
         how = "podman inspect --format '{{.State.ExitCode}}' duckduckgoose"
         self.assertEqual(goose.run(how), "0\n", "it was killed, or failed")
@@ -96,9 +95,9 @@ class Image(machines.MachinesTest):
         def places(look):
             return [it for it in self.machines.values() if it.call(look)[0] == 0]
 
-        pond.until("the goose alone runs the application and has the address", lambda: [
-            self.goose()] == places("pgrep --exact sleep") == places(
-                "ip -brief address | grep -F 10.0.0.5/"))
+        harness.until("the goose alone runs the application and has the address", lambda: [
+               self.goose()] == places("pgrep --exact sleep") == places(
+                   "ip -brief address | grep -F 10.0.0.5/"))
 
 
 if __name__ == "__main__":

@@ -5,13 +5,15 @@ usage: install_test.py BUILD-FOLDER FOLDER-OF-THE-PACKAGE
 """
 
 import gzip
+import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 import unittest
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
+from tests.support import ROOT
+
 BUILD, PACKAGES = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 DOC = "share/doc/duckduckgoose"
 ONLY_IN_THE_PACKAGE = {f"{DOC}/changelog.gz", "share/zsh/vendor-completions/_duckduckgoose"}
@@ -54,8 +56,9 @@ class Install(unittest.TestCase):
         self.assertIn(b"exactly one goose among many ducks", manual)
 
     def test_program_does_its_main_job(self):
-        run(sys.executable, "-B", TESTS / "cli/main_job_test.py", self.prefix / "bin/duckduckgoose",
-            cwd=self.prefix)
+        run(sys.executable, "-B", "-m", "tests.e2e.cli.main_job_test",
+            self.prefix / "bin/duckduckgoose", cwd=self.prefix,
+            env=os.environ | {"PYTHONPATH": str(ROOT)})
 
 
 if __name__ == "__main__":

@@ -12,17 +12,15 @@ import sys
 import tempfile
 import unittest
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(TESTS / "tidy"))
-import tree  # noqa: E402
+from tests.lint import tree
+from tests.support.processes import output_of
 
 PROGRAM = sys.argv.pop(1)
 PACKAGE, = pathlib.Path(sys.argv.pop(1)).glob("*.deb")
 
 
 def help_of(*command):
-    return subprocess.run([PROGRAM, *command, "--help"], check=True, stdout=subprocess.PIPE,
-                          text=True).stdout
+    return output_of(PROGRAM, *command, "--help")
 
 
 class Installed(unittest.TestCase):

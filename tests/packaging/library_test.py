@@ -10,8 +10,10 @@ import sys
 import tempfile
 import unittest
 
+from tests.support import ROOT
+
 PACKAGES = sorted(pathlib.Path(sys.argv.pop(1), "library").glob("*.deb"))
-EXAMPLES = pathlib.Path(__file__).resolve().parent.parent.parent / "examples/library"
+EXAMPLES = ROOT / "examples/library"
 IN_PYTHON = """
 import duckduckgoose
 with duckduckgoose.join("mail", "memory") as mail, mail.wait(10) as turn:

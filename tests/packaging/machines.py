@@ -19,15 +19,10 @@ import signal
 import subprocess
 import sys
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(TESTS / it) for it in ("cli", "outside", "readme")]
-PACKAGES = pathlib.Path(sys.argv[1]).resolve()  # pond takes it out of the arguments
-import apart  # noqa: E402
-import debian  # noqa: E402
-import pages  # noqa: E402
-import pond  # noqa: E402
-import readme  # noqa: E402
+from tests.lint.readme import readme
+from tests.support import debian, harness, namespaces, pages, processes
 
+PACKAGES = pathlib.Path(harness.PROGRAM).resolve()  # The first argument is a folder in these tests.
 # The disks are mounted here, in the namespace of the test. Not in the folder of the test, because
 # an interrupted test deletes that folder with all that is still mounted there.
 DISKS = pathlib.Path("/mnt")
@@ -64,12 +59,12 @@ class Machine:
     def make_disk(self, root):
         """It has the files of `root`. Changes stay in memory, also after a power cut."""
         memory = DISKS / self.name
-        apart.do(f"mount --mkdir -t tmpfs none {memory}")
+        namespaces.do(f"mount --mkdir -t tmpfs none {memory}")
         for it in "root", "upper", "work", "disk":
             (memory / it).mkdir()
         subprocess.run(["mount", "-o", "bind,ro", root, memory / "root"], check=True)
-        apart.do(f"mount -t overlay none {memory}/disk -o lowerdir={memory}/root,"
-                 f"upperdir={memory}/upper,workdir={memory}/work")
+        namespaces.do(f"mount -t overlay none {memory}/disk -o lowerdir={memory}/root,"
+                      f"upperdir={memory}/upper,workdir={memory}/work")
         return memory / "disk"
 
     def set_up(self):
@@ -81,8 +76,8 @@ class Machine:
                            "systemd/network/eth0.network": NETWORK.format(IPS[self.name])}.items():
             (self.disk / "etc" / file).write_text(text)
         systemctl = f"systemctl --quiet --root={self.disk}"
-        apart.do(f"{systemctl} enable systemd-networkd")
-        apart.do(f"{systemctl} mask console-getty apt-daily.timer apt-daily-upgrade.timer")
+        namespaces.do(f"{systemctl} enable systemd-networkd")
+        namespaces.do(f"{systemctl} mask console-getty apt-daily.timer apt-daily-upgrade.timer")
 
     def start(self):
         """Each boot has a new network stack, so no address and no firewall is left in it."""
@@ -90,8 +85,8 @@ class Machine:
                      f"netns add {self.link}",
                      f"link add {self.link} type veth peer name eth0 netns {self.link} "
                      f"address 02:00:0a:00:00:0{IPS[self.name][-1]}",
-                     f"link set {self.link} master pond up"):
-            apart.do(f"ip {line}")
+                     f"link set {self.link} master net0 up"):
+            namespaces.do(f"ip {line}")
         self.process = subprocess.Popen(
             ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--console=pipe",
              f"--directory={self.disk}", f"--bind={self.shared}:/shared", f"--machine={self.name}",
@@ -110,18 +105,18 @@ class Machine:
             (it / "cgroup.procs").write_text(str(os.getpid()))
 
     def first_process(self):
-        return pond.child_named(self.process.pid, "systemd")
+        return processes.child_named(self.process.pid, "systemd")
 
     def is_up(self):
         assert self.process.poll() is None, (self.shared / f"{self.name}.console").read_text()
         return self.first_process() and self.call("systemctl is-active multi-user.target")[0] == 0
 
     def until_up(self):
-        pond.until(f"{self.name} is up", self.is_up, 2 * pond.LIMIT)
+        harness.until(f"{self.name} is up", self.is_up, 2 * harness.LIMIT)
 
     def reboot(self):
         self.call("systemctl poweroff")
-        self.process.wait(pond.LIMIT)
+        self.process.wait(harness.LIMIT)
         self.cut_power()
         self.start()
         self.until_up()
@@ -134,7 +129,7 @@ class Machine:
              "PATH=/shared/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
              "bash", "-euc", text],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            text=True, timeout=pond.LIMIT, check=False)
+            text=True, timeout=harness.LIMIT, check=False)
         return done.returncode, done.stdout
 
     def run(self, text):
@@ -144,8 +139,8 @@ class Machine:
         return output
 
     def until_printed(self, lines, text):
-        pond.until(f"{self.name} prints {lines}",
-                   lambda: readme.is_printed(lines, self.call(text)[1]))
+        harness.until(f"{self.name} prints {lines}",
+                      lambda: readme.is_printed(lines, self.call(text)[1]))
 
     def cut_power(self):
         if self.first_process():
@@ -158,10 +153,10 @@ class Machine:
     def end(self):
         self.cut_power()
         self.console.close()
-        apart.do(f"umount --recursive {DISKS / self.name}")
+        namespaces.do(f"umount --recursive {DISKS / self.name}")
 
 
-class MachinesTest(pond.PondTest):
+class MachinesTest(harness.ClusterTest):
     """A test that has the machines a, b and c."""
 
     packages = PACKAGES
@@ -187,7 +182,8 @@ class MachinesTest(pond.PondTest):
             machine.until_up()
 
     def tearDown(self):
-        self.told = "\n".join(self.on_each("journalctl --identifier=duckduckgoose --output=cat"))
+        logs = self.on_each("journalctl --identifier=duckduckgoose --output=cat")
+        self.logs_text = "\n".join(logs)
 
     def on_each(self, text):
         """Runs this on all machines at the same time. Returns the output of each."""
@@ -230,8 +226,8 @@ class Machines(MachinesTest):
         self.on_each("install -D run.conf /etc/systemd/system/duckduckgoose.service.d/run.conf; "
                      "systemctl daemon-reload")
         self.restart_one_after_the_other()
-        pond.until("the goose alone runs the command", lambda: sorted(
-            self.on_each("pgrep --exact sleep | wc --lines")) == ["0\n", "0\n", "1\n"])
+        harness.until("the goose alone runs the command", lambda: sorted(
+               self.on_each("pgrep --exact sleep | wc --lines")) == ["0\n", "0\n", "1\n"])
 
         block = drop_in[drop_in.index("#User="):drop_in.index("# For a command")]
         lifted = re.sub("(?m)^#(?=[A-Z])", "", block).replace("User=worker", "User=daemon")
@@ -301,12 +297,12 @@ class Address(MachinesTest):
     def test_moves_between_two_machines_if_a_third_one_votes(self):
         self.follow((pages.DOCS / "address.md").read_text(encoding="utf-8"))
         for _ in range(2):
-            holder, = pond.until("a machine has it", lambda: [
+            holder, = harness.until("a machine has it", lambda: [
                 it for it in self.machines.values() if self.has_it(it)])
             self.assertNotEqual(holder.name, "c")
             holder.run("systemctl stop duckduckgoose")
             other = self.machines["b" if holder.name == "a" else "a"]
-            pond.until("the other machine has it", lambda it=other: self.has_it(it))
+            harness.until("the other machine has it", lambda it=other: self.has_it(it))
             self.assertFalse(self.has_it(holder))
             holder.run("systemctl start duckduckgoose")
             other.until_printed(["GOOSE ... 3 of 3 voters, survives 1 failure"],
@@ -355,14 +351,14 @@ class Services(NamesTest):
         return dict(found) if sorted(it for it, _ in found) == sorted(names) else None
 
     def all_run(self):
-        return pond.until("each service runs on one machine", self.look)
+        return harness.until("each service runs on one machine", self.look)
 
     def moves(self, service, text):
         """Types this on the machine of a service, which another machine must get."""
         machine, _ = self.all_run()[service]
         machine.run(text)
-        pond.until(f"{service} moves", lambda: (self.look() or {}).get(
-            service, [machine])[0] is not machine)
+        harness.until(f"{service} moves", lambda: (self.look() or {}).get(
+               service, [machine])[0] is not machine)
         return machine
 
     def test_are_shared_as_the_pages_say_and_go_on_while_others_fail(self):
@@ -390,7 +386,8 @@ class Services(NamesTest):
             "systemctl start duckduckgoose@mail")
         has_address = "ip address show eth0 | grep --quiet 10.0.0.7"
         self.moves("nginx", f"{has_address}; duckduckgoose handover --name web")
-        pond.until("the address follows", lambda: self.look()["nginx"][0].call(has_address)[0] == 0)
+        harness.until("the address follows",
+                      lambda: self.look()["nginx"][0].call(has_address)[0] == 0)
         self.systemd_starts_its_service_only_with_the_name()
         self.warm_command_moves_without_a_restart()
         self.does_nothing_without_its_file()
@@ -409,7 +406,7 @@ class Services(NamesTest):
         self.assertIs(self.all_run()["nginx"][0], here)
         _, process = self.look()["nginx"]
         here.run("systemctl kill --signal=KILL duckduckgoose@web")
-        pond.until("its next runner kills it", lambda: here.call(f"kill -0 {process}")[0])
+        harness.until("its next runner kills it", lambda: here.call(f"kill -0 {process}")[0])
         broken = self.moves("nginx", "chmod -x /usr/local/bin/nginx; systemctl restart nginx")
         broken.run("chmod +x /usr/local/bin/nginx")
 
@@ -421,12 +418,12 @@ class Services(NamesTest):
 
     def warm_command_moves_without_a_restart(self):
         self.machines["a"].until_printed(["render ... 3"], "duckduckgoose status")
-        before, = pond.until("a renderer works", lambda: self.renderers()[0])
-        _, processes = self.renderers()
+        before, = harness.until("a renderer works", lambda: self.renderers()[0])
+        _, pids = self.renderers()
         self.machines[before].run("duckduckgoose handover --name render")
-        after, = pond.until("a renderer works again", lambda: self.renderers()[0])
+        after, = harness.until("a renderer works again", lambda: self.renderers()[0])
         self.assertNotEqual(after, before)
-        self.assertEqual(self.renderers()[1], processes)
+        self.assertEqual(self.renderers()[1], pids)
 
     def does_nothing_without_its_file(self):
         name = self.eight[0]
@@ -442,7 +439,7 @@ class Services(NamesTest):
 
     def survive_the_death_of_a_machine(self):
         dead, _ = self.all_run()["nginx"]
-        apart.do(f"ip link set {dead.link} down")
+        namespaces.do(f"ip link set {dead.link} down")
         del self.machines[dead.name]
         dead.cut_power()
         self.all_run()
@@ -453,9 +450,9 @@ def main(test=MachinesTest):
     if os.geteuid() != 0:
         sys.exit("the machines of this test need root")
     debian.root_with(*test.programs)  # In the namespaces of the test apt reaches no source.
-    apart.enter()
-    apart.do(f"mount -t tmpfs none {DISKS}")
-    pond.main()
+    namespaces.enter()
+    namespaces.do(f"mount -t tmpfs none {DISKS}")
+    harness.main()
 
 
 if __name__ == "__main__":

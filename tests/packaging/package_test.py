@@ -9,8 +9,7 @@ import pathlib
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
-import pond  # noqa: E402
+from tests.support import harness
 
 PACKAGE, = pathlib.Path(sys.argv.pop(1)).glob("*.deb")
 
@@ -19,7 +18,7 @@ def output_of(line):
     return subprocess.run(line, shell=True, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-class Package(pond.PondTest):
+class Package(harness.ClusterTest):
     def setUp(self):
         """Copies the files of these packages, and dpkg's data about them, from this system."""
         super().setUp()
@@ -48,7 +47,7 @@ class Package(pond.PondTest):
         node = self.node()
         node.wrapper = "chroot", str(self.root)
         node.start_as(["duckduckgoose"], DUCK_PORT=node.port, DUCK_DATA="/data")
-        pond.until("it is the goose", node.is_goose)
+        harness.until("it is the goose", node.is_goose)
         node.kill()
         self.dpkg("--purge", "duckduckgoose")
         files = {it for it in self.root.rglob("*") if "duckduckgoose" in it.name}
@@ -56,4 +55,4 @@ class Package(pond.PondTest):
 
 
 if __name__ == "__main__":
-    pond.main()
+    harness.main()

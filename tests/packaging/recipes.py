@@ -10,9 +10,8 @@ The test makes the things that a recipe needs but does not make, such as an appl
 import re
 import sys
 
-import machines
-import pages
-import pond  # machines has added its folder to the path
+from tests.packaging import machines
+from tests.support import harness, pages
 
 # Answers on port 8080 with the name of its machine. An answer to /open never ends.
 APPLICATION = """#!/usr/bin/python3
@@ -28,7 +27,7 @@ http.server.ThreadingHTTPServer(("", 8080), Answer).serve_forever()
 """
 # Succeeds if a handover ends an answer that is still open. 28: curl has waited in vain.
 HAND_OVER_OPEN = f"""
-coproc curl --silent --no-buffer --max-time {pond.LIMIT - 10} localhost:8000/open
+coproc curl --silent --no-buffer --max-time {harness.LIMIT - 10} localhost:8000/open
 pid=$COPROC_PID  # bash forgets it as soon as curl has ended
 read -rn 1 <&${{COPROC[0]}}
 duckduckgoose handover
@@ -73,7 +72,7 @@ class Recipes(machines.MachinesTest):
         self.follow(pages.section("install.md", "Three machines"))
         self.a, self.b, self.c = self.machines.values()
         # With a promise of 1 s, a goose on a busy machine may lose its lease.
-        self.a.run(f"duckduckgoose set promise {pond.PROMISE}")
+        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
 
     def need(self, package):
         if package not in self.programs:
@@ -122,7 +121,8 @@ class Recipes(machines.MachinesTest):
         self.b.run(f"{LARGE_HEADERS} | curl -fsS --header @- localhost:8000")
 
     def hand_over(self, proxy):
-        pond.until("it passes requests on", lambda: proxy.call("curl -fsS localhost:8000")[0] == 0)
+        harness.until("it passes requests on",
+                      lambda: proxy.call("curl -fsS localhost:8000")[0] == 0)
         for _ in range(5):
             print(proxy.run("hand-over"), end="")
 
@@ -161,9 +161,9 @@ class Recipes(machines.MachinesTest):
         (self.shared / "package/crontab").write_text(crontab, encoding="utf-8")
         self.on_each("crontab crontab")
         # Debian has jobs of its own in cron.
-        pond.until("the job of cron has ended on all machines", lambda: all(
-            "bin/report" in it and it.count("session opened") == it.count("session closed")
-            for it in self.on_each("journalctl --identifier=CRON")), seconds=2 * pond.LIMIT)
+        harness.until("the job of cron has ended on all machines", lambda: all(
+               "bin/report" in it and it.count("session opened") == it.count("session closed")
+               for it in self.on_each("journalctl --identifier=CRON")), seconds=2 * harness.LIMIT)
         minutes = self.a.run("cat reports").split()
         self.assertEqual(len(minutes), len(set(minutes)))
 

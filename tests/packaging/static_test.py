@@ -13,10 +13,7 @@ import subprocess
 import sys
 import threading
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(TESTS / "cli"), str(TESTS / "outside")]
-import apart  # noqa: E402
-import pond  # noqa: E402
+from tests.support import harness, namespaces
 
 
 def answer_names(server):
@@ -30,28 +27,28 @@ def answer_names(server):
         server.sendto(query[:2] + b"\x81\x80" + counts + question + answer, sender)
 
 
-class Bare(pond.Node):
+class Bare(harness.Node):
     """A node whose root has only the program."""
 
     def __init__(self, folder, port):
         super().__init__(folder, port)
         self.root = pathlib.Path(folder, f"root-{port}")
         self.root.mkdir()
-        shutil.copy(pond.PROGRAM, self.root / "duckduckgoose")
+        shutil.copy(harness.PROGRAM, self.root / "duckduckgoose")
         self.wrapper = (sys.executable, str(pathlib.Path(__file__).with_name("old_kernel.py")),
                         str(self.root))
 
     def start(self, *words, **variables):
         variables = {"DUCK_PORT": self.port, "DUCK_DATA": "/data",
-                     "DUCK_PROMISE": pond.LONG} | variables
+                     "DUCK_PROMISE": harness.LONG} | variables
         return self.start_as(["/duckduckgoose", *words], **variables)
 
     def call(self, *words):
-        return subprocess.run([*self.wrapper, "/duckduckgoose", *words], env=pond.environment(),
-                              timeout=pond.LIMIT, check=False).returncode
+        return subprocess.run([*self.wrapper, "/duckduckgoose", *words], env=harness.environment(),
+                              timeout=harness.LIMIT, check=False).returncode
 
 
-class Static(pond.PondTest):
+class Static(harness.ClusterTest):
     def node(self, kind=Bare):
         return super().node(kind)
 
@@ -74,9 +71,9 @@ class Static(pond.PondTest):
         (etc / "nsswitch.conf").write_text("hosts: elsewhere\n")
         self.assertEqual(node.call(*status), 0)
         (etc / "hosts").write_text("127.0.0.9 n1.example\n")
-        self.assertEqual(node.call(*status), pond.NOBODY)
+        self.assertEqual(node.call(*status), harness.NOBODY)
 
 
 if __name__ == "__main__":
-    apart.enter()
-    pond.main()
+    namespaces.enter()
+    harness.main()

@@ -10,9 +10,7 @@ import re
 import signal
 import subprocess
 
-import pages
-import postgres
-import pond
+from tests.support import harness, pages, postgres
 
 OLD, NEW = 1, 2  # Tokens
 MANY = 20  # Writers of the old goose. One of them is always in a transaction.
@@ -25,7 +23,7 @@ class Client:
     """A psql with one connection, whose writes have this token."""
 
     def __init__(self, server, token, user="postgres"):
-        limit = f"-c statement_timeout={pond.LIMIT}s"
+        limit = f"-c statement_timeout={harness.LIMIT}s"
         variables = {"PGOPTIONS": f"-c duck.token={token} {limit}", "PGUSER": user}
         self.psql = server.start_as_user(
             "psql", "--quiet", "--no-align", "--tuples-only", env=server.environment | variables,
@@ -49,14 +47,14 @@ class Client:
 
 class Token(postgres.ServerTest):
     def setUp(self):
-        self.port = pond.free_port()
+        self.port = harness.free_port()
         # Only TCP has a time limit for answers that nobody reads.
         self.settings = f"listen_addresses='127.0.0.1'\nport={self.port}"
         super().setUp()
         self.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(self.port)}
         self.start_as_user("postgres")
         self.addCleanup(self.run_as_user, "pg_ctl stop -m immediate")
-        pond.until("it answers", lambda: self.run_as_user("pg_isready").returncode == 0)
+        harness.until("it answers", lambda: self.run_as_user("pg_isready").returncode == 0)
         self.admin = Client(self, NEW)
         commands = re.search("(?s)psql <<'END'\n(.*?)^END$",
                              pages.section("recipes.md", "PostgreSQL"), re.M)[1]
@@ -66,9 +64,9 @@ class Token(postgres.ServerTest):
 
     def until_waiting(self, client, what="Lock"):
         """Waits until the server waits for this, and so the client for the server."""
-        pond.until(f"it waits: {what}", lambda: self.admin.run(
-            f"SELECT concat(wait_event_type, wait_event) LIKE '%{what}%' FROM pg_stat_activity "
-            f"WHERE pid = {client.connection}") == "t")
+        harness.until(f"it waits: {what}", lambda: self.admin.run(
+               f"SELECT concat(wait_event_type, wait_event) LIKE '%{what}%' FROM pg_stat_activity "
+               f"WHERE pid = {client.connection}") == "t")
 
     def assert_refused(self, answer):
         self.assertIn(f"token {OLD} is old", answer)
@@ -92,9 +90,9 @@ class Token(postgres.ServerTest):
             "pgbench", "--no-vacuum", f"--client={MANY}", f"--file={script}", "--time=3600",
             env=self.environment | {"PGOPTIONS": f"-c duck.token={OLD}"})
         count = "SELECT count(*) FROM bill"
-        pond.until("they write", lambda: int(self.admin.run(count)) > 10 * MANY)
+        harness.until("they write", lambda: int(self.admin.run(count)) > 10 * MANY)
         at_once = self.new.run(WRITE, count)
-        self.assertNotEqual(writers.wait(pond.LIMIT), 0, "each of them is refused")
+        self.assertNotEqual(writers.wait(harness.LIMIT), 0, "each of them is refused")
         self.assertEqual(self.admin.run(count), at_once)
 
     def test_frozen_clients_of_the_old_goose_stop_nobody(self):
@@ -160,4 +158,4 @@ class Token(postgres.ServerTest):
 
 
 if __name__ == "__main__":
-    pond.main()
+    harness.main()

@@ -26,11 +26,9 @@ PARSER.add_argument("--seed", type=int, default=1)
 PARSER.add_argument("--faults", help="names of faults, with commas between; else all")
 OPTIONS = PARSER.parse_args()
 sys.argv[1:] = [OPTIONS.folder]
-import machines  # noqa: E402
-import apart  # noqa: E402
-import faults  # noqa: E402
-import pages  # noqa: E402
-import pond  # noqa: E402
+
+from tests.packaging import machines  # noqa: E402
+from tests.support import faults, harness, namespaces, pages  # noqa: E402
 
 # The name, its unit, the folder of its control group, and the name of its processes.
 Service = collections.namedtuple("Service", "name unit group process")
@@ -122,9 +120,9 @@ class Faults:
         victim.call("pkill --signal CONT ddg-node")
 
     def link_cut(self, victim, _):
-        apart.do(f"ip link set {victim.link} down")
+        namespaces.do(f"ip link set {victim.link} down")
         self._wait(5)
-        apart.do(f"ip link set {victim.link} up")
+        namespaces.do(f"ip link set {victim.link} up")
 
     def service_killed(self, victim, service):
         victim.call(f"systemctl kill --signal=KILL {service.unit}")
@@ -156,7 +154,7 @@ class Faults:
                 if Watch.processes(victim, service, "duckduckgoose"):
                     return True
             return False
-        pond.until("systemd asks", is_asking)
+        harness.until("systemd asks", is_asking)
         os.kill(victim.first_process(), signal.SIGSTOP)
         self.handover(victim, service)
         os.kill(victim.first_process(), signal.SIGCONT)
@@ -200,7 +198,7 @@ class Rounds(machines.MachinesTest):
     def settle(self, after):
         """Waits until all is well. Returns what is left on machines without the name."""
         try:
-            pond.until("all is well", self.is_settled, PATIENCE_S)
+            harness.until("all is well", self.is_settled, PATIENCE_S)
         except AssertionError:
             print(f"not well after {after}", *self.on_each(
                 f"systemctl --no-pager --full status {UNITS} {RUNNERS} || true; "
@@ -237,7 +235,8 @@ class Rounds(machines.MachinesTest):
         for number in range(OPTIONS.rounds * len(SERVICES)):
             service, fault = SERVICES[number % len(SERVICES)], next(deck)
             # That of a killed runner has only ended when its next runner has killed it.
-            victim, *_ = pond.until("it runs", lambda it=service: self.watch.places(it), PATIENCE_S)
+            victim, *_ = harness.until("it runs", lambda it=service: self.watch.places(it),
+                                       PATIENCE_S)
             begun, before = time.time(), len(self.watch.overlaps)
             getattr(all_faults, fault)(victim, service)
             left = self.settle(f"{number} {fault} of {service.name} on {victim.name}")

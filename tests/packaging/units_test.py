@@ -3,10 +3,8 @@
 usage: units_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 """
 
-import machines
-import apart  # machines has added its folder to the path
-import pages
-import pond
+from tests.packaging import machines
+from tests.support import harness, namespaces, pages
 
 SLEEP = "ExecStart=/bin/sleep infinity"
 ENABLED = "[Install]\nWantedBy=multi-user.target"
@@ -39,14 +37,14 @@ class Units(machines.MachinesTest):
                 if it.call(f"systemctl is-active {unit}")[0] == 0]
 
     def place(self, unit: str) -> machines.Machine:
-        machine, = pond.until(f"{unit} runs", lambda: self.places(unit))
+        machine, = harness.until(f"{unit} runs", lambda: self.places(unit))
         return machine
 
     def until_note(self, part: str, is_there: bool = True) -> None:
         def is_so() -> bool:
             code, output = self.a.call("duckduckgoose status --all --json")
             return code == 0 and (part in output) == is_there
-        pond.until(f"status succeeds, and has {'a' if is_there else 'no'} note: {part}", is_so)
+        harness.until(f"status succeeds, and has {'a' if is_there else 'no'} note: {part}", is_so)
 
     def test_run_on_one_machine(self) -> None:
         for step in (self.notes_come_and_go, self.starts_without_a_network_in_a_second_cluster,
@@ -111,10 +109,10 @@ class Units(machines.MachinesTest):
         for text in CONTAINER % 0, CONTAINER % 1 + "KillSignal=SIGKILL":
             self.write("boxed.service", text)
             cut = self.place("container")
-            apart.do(f"ip link set {cut.link} down")
-            pond.until("the container is only on another machine", lambda it=cut: (
-                found := self.places("container")) and it not in found)
-            apart.do(f"ip link set {cut.link} up")
+            namespaces.do(f"ip link set {cut.link} down")
+            harness.until("the container is only on another machine", lambda it=cut: (
+                   found := self.places("container")) and it not in found)
+            namespaces.do(f"ip link set {cut.link} up")
             self.a.until_printed(["... 3 of 3 voters, ...", "boxed ... 3"], "duckduckgoose status")
 
 

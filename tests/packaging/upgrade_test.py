@@ -11,7 +11,6 @@ for how long it was away.
 
 import itertools
 import json
-import pathlib
 import re
 import shutil
 import socket
@@ -19,13 +18,9 @@ import sys
 import threading
 import time
 
-import debian
-import machines
-import pages
-import pond  # machines has added its folder to the path
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "released"))
-import building  # noqa: E402
+from tests.packaging import machines
+from tests.released import building
+from tests.support import debian, harness, pages
 
 HOME = "10.0.0.254", 4000  # Where the test hears the services.
 SERVICE = f"""#!/bin/bash
@@ -148,7 +143,7 @@ class Upgrade(machines.NamesTest):
 
     def until_all_run(self, count):
         self.beats.heard.clear()  # At first nginx ran on all machines.
-        pond.until("all services run", lambda: len(self.beats.heard) == count)
+        harness.until("all services run", lambda: len(self.beats.heard) == count)
 
     def restart_each(self, unit):
         """Restarts the nodes of a cluster one after the other, the goose last."""
@@ -186,8 +181,8 @@ class Upgrade(machines.NamesTest):
         for unit, (command, _) in self.clusters.items():
             self.restart_each(unit)
             if command:
-                pond.until(f"{command} moves", lambda it=command: len(
-                    self.beats.starts(it)) > len(before[it]))
+                harness.until(f"{command} moves", lambda it=command: len(
+                       self.beats.starts(it)) > len(before[it]))
                 self.assertLess(self.beats.away(command), PROMISE_S)
                 before[command].append(self.beats.starts(command)[-1][0])
         self.assertEqual(self.beats.all_starts(), before, "only the geese move, and only once")
@@ -245,9 +240,9 @@ class WithDropIns(Upgrade):
             starts = self.beats.starts(service)
             machine = self.machines[starts[-1][0][0]]
             # Right after its start a node refuses to become the goose.
-            pond.until(text, lambda it=machine: it.call(text)[0] == 0)
-            pond.until(f"{service} moves", lambda it=len(starts): len(
-                self.beats.starts(service)) > it)
+            harness.until(text, lambda it=machine: it.call(text)[0] == 0)
+            harness.until(f"{service} moves", lambda it=len(starts): len(
+                   self.beats.starts(service)) > it)
             times.append(self.beats.away(service))
         return min(times)
 
@@ -294,7 +289,8 @@ class WithEachKindOfService(Upgrade):
         """Types this on the machine of the service, which must then begin anew somewhere."""
         starts = self.beats.starts(service)
         self.machines[starts[-1][0][0]].run(text)
-        pond.until(f"{service} begins anew", lambda: len(self.beats.starts(service)) > len(starts))
+        harness.until(f"{service} begins anew",
+                      lambda: len(self.beats.starts(service)) > len(starts))
 
     def move_each(self):
         self.on_each("systemctl start nginx")  # Only one machine may obey.
@@ -313,8 +309,8 @@ class WithEachKindOfService(Upgrade):
             machine.run("systemctl restart linked")
             machine.until_printed(["linked ... 3"], "duckduckgoose status")
         since = time.time()
-        pond.until("all services run", lambda: all(
-            it[-1][0] > since for it in self.beats.heard.values()))
+        harness.until("all services run", lambda: all(
+               it[-1][0] > since for it in self.beats.heard.values()))
 
     def test_keeps_each_on_one_machine(self):
         for folder in machines.PACKAGES, self.packages:

@@ -1,11 +1,10 @@
 """Builds the program of an earlier commit, from the history of this repository."""
 
 import os
-import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+from tests.support import ROOT
 
 
 def git(*words, **more):

@@ -6,12 +6,10 @@ import json
 import pathlib
 import re
 import shutil
-import sys
 
-SAMPLES = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(SAMPLES.parent / "cli"))
-import pond  # noqa: E402
-import secret_pond  # noqa: E402
+from tests.support import ROOT, harness, secret_fixture
+
+SAMPLES = ROOT / "tests/released"
 
 
 def plain(text):
@@ -39,7 +37,7 @@ def at(value, path):
     return value
 
 
-class Data(pond.PondTest):
+class Data(harness.ClusterTest):
     def nodes_of(self, release):
         nodes = []
         for folder in sorted((release / "data").iterdir()):
@@ -48,7 +46,7 @@ class Data(pond.PondTest):
         return nodes
 
     def record_of(self, node):
-        code, out, err = pond.call("record", "--json", "--data", node.data)
+        code, out, err = harness.call("record", "--json", "--data", node.data)
         self.assertEqual(code, 0, err)
         return json.loads(out)
 
@@ -89,7 +87,7 @@ class Data(pond.PondTest):
                 self.assertEqual(config[key], record["config"][key])
 
 
-class Secret(secret_pond.SecretTest):
+class Secret(secret_fixture.SecretTest):
     def check(self, release):
         for name in "secret", "operator.pem", "node.pem":
             shutil.copyfile(release / name, pathlib.Path(self.folder, name))
@@ -111,4 +109,4 @@ add(Data, Data.go_on, SAMPLES.glob("*/data"))
 add(Secret, Secret.check, SAMPLES.glob("*/secret"))
 
 if __name__ == "__main__":
-    pond.main()
+    harness.main()

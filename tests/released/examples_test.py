@@ -1,14 +1,15 @@
-"""The node in Python that each release had in examples/ works with nodes of the present program."""
+"""The node in Python that each release had in examples/ works with nodes of the present program.
+
+usage: examples_test.py PROGRAM; needs examples/ in PYTHONPATH
+"""
 
 import hashlib
 import pathlib
-import sys
 import tempfile
 import unittest
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(TESTS / "examples"))
-import duck_test  # noqa: E402
+from tests.e2e.examples import duck_test
+from tests.support import ROOT, harness
 
 CASES = ("test_joins_a_cluster_with_a_secret_by_a_certificate", "test_votes",
          "test_is_the_goose_and_hands_over_when_it_is_stopped")
@@ -18,7 +19,7 @@ class Released(unittest.TestCase):
     @unittest.skipIf(int(duck_test.websockets.__version__.split(".")[0]) >= 14,
                      "the released examples need the API that websockets had before version 14")
     def test_each_released_example_joins_votes_and_leads(self):
-        for sample in sorted((TESTS / "released").glob("*/examples")):
+        for sample in sorted((ROOT / "tests/released").glob("*/examples")):
             folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
             for it in sample.glob("*.py"):
                 (folder / it.name).write_bytes(it.read_bytes())
@@ -37,4 +38,4 @@ class Released(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    duck_test.pond.main()
+    harness.main()

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Makes the samples of a release.
 
-    make.py COMMIT
+    python3 -m tests.released.make COMMIT
 
 builds the program of that commit and writes tests/released/COMMIT/, which README.md explains. Type
 this as root, because the nodes of the data directories listen on the ports 1 to 3. So no test that
@@ -17,16 +16,15 @@ import signal
 import sys
 import unittest
 
-import building
+from tests.released import building
+from tests.support import ROOT
 
 COMMIT = building.full_name_of(sys.argv[1] if len(sys.argv) == 2 else sys.exit(__doc__))
 BUILT = building.built(COMMIT, "duckduckgoose", "wire_frames_tool")
-sys.argv[1:] = [str(BUILT / "duckduckgoose")]  # as pond.py wants it
+sys.argv[1:] = [str(BUILT / "duckduckgoose")]  # as harness.py wants it
 
-import options  # noqa: E402
-import shape  # noqa: E402
-import uses  # noqa: E402
-from uses import pond  # noqa: E402
+from tests.released import options, uses  # noqa: E402
+from tests.support import harness  # noqa: E402
 
 FOLDER = pathlib.Path(__file__).resolve().parent / COMMIT[:7]
 
@@ -42,7 +40,7 @@ def write(name, entries):
 
 
 def command(*words):
-    code, out, err = pond.call(*words)
+    code, out, err = harness.call(*words)
     if code != 0:
         sys.exit(f"{words}: {err}")
     return out
@@ -59,16 +57,16 @@ class Make(uses.Scene):
                 self.last = self.answer(line)
                 return self.last["code"] == wanted
             with self.subTest(use):
-                pond.until(f"the answer {code}", answered, seconds=10)
+                harness.until(f"the answer {code}", answered, seconds=10)
             answers.append({"use": use} | self.last)
         write("uses.json", answers)
         write("events.json", self.events.seen)
 
     def test_data(self):
-        nodes = [pond.Node(self.folder, port) for port in (1, 2, 3)]
+        nodes = [harness.Node(self.folder, port) for port in (1, 2, 3)]
         self.nodes += nodes
         nodes[0].start(DUCK_PROMISE="1s")
-        pond.until("it is the goose", nodes[0].is_goose)
+        harness.until("it is the goose", nodes[0].is_goose)
         for node in nodes[1:]:
             node.start(DUCK_JOIN=nodes[0].address)
         self.until_voters(nodes, 3)
@@ -88,7 +86,7 @@ def make():
     shutil.rmtree(FOLDER, ignore_errors=True)
     FOLDER.mkdir()
     (FOLDER / "commit").write_text(COMMIT + "\n", encoding="ascii")
-    write("options.json", options.offered_by(pond.PROGRAM))
+    write("options.json", options.offered_by(harness.PROGRAM))
     frames = options.asked(BUILT / "tests/unit/wire/wire_frames_tool", "print")
     (FOLDER / "frames").write_text(frames, encoding="utf-8")
     command("secret", FOLDER / "secret")
@@ -96,12 +94,12 @@ def make():
     for role in ("operator", "node"):
         pem = command("secret", "--for", role, "--secret-file", FOLDER / "secret")
         (FOLDER / f"{role}.pem").write_text(pem, encoding="ascii")
-    source = building.ROOT / "build" / "released" / COMMIT[:7]
+    source = ROOT / "build" / "released" / COMMIT[:7]
     shutil.copyfile(source / "docs/protocol.schema.json", FOLDER / "protocol.schema.json")
     (FOLDER / "examples").mkdir()
     unchanged = ""
     for it in sorted((source / "examples").glob("*.py")):
-        present = building.ROOT / "examples" / it.name
+        present = ROOT / "examples" / it.name
         if present.exists() and present.read_bytes() == it.read_bytes():
             unchanged += f"{hashlib.sha256(it.read_bytes()).hexdigest()}  {it.name}\n"
         else:

@@ -14,10 +14,9 @@ import sys
 import unittest
 
 import jsonschema
-import options
-import shape
-import uses
-from uses import pond
+
+from tests.released import options, shape, uses
+from tests.support import harness
 
 TOOL = sys.argv.pop(1)
 if len(sys.argv) > 1:
@@ -38,7 +37,7 @@ class Offers(unittest.TestCase):
     maxDiff = None
 
     def test_each_released_command_option_variable_and_default(self):
-        present = options.offered_by(uses.CLIENT or pond.PROGRAM)
+        present = options.offered_by(uses.CLIENT or harness.PROGRAM)
         for release in RELEASES:
             for command, released in sample(release, "options.json").items():
                 with self.subTest(release=release.name, command=command):
@@ -49,7 +48,7 @@ class Offers(unittest.TestCase):
 class Frames(unittest.TestCase):
     def frames(self, what, lines=""):
         return subprocess.run([TOOL, what], input=lines, capture_output=True, text=True, check=True,
-                              timeout=pond.LIMIT).stdout.splitlines()
+                              timeout=harness.LIMIT).stdout.splitlines()
 
     def test_each_released_frame_is_read(self):
         for release in RELEASES:
@@ -64,7 +63,7 @@ class Frames(unittest.TestCase):
 
 
 class Uses(uses.Scene):
-    patience = pond.LIMIT  # in seconds, until the first failure
+    patience = harness.LIMIT  # in seconds, until the first failure
 
     def check(self, release):
         self.build(release / "secret")
@@ -87,7 +86,7 @@ class Uses(uses.Scene):
             self.left = [*shape.broken(wanted, present)]
             return not self.left
         try:
-            pond.until("the same answer", is_same, seconds=self.patience)
+            harness.until("the same answer", is_same, seconds=self.patience)
         except AssertionError:
             self.patience = 0
             self.fail("\n".join(self.left))
@@ -101,4 +100,4 @@ for folder in RELEASES:
     setattr(Uses, f"test_those_of_{folder.name}", test_of(folder))
 
 if __name__ == "__main__":
-    pond.main()
+    harness.main()

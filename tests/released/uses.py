@@ -15,12 +15,9 @@ import re
 import shlex
 import signal
 import subprocess
-import sys
 import threading
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(TESTS / "cli"))
-import pond  # noqa: E402
+from tests.support import harness
 
 CLIENT = None  # The program that runs the commands. None: the program of the nodes.
 PROMISE = "2s"  # A handover to a new node waits for one promise, and no request waits for more.
@@ -212,7 +209,7 @@ class Stranger(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Scene(pond.PondTest):
+class Scene(harness.ClusterTest):
     """Three voters n1 to n3, a node `lone` that found nobody, and a node `safe` with a secret."""
 
     def build(self, sample):
@@ -221,7 +218,7 @@ class Scene(pond.PondTest):
         secret.write_bytes(sample.read_bytes())
         secret.chmod(0o600)
         nodes = dict(zip(("n1", "n2", "n3"), self.cluster(3, DUCK_PROMISE=PROMISE)))
-        silent = f"localhost:{pond.free_port()}"
+        silent = f"localhost:{harness.free_port()}"
         nodes["lone"] = self.node().start(DUCK_JOIN=silent)
         nodes["safe"] = self.first(DUCK_SECRET_FILE=secret)
         damaged = pathlib.Path(self.folder, "damaged")
@@ -236,7 +233,7 @@ class Scene(pond.PondTest):
                       "folder": self.folder, "damaged": damaged, "secret": secret,
                       "long": 9000 * "x", "proof": 64 * "0"}
         for name, node in nodes.items():
-            pond.until(f"{name} answers", node.status)
+            harness.until(f"{name} answers", node.status)
             self.names |= {name: node.address, f"{name}.port": node.port,
                            f"{name}.data": node.data, f"{name}.id": node.status()["id"]}
         self.events = Events(nodes["n2"])
@@ -255,16 +252,16 @@ class Scene(pond.PondTest):
         variables = {}
         while re.match("DUCK_[A-Z_]+=", words[0]):
             name, variables[name] = words.pop(0).split("=", 1)
-        done = subprocess.run([CLIENT or pond.PROGRAM, *words], text=True, capture_output=True,
-                              env=pond.environment(**variables), stdin=subprocess.DEVNULL,
-                              cwd=self.folder, timeout=pond.LIMIT, check=False)
+        done = subprocess.run([CLIENT or harness.PROGRAM, *words], text=True, capture_output=True,
+                              env=harness.environment(**variables), stdin=subprocess.DEVNULL,
+                              cwd=self.folder, timeout=harness.LIMIT, check=False)
         return {"code": done.returncode} | parsed(done.stdout)
 
     def request(self, method, target, body="", *headers):
         node, path = target.split("/", 1)
         sent = {"Content-Type": "application/json"} if method == "POST" else {}
         sent |= dict(line.split(": ", 1) for line in headers)
-        connection = http.client.HTTPConnection(self.scene[node].address, timeout=pond.LIMIT)
+        connection = http.client.HTTPConnection(self.scene[node].address, timeout=harness.LIMIT)
         with contextlib.closing(connection):
             connection.request(method, f"/{path}", body or None, sent)
             answer = connection.getresponse()
@@ -272,7 +269,7 @@ class Scene(pond.PondTest):
         if (method, path, answer.status) == ("POST", "members", 200):
             # Events tell only what has changed since the last one. If the node left at once, there
             # would be none.
-            pond.until("n2 tells of the new node", lambda: "members" in self.events.seen)
+            harness.until("n2 tells of the new node", lambda: "members" in self.events.seen)
         shown = {name: answer.headers[name] for name in HEADERS if name in answer.headers}
         return {"code": answer.status, "headers": shown} | parsed(text)
 
@@ -286,7 +283,7 @@ class Events:
         threading.Thread(target=self.read, daemon=True).start()
 
     def read(self):
-        connection = http.client.HTTPConnection(self.node.address, timeout=pond.LIMIT)
+        connection = http.client.HTTPConnection(self.node.address, timeout=harness.LIMIT)
         with contextlib.suppress(OSError, http.client.HTTPException):
             connection.request("GET", "/events")
             name = None

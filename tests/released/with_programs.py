@@ -9,7 +9,7 @@ import pathlib
 import subprocess
 import sys
 
-import building
+from tests.released import building
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -19,16 +19,16 @@ def main(present, tool):
     for file in sorted(HERE.glob("*/commit")):
         commit = building.full_name_of(file.read_text(encoding="ascii").strip())
         released = building.built(commit, "duckduckgoose") / "duckduckgoose"
-        for words in (["../versions/released_test.py", present, released],
-                      ["../versions/released_names_test.py", present, released],
-                      ["../outside/address_rounds.py", present, "--earlier", released,
+        for words in (["compat.released_test", present, released],
+                      ["compat.released_names_test", present, released],
+                      ["faults.address_rounds", present, "--earlier", released,
                        "--late", "6"],
-                      ["takes_test.py", present, tool, released],  # old commands, new nodes
-                      ["takes_test.py", released, tool, present]):
+                      ["released.takes_test", present, tool, released],  # old commands, new nodes
+                      ["released.takes_test", released, tool, present]):
             name = " ".join(map(str, words))
             print(f"--- {name}", flush=True)
             # The Python of Debian, because Debian's modules belong to it.
-            test = ["/usr/bin/python3", "-B", HERE / words[0], *words[1:]]
+            test = ["/usr/bin/python3", "-B", "-m", f"tests.{words[0]}", *words[1:]]
             if subprocess.run(test, check=False).returncode != 0:
                 failed.append(name)
     sys.exit("failed:\n" + "\n".join(failed) if failed else 0)

@@ -1,0 +1,123 @@
+"""Names in a cluster with nodes of a release that knows no names.
+
+    released_names_test.py PROGRAM RELEASED
+
+tests/released/with_programs.py builds the released programs and calls this for each of them.
+"""
+
+import re
+import shlex
+import signal
+import subprocess
+import urllib.request
+
+from tests.e2e.cli.run_name_test import NO_OTHER
+from tests.support import harness
+from tests.support.processes import alive
+from tests.support.release_fixture import EARLIER, NOW, OTHER_PROGRAM, ReleasesTest
+from tests.support.runner_fixture import RunnersTest
+
+
+def call_released(*words):
+    """Runs a command of the released program. Returns its exit code and its output."""
+    done = subprocess.run([OTHER_PROGRAM, *map(str, words)], env=harness.environment(), text=True,
+                          capture_output=True, timeout=harness.LIMIT, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+class ReleasedNames(ReleasesTest, RunnersTest):
+    def start_runners(self, *nodes):
+        return [self.run_at(node.port, cmd=self.stays(NO_OTHER)) for node in nodes]
+
+    def until_alone(self, times):
+        """Waits for this start of the command. Fails if an earlier one still lived then, or if its
+        token is not higher. Returns its processes.
+        """
+        pids = self.started(times)
+        lines = self.lines()
+        self.assertFalse([it for it in lines if it.startswith("overlap")])
+        tokens = [int(it.split()[1]) for it in lines if it.startswith("start ")]
+        self.assertEqual(tokens, sorted(set(tokens)))
+        return pids
+
+    def assert_released_commands_work(self, old, nodes):
+        """The released node and its commands see the cluster as they did before names."""
+        for node in nodes:
+            code, out = call_released("status", "--node", node.address)
+            self.assertEqual(code, 0, out)
+            code, out = call_released("members", "--node", node.address)
+            self.assertEqual(code, 0, out)
+            for it in nodes:
+                self.assertIn(it.address, out)
+        with urllib.request.urlopen(f"http://{old.address}/metrics") as answer:
+            metrics = answer.read().decode()
+        self.assertEqual(re.findall(r'(?m)"malformed"} (\d+)$', metrics), ["0"], metrics)
+
+    def test_commands_end_while_an_old_goose_leads_and_say_what_to_type(self):
+        first, second, old = nodes = self.cluster_of(NOW, NOW, EARLIER)
+        self.start_runners(first, second)
+        pids = self.until_alone(1)
+        self.assert_released_commands_work(old, nodes)
+        for words in (("status", "--name", self.name), ("handover", "--name", self.name),
+                      ("spread",), ("cordon",)):
+            self.assert_refused(old.command(*words), harness.PROTOCOL, old.address,
+                                "runs an older release that does not know this request")
+        self.hand_over(nodes, old, first)
+        harness.until("the command has ended", lambda: not any(map(alive, pids)))
+        self.assert_released_commands_work(old, nodes)
+        harness.until("the node that had the name says why it has gone", lambda: any(
+            "the goose is of an older release that gives no names" in it.words() for it in nodes))
+        for node in first, second:
+            remedy = f"duckduckgoose handover --to {node.address}"
+            why = f"the goose {old.address} is of an older release that gives no names: " \
+                  f"type `{remedy}`"
+            self.assertIn(why, node.command("status")[1])
+            code, out, _ = node.command("status", "--name", self.name)
+            self.assertEqual(code, harness.TRY_AGAIN)
+            self.assertIn(f"{self.name} is on no machine: {why}\n", out)
+            self.assert_refused(node.command("spread"), harness.TRY_AGAIN, why)
+            self.assert_refused(harness.call("only", "--node", node.address, "--name", self.name,
+                                             "--",
+                                             "true"), harness.TRY_AGAIN, why, "was not run here")
+            for words in ("handover", "--name", self.name), ("cordon",):
+                self.assert_refused(node.command(*words), harness.TRY_AGAIN,
+                                    f"The goose {old.address} is of an older release that does not "
+                                    "know this request: update it")
+        self.assertEqual(len(self.lines()), 2, "no other command has started")
+        words = shlex.split(remedy)[1:]  # as an operator types it
+        harness.until(f"{second.address} leads", lambda: second.command(*words)[0] == 0)
+        self.until_alone(2)
+        self.assert_released_commands_work(old, nodes)
+        code, out = call_released("remove", first.address, "--confirm", "default",
+                                  "--node", old.address)
+        self.assertEqual(code, 0, out)
+
+    def test_a_release_without_names_goes_on_with_the_data_of_a_cluster_that_had_them(self):
+        nodes = self.cluster_of(EARLIER, EARLIER, EARLIER)
+        ids = [node.status()["id"] for node in nodes]
+        old = nodes[0].status()["version"]
+        self.ask_all_the_time(nodes)
+        self.replace_all(nodes, NOW, harness.call("version")[1].split()[1])
+        runners = self.start_runners(*nodes)
+        self.until_alone(1)
+        goose = self.until_one_goose(nodes)
+        kept = goose.data / "history"
+        harness.until("the goose has noted where the name is",
+                      lambda: self.name in kept.read_text(encoding="utf-8"))
+        for runner in runners:
+            runner.signal(signal.SIGTERM)
+        for runner in runners:
+            self.assertEqual(runner.wait(), 0, runner.words())
+        before = self.ask(goose, "/history")["tenures"]
+        self.replace_all(nodes, EARLIER, old)
+        after = self.ask(goose, "/history")["tenures"]
+        self.assertEqual([it["token"] for it in after][-len(before):],
+                         [it["token"] for it in before])
+        self.assertEqual([node.status()["id"] for node in nodes], ids)
+        for node in nodes:
+            self.assertNotIn("cannot be read", node.words())
+        self.assertEqual(len(self.tokens_told()), 3)
+
+
+if __name__ == "__main__":
+    harness.main()

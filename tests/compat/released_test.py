@@ -1,0 +1,63 @@
+"""Nodes of this program and of one that was released before are one cluster, in any mixture.
+
+    released_test.py PROGRAM RELEASED
+
+tests/released/with_programs.py builds the released programs and calls this for each of them.
+"""
+
+import json
+
+from tests.support import harness
+from tests.support.release_fixture import EARLIER, NOW, ReleasesTest
+
+
+class Released(ReleasesTest):
+    def live_together(self, *releases):
+        nodes = self.cluster_of(*releases)
+        self.ask_all_the_time(nodes)
+        self.hand_over_between_all_pairs(nodes)
+        self.change_a_setting_through_each(nodes)
+        self.end_each_as_goose(nodes)
+        self.assertGreater(len(self.tokens_told()), 3 * len(nodes))
+
+    def test_two_new_nodes_take_in_an_old_one(self):
+        self.live_together(NOW, NOW, EARLIER)
+
+    def test_two_old_nodes_take_in_a_new_one(self):
+        self.live_together(EARLIER, EARLIER, NOW)
+
+    def test_they_found_a_cluster_together(self):
+        for releases in (NOW, EARLIER, NOW), (EARLIER, NOW, EARLIER):
+            for in_capitals in [], [NOW], [EARLIER]:
+                with self.subTest(releases=releases, in_capitals=in_capitals):
+                    nodes = [self.machine(release) for release in releases]
+                    join = ",".join(it.address for it in nodes)
+                    for node in nodes:
+                        is_so = node.release in in_capitals
+                        node.start(DUCK_JOIN=join.upper() if is_so else join, DUCK_EXPECT="3",
+                                   DUCK_LISTEN="localhost")  # LOCALHOST was elsewhere once
+                    self.until_voters(nodes, 3)
+                    self.end_all()
+
+    def test_a_cluster_is_upgraded_and_taken_back(self):
+        nodes = self.cluster_of(EARLIER, EARLIER, EARLIER)
+        ids = [node.status()["id"] for node in nodes]
+        old = nodes[0].status()["version"]
+        self.ask_all_the_time(nodes)
+        self.replace_all(nodes, NOW, harness.call("version")[1].split()[1])
+        self.replace_all(nodes, EARLIER, old)
+        self.assertEqual([node.status()["id"] for node in nodes], ids)
+        self.assertEqual(len(self.tokens_told()), 3)
+
+    def test_one_command_asks_both(self):
+        nodes = self.cluster_of(NOW, EARLIER, NOW)
+        for node in nodes:
+            _, out, err = harness.call("status", "--all", "--json", "--node", node.address)
+            answer = json.loads(out)
+            self.assertLessEqual({it["code"] for it in answer["findings"]}, {"other_version"})
+            self.assertEqual(sorted(it["status"]["id"] for it in answer["nodes"]),
+                             sorted(it.status()["id"] for it in nodes), err)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,62 @@
+"""A cluster is upgraded, and taken back to the old release, as docs/upgrading.md says."""
+
+import os
+
+from tests.support import harness
+from tests.support.release_fixture import AFTER_NEXT, NEXT, NOW, ReleasesTest
+
+
+class Rolling(ReleasesTest):
+    def test_an_upgrade_and_the_way_back_change_the_goose_once_each(self):
+        nodes = self.cluster_of(NOW, NOW, NOW)
+        self.ask_all_the_time(nodes)
+        self.replace_all(nodes, NEXT, "next")
+        self.assertIn(b"next.field 7", (nodes[0].data / "record").read_bytes())
+        self.replace_all(nodes, NOW, self.until_one_goose(nodes).status()["version"])
+        self.assertNotIn(b"next.field 7", (nodes[0].data / "record").read_bytes())
+        self.assertEqual(len(self.tokens_told()), 3)
+
+    def test_two_releases_on_is_reached_by_way_of_the_one_between(self):
+        nodes = self.cluster_of(NOW, NOW, NOW)
+        self.ask_all_the_time(nodes)
+        self.replace_all(nodes, NEXT, "next")
+        self.replace_all(nodes, AFTER_NEXT, "next")
+        for node in nodes:
+            self.assertEqual(node.status()["protocol"], {"min": 2, "max": 3})
+        self.assertEqual(len(self.tokens_told()), 3)
+
+    def test_a_record_of_a_newer_format_is_refused_and_left_as_it_is(self):
+        nodes = self.cluster_of(NOW, NOW, NOW)
+        goose = self.until_one_goose(nodes)
+        node = next(it for it in nodes if it is not goose)
+        old_id = node.status()["id"]
+        node.stop()
+        node.restart_as(NEXT | {"NEXT_FORMAT": "3"})
+        self.until_voters(nodes, 3)
+        node.stop()
+        record = node.data / "record"
+        text, before = record.read_bytes(), os.stat(record)
+        self.assertTrue(text.startswith(b"duckduckgoose record format 3\n"))
+        node.restart_as(NOW)
+        sentence = ("it has format 3, written by duckduckgoose next", "start that version",
+                    "reset --data")
+        self.assert_ends(node, harness.CONFIGURATION, record, *sentence)
+        self.assert_refused(harness.call("record", "--data", node.data), harness.CONFIGURATION,
+                            *sentence)
+        after = os.stat(record)
+        self.assertEqual(record.read_bytes(), text)
+        self.assertEqual((after.st_ino, after.st_mtime_ns), (before.st_ino, before.st_mtime_ns))
+        # The sentence names two ways out. Both must work.
+        node.restart_as(NEXT | {"NEXT_FORMAT": "3"})
+        self.until_voters(nodes, 3)
+        self.assertEqual(node.status()["id"], old_id)
+        node.stop()
+        self.assertEqual(harness.call("reset", "--data", node.data)[0], 0)
+        node.release = NOW
+        node.start(DUCK_JOIN=goose.address)
+        self.until_voters(nodes, 3)
+        self.assertNotEqual(node.status()["id"], old_id)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,334 @@
+"""Tests of the rights at a node with a secret, for callers from other machines. Needs root.
+
+The tests run in a network of their own, in which this machine has one more address. A caller that
+connects to that address also comes from there, so the node takes it for another machine.
+"""
+
+import contextlib
+import http.client
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+import sys
+import threading
+
+from tests.support import harness
+from tests.support.secret_fixture import UNAUTHORISED, SecretTest
+
+ELSEWHERE = "192.0.2.77"
+MISLED = "elsewhere.example"  # The name of another machine. An attacker makes it lead here.
+INSIDE = "ACCESS_TEST_INSIDE"
+MACHINE_SECRET = "/etc/duckduckgoose/secret"
+
+
+def enter():
+    """Starts this test again with its own network and its own copy of /etc."""
+    if INSIDE in os.environ:
+        return
+    os.environ[INSIDE] = "yes"
+    setup = (f"ip link set lo up && ip address add {ELSEWHERE}/32 dev lo && "
+             "mount -t tmpfs none /mnt && cp -a /etc/. /mnt && mount --bind /mnt /etc && "
+             f"echo {ELSEWHERE} {MISLED} >>/etc/hosts && "
+             'exec "$0" "$@"')
+    os.execvp("unshare", ["unshare", "--net", "--mount", "sh", "-c", setup, *sys.orig_argv])
+
+
+class AccessTest(SecretTest):
+    def reachable(self, *words, kind=harness.Node):
+        """A goose that other machines can reach."""
+        node = self.node(kind)
+        # With a long promise a job on a busy machine ends before its hold does.
+        words = ["--promise", harness.LONG, "--listen", "0.0.0.0",
+                 "--advertise", f"{ELSEWHERE}:{node.port}", *words]
+        code, _, err = harness.call("init", "--data", node.data, "--port", node.port, *words)
+        self.assertEqual(code, 0, err)
+        node.start(*words)
+        harness.until("it is the goose", node.is_goose)
+        return node
+
+
+class Table(AccessTest):
+    """The table of docs/security.md. The statuses 200 and 101 mean yes, 403 means no."""
+
+    READ = ("GET", "/members")
+    CHANGE = ("POST", "/settings", {"promise_ms": 5000})
+    LEAVE = ("POST", "/leave", {})
+
+    def setUp(self):
+        super().setUp()
+        self.goose = self.reachable("--secret-file", self.secret)
+
+    def row(self, role, host):
+        """The statuses for: read, hold, confirm, change, be a peer."""
+        pem = self.certificate(role) if role else None
+        node = f"node={ELSEWHERE}:{self.goose.port}"
+        asked = [self.READ, ("GET", f"/status?hold=10&{node}"),
+                 ("GET", f"/status?confirm=quorum&{node}"), self.CHANGE]
+        caller = self.caller(self.goose.port, pem, host)
+        return [caller.ask(*it)[0] for it in asked] + [caller.link()]
+
+    def test_of_a_stranger(self):
+        self.assertEqual(self.row(None, ELSEWHERE), [200, 403, 403, 403, 403])
+        self.assertEqual(self.row(None, "127.0.0.1"), [200, 200, 200, 403, 403])
+        for path in ("/status", "/metrics"):
+            self.assertEqual(self.caller(self.goose.port, host=ELSEWHERE).ask("GET", path)[0], 200)
+
+    def test_of_another_machine_that_uses_route_localnet(self):
+        """The kernel's setting route_localnet allows that."""
+        asker = http.client.HTTPConnection("127.0.0.1", self.goose.port, timeout=harness.LIMIT,
+                                           source_address=(ELSEWHERE, 0))
+        self.addCleanup(asker.close)
+        with self.assertRaises(ConnectionError):
+            asker.request("GET", "/status")
+            asker.getresponse()
+
+    def test_of_an_operator(self):
+        for host in (ELSEWHERE, "127.0.0.1"):
+            self.assertEqual(self.row("operator", host), [200, 200, 200, 200, 403])
+
+    def test_of_a_node(self):
+        for host in (ELSEWHERE, "127.0.0.1"):
+            self.assertEqual(self.row("node", host), [200, 200, 200, 200, 101])
+
+    def test_of_leaving(self):
+        pem = self.certificate("operator")
+        for host, certificate in ((ELSEWHERE, None), ("127.0.0.1", None), (ELSEWHERE, pem)):
+            caller = self.caller(self.goose.port, certificate, host)
+            self.assertEqual(caller.ask(*self.LEAVE)[0], 403)
+        caller = self.caller(self.goose.port, pem)
+        self.assertEqual(caller.ask(*self.LEAVE)[0], 409, "it is the last node")
+
+
+class Poor(harness.Node):
+    """A node that may open so few files that it has room for 44 clients."""
+    wrapper = ("prlimit", "--nofile=300")
+
+
+class Crowd(AccessTest):
+    def test_of_strangers_does_not_end_the_connections_of_voters(self):
+        goose = self.reachable("--secret-file", self.secret, kind=Poor)
+        voter = self.caller(goose.port, host=ELSEWHERE)  # It has the address of the only voter.
+        self.assertEqual(voter.ask("GET", "/ping")[0], 200)
+        strangers = [socket.create_connection(("127.0.0.1", goose.port), timeout=harness.LIMIT)
+                     for _ in range(50)]
+        for stranger in strangers:
+            self.addCleanup(stranger.close)
+        self.assertEqual(strangers[0].recv(1), b"", "the one that has waited longest has to go")
+        self.assertEqual(voter.ask("GET", "/ping")[0], 200)
+
+
+class File(AccessTest):
+    def machine_secret(self):
+        self.addCleanup(os.unlink, MACHINE_SECRET)
+        return self.new_secret(MACHINE_SECRET)
+
+    def test_of_the_machine_is_used_if_other_machines_can_connect(self):
+        self.machine_secret()
+        self.assertTrue(self.reachable().status()["secure"])
+        self.assertFalse(self.first().status()["secure"], "it listens on loopback only")
+
+    def test_that_the_node_ignores_stops_no_job(self):
+        self.machine_secret()
+        here = ["--node", self.first(DUCK_PROMISE=harness.LONG).address]
+        self.assertEqual(harness.call("only", *here, "--", "echo", "ran"), (0, "ran\n", ""))
+
+    def test_that_the_node_ignores_is_needed_if_another_user_may_have_taken_the_port(self):
+        self.machine_secret()
+        node = self.node()
+        node.wrapper = ["setpriv", "--reuid=65534", "--clear-groups"]
+        os.chmod(self.folder, 0o777)
+        node.start()
+        harness.until("it is the goose", node.is_goose)
+        self.assert_refused(harness.call("only", "--node", node.address, "--", "echo", "ran"),
+                            harness.PROTOCOL, "--insecure asks without TLS")
+
+    def test_is_searched_in_this_order(self):
+        places = [self.new_secret("named"), self.new_secret("credentials/secret"),
+                  self.machine_secret()]
+        env = harness.environment(CREDENTIALS_DIRECTORY=places[1].parent)
+        for place in places:
+            words = ["--secret-file", place] if place == places[0] else []
+            found = harness.call("secret", "--for", "node", *words, env=env)[1]
+            named = harness.call("secret", "--for", "node", "--secret-file", place)[1]
+            self.assertEqual(self.authority(found), self.authority(named), place)
+            if place == places[1]:
+                place.unlink()
+
+    @staticmethod
+    def authority(pem):
+        """The name of the authority. It is made from the secret."""
+        last = pem[pem.rindex("-----BEGIN"):]
+        return subprocess.run(["openssl", "x509", "-noout", "-subject"], input=last, text=True,
+                              capture_output=True, timeout=harness.LIMIT, check=True).stdout
+
+
+class Commands(AccessTest):
+    def test_ask_another_machine_inside_tls_if_they_know_a_secret(self):
+        secure, lab = self.reachable("--secret-file", self.secret), self.reachable("--insecure")
+        with_secret = ["--secret-file", self.secret, "--node"]
+        at_lab = [*with_secret, f"{ELSEWHERE}:{lab.port}"]
+        for words in (["status"], ["set", "promise", "5s"]):
+            code, out, err = harness.call(*words, *with_secret, f"{ELSEWHERE}:{secure.port}")
+            self.assertEqual(code, 0, out + err)
+            self.assert_refused(harness.call(*words, *at_lab), harness.PROTOCOL, "has no secret",
+                                "--insecure")
+            self.assertEqual(harness.call(*words, *at_lab, "--insecure")[0], 0)
+
+
+class Port(AccessTest):
+    """The service may have another port than 4001. Only its settings file says so."""
+
+    def settings(self, name, text):
+        path = pathlib.Path("/etc/default", name)
+        path.write_text(text, encoding="ascii")
+        self.addCleanup(path.unlink)
+
+    def test_of_the_service_is_asked_if_no_node_has_the_usual_one(self):
+        node = self.first()
+        self.settings("duckduckgoose", f'#DUCK_PORT=1\nDUCK_PORT="{node.port}"\nDUCK_HOST=a\n')
+        name = f"job-{node.port}"
+        self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{name}", ignore_errors=True)
+        for words in ("status", "status --all", "wait", "members", "history", "only -- true",
+                      f"run --name {name} --once -- true"):
+            with self.subTest(words=words):
+                code, out, err = harness.call(*words.split())
+                self.assertEqual(code, 0, out + err)
+                self.assertNotIn("asks", err)
+        for words in ("set promise 5s", "spread", "uncordon"):
+            code, out, err = harness.call(*words.split())
+            self.assertEqual((code, err), (0, f"duckduckgoose: asks {node.address}, as "
+                                              "/etc/default/duckduckgoose has "
+                                              f"DUCK_PORT={node.port}\n"), out)
+        usual = harness.Node(self.folder, 4001)
+        self.nodes.append(usual)
+        usual.start()
+        harness.until("it is the goose", usual.is_goose)
+        self.assertIn("localhost:4001", harness.call("status")[1])
+        self.assertEqual(harness.call("only", "--", "printenv", "DUCK_TOKEN")[1].strip(),
+                         str(node.status()["token"]), "a job asks the node of the service")
+        node.kill()
+        # Each cluster has a goose. So the job would run twice if it took any of them.
+        self.assert_refused(harness.call("only", "--", "true"), harness.NOBODY, node.address)
+        usual.kill()
+        self.assert_refused(harness.call("status"), harness.NOBODY, node.address)
+
+    def test_of_another_service_is_named(self):
+        self.settings("report", "DUCK_PORT=4002\n")
+        for words in (["only", "--", "true"], ["handover"]):
+            self.assert_refused(harness.call(*words), harness.NOBODY, "localhost:4001 refused",
+                                "another node of this machine", "--node localhost:4002")
+        self.assertNotIn("4002", harness.call("status", "--node", "localhost:4001")[2])
+
+    def test_of_the_service_may_be_in_a_file_that_this_user_cannot_read(self):
+        self.settings("duckduckgoose", "DUCK_PORT=4002\n")
+        os.chmod("/etc/default/duckduckgoose", 0o600)
+        stranger = ["setpriv", "--reuid=65534", "--clear-groups", harness.PROGRAM, "status"]
+        done = subprocess.run(stranger, env=harness.environment(), capture_output=True, text=True,
+                              check=False, timeout=harness.LIMIT)
+        self.assertIn("may have another DUCK_PORT, but this user cannot read it", done.stderr)
+
+
+class ManInTheMiddle:
+    """Leads connections to the given ports instead: the first to the first port, and so on; all
+    later ones to the last.
+    """
+
+    def __init__(self, test, *ports):
+        self.test, self.to = test, list(ports)
+        self.listener = socket.create_server((ELSEWHERE, 0))
+        test.addCleanup(self.listener.close)
+        self.address = "%s:%d" % self.listener.getsockname()
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        with contextlib.suppress(OSError):
+            while True:
+                caller, _ = self.listener.accept()
+                port = self.to.pop(0) if len(self.to) > 1 else self.to[0]
+                node = socket.create_connection((ELSEWHERE, port))
+                for pair in ((caller, node), (node, caller)):
+                    self.test.addCleanup(pair[0].close)
+                    threading.Thread(target=self.pass_on, args=pair, daemon=True).start()
+
+    @staticmethod
+    def pass_on(source, sink):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+
+
+class Misled(AccessTest):
+    def setUp(self):
+        super().setUp()
+        self.goose = self.reachable("--secret-file", self.secret)
+        # Two attacks: another port that leads to the goose, and a name server that lies.
+        self.traps = [ManInTheMiddle(self, self.goose.port).address, f"{MISLED}:{self.goose.port}"]
+
+    def test_a_command_refuses_the_answer(self):
+        for trap in self.traps:
+            there = ["--node", trap, "--secret-file", self.secret]
+            self.assertEqual(harness.call("status", "--quiet", *there),
+                             (harness.CONFIGURATION, "", ""))
+            for words in ["members"], ["set", "promise", "5s"]:
+                self.assert_refused(harness.call(*words, *there), harness.CONFIGURATION, trap)
+        self.assertNotEqual(self.goose.status()["promise_ms"], 5000)
+
+    def test_leaving_removes_no_other_node(self):
+        """The first request, which asks for the node's id, goes to the goose. All others go to the
+        duck.
+        """
+        duck = self.node()
+        trap = ManInTheMiddle(self, duck.port)
+        duck.start("--listen", "0.0.0.0", "--advertise", trap.address, "--secret-file", self.secret,
+                   DUCK_JOIN=f"{ELSEWHERE}:{self.goose.port}")
+        harness.until("it has joined", lambda: (duck.status() or {}).get("goose"))
+        trap.to = [self.goose.port, duck.port]  # not earlier: the goose may dial the duck, too
+        leave = ["leave", "--node", trap.address, "--secret-file", self.secret]
+        self.assert_refused(harness.call(*leave), harness.CONFIGURATION, trap.address)
+        self.assertEqual(len(self.goose.status()["members"]), 2)
+
+    def test_a_job_does_not_run(self):
+        job = ["--secret-file", self.secret, "--", "echo", "ran"]
+        for trap in self.traps:
+            self.assert_refused(harness.call("only", "--node", trap, *job), harness.CONFIGURATION,
+                                trap)
+        to_goose = ["--node", f"{ELSEWHERE}:{self.goose.port}"]
+        self.assertEqual(harness.call("only", *to_goose, *job), (0, "ran\n", ""))
+
+    def test_a_job_asks_its_own_machine_inside_tls_too(self):
+        """While a node is off, any process can listen on its port."""
+        job = ["--secret-file", self.secret, "--", "echo", "ran"]
+        own = ["--node", f"localhost:{self.goose.port}"]
+        self.assertEqual(harness.call("only", *own, *job), (0, "ran\n", ""))
+        self.assert_refused(harness.call("only", "--node", self.first().address, *job),
+                            harness.PROTOCOL, "--insecure asks without TLS")
+
+    def test_a_job_does_not_trust_an_insecure_node(self):
+        to_lab = ["--node", f"{ELSEWHERE}:{self.reachable('--insecure').port}"]
+        job = ["--", "echo", "ran"]
+        self.assert_refused(harness.call("only", *to_lab, *job), UNAUTHORISED, "could be forged")
+        self.assertEqual(harness.call("only", *to_lab, "--insecure", *job), (0, "ran\n", ""))
+
+    def test_a_hold_that_names_no_node_is_refused(self):
+        caller = self.caller(self.goose.port, self.certificate("operator"), ELSEWHERE)
+        for path in ("/status?hold=10", "/status?confirm=quorum"):
+            self.assertEqual(caller.ask("GET", path)[0], 400)
+            for trap in self.traps:
+                self.assertEqual(caller.ask("GET", f"{path}&node={trap}")[0], 421)
+
+    def test_a_hold_is_given_by_the_name_of_the_machine(self):
+        """A page in a browser may use that name too, because nobody outside can change where it
+        leads.
+        """
+        caller = self.caller(self.goose.port, self.certificate("operator"), ELSEWHERE)
+        name = f"{socket.gethostname()}:{self.goose.port}"
+        self.assertEqual(caller.ask("GET", f"/status?hold=10&node={name}",
+                                    headers={"Host": name})[0], 200)
+
+
+if __name__ == "__main__":
+    enter()
+    harness.main()

@@ -1,0 +1,154 @@
+"""Compares docs/commands.md with what the program says about itself.
+
+usage: commands_page.py PROGRAM [--write]
+
+Three tables are made from the texts of `--help`; with --write the page gets them. The others must
+have the same exit codes and settings as the program. The examples in packaging/ may only set
+variables that it knows.
+"""
+
+import re
+import sys
+import unittest
+
+from tests.support import ROOT
+from tests.support.processes import output_of
+
+PROGRAM = sys.argv.pop(1)
+PAGE = ROOT / "docs/commands.md"
+COMMON = {"-h, --help"}
+NOT_OF_A_NODE = {"--name NAME"}  # `run --name` is no node
+
+
+def help_of(*command):
+    return output_of(PROGRAM, *command, "--help")
+
+
+def part(text, title):
+    """The lines of a help text between this title and the next blank line."""
+    return re.search(rf"(?ms)^{title}.*?:\n(.*?)(?:\n\n|\Z)", text)[1]
+
+
+def pairs(lines):
+    """Terms with their descriptions, which may stand in the next line."""
+    joined = re.sub(r"\n {12,}", "   ", lines)
+    return [re.split("   *", line.strip(), maxsplit=1) for line in joined.split("\n")]
+
+
+def options_of(*command):
+    """Term, description, default and variable of each option."""
+    form = re.compile(r"(.*?)(?: \(((?:[^()]|\([^()]*\))*)\))?(?: \[(DUCK_\w+)\])?")
+    return [(term, *(it or "" for it in form.fullmatch(text).groups()))
+            for term, text in pairs(part(help_of(*command), "Options")) if term not in COMMON]
+
+
+def table(*rows):
+    lines = [f"| {' | '.join(cells)} |\n".replace("|  |", "| |") for cells in rows]
+    return "".join([lines[0], "|---" * len(rows[0]) + "|\n", *lines[1:]])
+
+
+def code(text):
+    return f"`{text}`" if text else ""
+
+
+def prose(text):
+    """Marks the options and variables in a sentence."""
+    return re.sub(r"(?<![\w`-])(--[a-z][a-z-]+|DUCK_[A-Z_]+)", r"`\1`", text)
+
+
+def value(text):
+    """Marks a default. It is one word, or a sentence with paths."""
+    return re.sub(r"[^\s,]*[$/][^\s,]*", r"`\g<0>`", text) if " " in text else code(text)
+
+
+def commands_with_summaries():
+    return pairs(part(help_of(), "Commands"))
+
+
+def own_options():
+    """The options that a node does not have, or that mean something else there."""
+    of_a_node = {it[:2] for it in options_of("run") if it[0] not in NOT_OF_A_NODE}
+    found = {}
+    for words, _ in commands_with_summaries():
+        name = words.split()[0]
+        for term, text, default, variable in options_of(name):
+            if (term, text) not in of_a_node:
+                found.setdefault((term, text, variable), {}).setdefault(default, []).append(name)
+    for (term, text, variable), defaults in sorted(found.items()):
+        groups = [", ".join(map(code, names)) + (f": {value(default)}" if default else "")
+                  for default, names in defaults.items()]
+        yield code(term), code(variable), prose(text), "; ".join(groups)
+
+
+def node_options():
+    only_run = {it[0] for it in options_of("run")} - {it[0] for it in options_of()}
+    for term, text, default, variable in options_of("run"):
+        if term in NOT_OF_A_NODE:
+            continue
+        more = ". Only for `run`" if term in only_run else ""
+        yield code(term), code(variable), prose(text) + more, value(default)
+
+
+def made():
+    """The tables of the page, by heading."""
+    commands = [(code(words), text) for words, text in commands_with_summaries()]
+    return {
+        "Commands": table(("command", "what it does"), *commands),
+        "Options of a node": table(("option", "variable", "meaning", "default"), *node_options()),
+        "Options of the other commands": table(
+            ("option", "variable", "meaning", "commands, with their defaults"), *own_options()),
+    }
+
+
+def section(page, title):
+    return re.search(rf"(?ms)^## {title}\n.*?(?=^## |\Z)", page)[0]
+
+
+def first_table(text):
+    return re.search(r"(?m)(?:^\|.*\n)+", text)[0]
+
+
+def write():
+    page = PAGE.read_text(encoding="utf-8")
+    for title, text in made().items():
+        old = section(page, title)
+        page = page.replace(old, old.replace(first_table(old), text))
+    PAGE.write_text(page, encoding="utf-8")
+
+
+class Page(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.page = PAGE.read_text(encoding="utf-8")
+
+    def test_has_the_tables_that_the_program_makes(self):
+        for title, text in made().items():
+            with self.subTest(title):
+                self.assertEqual(first_table(section(self.page, title)), text,
+                                 "type: python3 -m tests.e2e.cli.commands_page PROGRAM --write")
+
+    def test_has_all_exit_codes(self):
+        codes = re.findall(r"(?:^| )(\d+(?:\+n)?)(?=[ ,])", part(help_of(), "Exit codes"))
+        listed = re.findall(r"(?m)^\| (\d+(?:\+n)?) \|", section(self.page, "Exit codes"))
+        self.assertGreater(len(codes), 10)
+        self.assertEqual(listed, codes)
+
+    def test_examples_set_only_variables_that_exist(self):
+        known = set(re.findall(r"DUCK_[A-Z_]+", help_of("run")))
+        for name in "kubernetes.yml", "run.conf", "vip.conf", "duckduckgoose.service":
+            text = (ROOT / "packaging" / name).read_text(encoding="utf-8")
+            self.assertEqual(set(re.findall(r"DUCK_[A-Z_]+", text)) - known, set(), name)
+
+    def test_has_all_settings_of_the_cluster(self):
+        settings = re.findall(r"(?m)^  ([a-z][a-z-]+)  +\w", help_of("set"))
+        text = section(self.page, "Settings of the cluster")
+        self.assertIn("promise", settings)
+        self.assertEqual(re.findall(r"(?m)^\| `([a-z-]+)` \|", text), settings)
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["--write"]:
+        write()
+    else:
+        unittest.main()

@@ -1,0 +1,29 @@
+"""A goose that loops for ever is killed like one that is stopped. With real processes."""
+
+import os
+import signal
+import sys
+
+from tests.support import harness
+from tests.support.processes import alive
+from tests.support.run_fixture import RunTest
+
+PRELOAD = harness.preloading(sys.argv.pop(1))
+
+
+class EndlessLoop(RunTest):
+    def test_kills_the_goose_and_all_its_processes(self):
+        nodes = self.cluster_of_three(**PRELOAD)
+        old = self.goose_of(nodes)
+        command, daemon = self.started()
+        os.kill(old.pid(), signal.SIGUSR2)
+        rest = [node for node in nodes if node is not old]
+        status = self.until_one_goose(rest).status()
+        self.assertEqual(status["cause_code"], "proof_of_death", status["cause"])
+        self.assertFalse(alive(command) or alive(daemon), "they live longer than the tenure")
+        self.assertEqual(old.wait(), 128 + signal.SIGKILL)
+        self.assert_says(old, "did not answer and was killed")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,56 @@
+"""The commands that move work say so if the on-duck hook has failed, because the next machine
+begins all the same."""
+
+from tests.support import harness
+from tests.support.runner_fixture import RunnersTest
+
+
+class FailedHook(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.hook_words = "--on-duck", self.as_former_goose("exit 3")
+
+    def assert_told(self, answer, hook, node):
+        code, out, err = answer
+        self.assertEqual(code, 1, out + err)
+        self.assertIn(f"{hook} has failed on {node.address} (exit code 3)", err)
+
+    def service_on_first(self, *options):
+        """Returns the node that has the service, and the one that waits for it."""
+        first, second, _ = self.cluster(3, DUCK_PROMISE="2s")
+        self.run_at(first.port, *self.hook_words, *options)
+        harness.until("the first has it", lambda: f"is on {first.address}" in
+                      second.command("status", "--name", self.name)[1])
+        self.started()
+        self.run_at(second.port)
+        harness.until("the second waits", lambda: f"{second.address} waits" in
+                      second.command("status", "--name", self.name)[1])
+        return first, second
+
+    def test_of_a_service_fails_handover_and_the_move_stays(self):
+        first, second = self.service_on_first()
+        answer = second.command("handover", "--name", self.name)
+        self.assert_told(answer, f"hook of {self.name}", first)
+        self.assertIn(f"is on {second.address}", answer[1])
+        self.started(2)
+
+    def test_of_a_warm_command_fails_handover(self):
+        self.hook_words = "--on-duck", self.hook("! grep -q promoted $BOOK || exit 3")
+        first, second = self.service_on_first("--warm", "--on-goose",
+                                              self.hook("echo promoted >>$BOOK"))
+        self.until_line("promoted")
+        self.assert_told(second.command("handover", "--name", self.name), f"of {self.name}", first)
+
+    def test_of_a_service_fails_cordon(self):
+        first, second = self.service_on_first()
+        self.assert_told(second.command("cordon", first.address), f"hook of {self.name}", first)
+
+    def test_of_the_goose_fails_handover(self):
+        first, *rest = self.cluster_of_three(*self.hook_words, DUCK_PROMISE="2s")
+        self.started()
+        self.assert_told(rest[0].command("handover"), "the on-duck hook", first)
+        self.assertIn(self.until_one_goose([first, *rest]), rest)
+
+
+if __name__ == "__main__":
+    harness.main()

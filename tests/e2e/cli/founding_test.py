@@ -1,0 +1,234 @@
+"""Nodes with the same settings found exactly one cluster together (docs/membership.md)."""
+
+import shutil
+import signal
+import time
+
+from tests.support import harness
+
+
+class Founding(harness.ClusterTest):
+    def slots(self, count):
+        """Nodes for founding a cluster together, not started yet, and their settings."""
+        nodes = [self.node() for _ in range(count)]
+        self.setting = {"DUCK_JOIN": ",".join(it.address for it in nodes), "DUCK_EXPECT": count}
+        return nodes
+
+    def start(self, *nodes, **variables):
+        for node in nodes:
+            node.start(**(self.setting | variables))
+
+    def founded(self, count=3):
+        nodes = self.slots(count)
+        self.start(*nodes)
+        self.until_voters(nodes, count)
+        return nodes
+
+    def until_waits(self, node, *parts):
+        harness.until(f"{node.address} waits for {parts}",
+                      lambda: all(str(part) in node.words() for part in parts))
+
+    def cluster_ids(self, nodes):
+        return {node.status()["cluster_id"] for node in nodes}
+
+    def test_by_three_at_once(self):
+        nodes = self.founded()
+        self.assertEqual(len(self.cluster_ids(nodes)), 1)
+        goose = self.until_one_goose(nodes)
+        self.assertEqual(goose.status()["cause_code"], "founded")
+        self.assertEqual(set(goose.status()["peers"]),
+                         {it.address for it in nodes if it is not goose})
+
+    def test_by_one_and_by_five(self):
+        for count in (1, 5):
+            with self.subTest(nodes=count):
+                self.founded(count)
+                self.end_all()
+
+    def test_soon_after_the_last_node_has_started(self):
+        for _ in range(5):  # on a busy machine one try may take too long
+            first, second, last = nodes = self.slots(3)
+            self.start(first, second)
+            self.until_waits(first, "waits to found cluster default with all 3", last.address)
+            time.sleep(7)  # after this time they would ask again only after 4 more seconds
+            self.assertFalse(any(it.status()["goose"] for it in (first, second)))
+            self.start(last)
+            harness.until("the last one is there", last.status)
+            began = time.monotonic()
+            self.until_one_goose(nodes)
+            if time.monotonic() - began < 3:
+                return
+            self.end_all()
+        self.fail("they did not hurry when the last one came")
+
+    def test_with_hosts_in_small_and_in_capital_letters(self):
+        nodes = self.slots(3)
+        self.start(*nodes[:2])
+        self.start(nodes[2], DUCK_JOIN=self.setting["DUCK_JOIN"].upper())
+        self.until_voters(nodes, 3)
+        self.assertEqual(len(self.cluster_ids(nodes)), 1)
+        duck = next(it for it in nodes if not it.is_goose())
+        code, out, err = duck.command("remove", duck.address.upper(), "--confirm", "default")
+        self.assertEqual(code, 0, out + err)
+
+    def test_with_witnesses(self):
+        leader, *witnesses = nodes = self.slots(3)
+        self.start(leader)
+        self.start(*witnesses, DUCK_WITNESS=1)
+        self.until_voters(nodes, 3)
+        self.assertIs(self.until_one_goose(nodes), leader)
+
+    def test_waits_for_nodes_with_other_settings(self):
+        for variables, why in (({"DUCK_EXPECT": ""}, "was started without --expect 3"),
+                               ({"DUCK_PROMISE": "2s"}, "has another --promise")):
+            with self.subTest(told=variables):
+                first, second, odd = self.slots(3)
+                self.start(first, second)
+                self.start(odd, **variables)
+                wanted = f"{odd.address} ({why}); found: {second.address}"
+                harness.until(wanted, lambda: wanted in (first.status() or {}).get("cause", ""))
+                self.until_waits(first, wanted)
+                self.assertIsNone(first.status()["goose"])
+                self.end_all()
+
+    def test_refuses_a_node_that_is_not_in_join(self):
+        slots = self.slots(3)
+        stranger = self.node()
+        self.start(stranger, *slots[:2])
+        self.start(slots[2])
+        self.until_voters(slots, 3)
+        harness.until("the stranger joins",
+                      lambda: stranger.status() and stranger.status()["goose"] is not None)
+        self.assertEqual(self.cluster_ids([*slots, stranger]), self.cluster_ids(slots[:1]))
+        self.assertEqual(stranger.status()["role"], "observer")
+
+    def test_goes_on_after_a_restart_of_all(self):
+        nodes = self.founded()
+        ids, token = self.cluster_ids(nodes), self.until_one_goose(nodes).status()["token"]
+        self.end_all()
+        self.start(*nodes)
+        self.until_voters(nodes, 3)
+        self.assertEqual(self.cluster_ids(nodes), ids)
+        self.assertGreater(self.until_one_goose(nodes).status()["token"], token)
+
+    def test_is_not_repeated_by_a_node_that_lost_its_disk(self):
+        nodes = self.founded()
+        ids, lost = self.cluster_ids(nodes), nodes[0]
+        before = lost.status()["id"]
+        lost.kill()
+        shutil.rmtree(lost.data)
+        self.start(lost)
+        harness.until("it is back", lambda: lost.status() and lost.status()["goose"])
+        self.assertNotEqual(lost.status()["id"], before)
+        self.assertEqual(self.cluster_ids(nodes), ids)
+        # The node votes again at once, and does not wait half a minute as for a lost voter.
+        harness.until("it votes again", lambda: lost.status()["role"] == "follower")
+        self.until_voters(nodes, 3)
+
+    def test_does_not_make_a_node_leave_when_all_voters_were_replaced(self):
+        """The same for a duck that was off meanwhile, and for one that an operator has removed."""
+        nodes = self.founded()
+        self.assertEqual(nodes[0].command("set", "voters", 3)[0], 0)
+        duck, removed = self.node(), self.node()
+        self.start(duck, removed, DUCK_EXPECT="")
+        ids = [harness.until("it has joined", lambda: (it.status() or {}).get("role") == "observer"
+                             and it.status()["id"]) for it in (duck, removed)]
+        self.assertEqual(nodes[0].command("remove", ids[1])[0], 0)
+        harness.until("it knows", lambda: removed.status()["role"] == "removed")
+        self.assert_refused(removed.command("wait"), 1, "removed from the cluster by an operator")
+        for it in (duck, removed):
+            it.kill()
+        for lost in nodes:
+            lost.kill()
+            shutil.rmtree(lost.data)
+            self.start(lost)
+            self.until_voters(nodes, 3)
+        self.start(duck, removed, DUCK_EXPECT="")
+        harness.until("it is back", lambda: duck.status() and duck.status()["goose"])
+        harness.until("it is out", lambda: (removed.status() or {}).get("role") == "removed")
+        self.assertEqual([it.status()["id"] for it in (duck, removed)], ids)
+
+    def test_under_another_name_after_a_restart(self):
+        nodes = self.slots(3)
+        self.start(*nodes[:2])
+        self.until_waits(nodes[0], "waits to found cluster default")
+        self.end_all()
+        self.start(*nodes, DUCK_CLUSTER="prod")
+        self.until_voters(nodes, 3)
+        self.assertEqual({it.status()["cluster"] for it in nodes}, {"prod"})
+
+    def test_after_all_disks_were_lost_gives_larger_tokens(self):
+        nodes = self.founded()
+        ids, token = self.cluster_ids(nodes), self.until_one_goose(nodes).status()["token"]
+        self.end_all()
+        for node in nodes:
+            shutil.rmtree(node.data)
+        self.start(*nodes)
+        self.until_voters(nodes, 3)
+        self.assertNotEqual(self.cluster_ids(nodes), ids)
+        self.assertGreater(self.until_one_goose(nodes).status()["token"], token)
+
+    def test_after_each_node_has_lost_its_disk_one_by_one(self):
+        nodes = self.slots(3)
+        self.start(*nodes, DUCK_PROMISE="1s")
+        self.until_voters(nodes, 3)
+        ids, last = self.cluster_ids(nodes), self.until_one_goose(nodes)
+        token = last.status()["token"]
+        others = [node for node in nodes if node is not last]
+        self.end_all()
+        for node in others:
+            shutil.rmtree(node.data)
+        self.start(*nodes, DUCK_PROMISE="1s")
+        harness.until("the others have joined again", lambda: all(
+               (it.status() or {}).get("cluster_id") in ids for it in others))
+        last.kill()
+        shutil.rmtree(last.data)
+        self.start(last, DUCK_PROMISE="1s")
+        self.until_voters(nodes, 3)
+        self.assertNotEqual(self.cluster_ids(nodes), ids)
+        self.assertGreater(self.until_one_goose(nodes).status()["token"], token)
+
+    def test_is_refused_if_the_settings_contradict_each_other(self):
+        for join, expect, parts in (
+                ("localhost:1,localhost:2", "3", ("--expect 3", "all 3", "has 2")),
+                ("", "3", ("--expect 3", "all 3", "has none")),
+                ("a:1,b:1", "2", ("DUCK_EXPECT", "2", "1, 3 or 5")),
+                ("a:1,b:1", "7", ("DUCK_EXPECT", "7", "1, 3 or 5")),
+                ("a:1,b:1", "three", ("DUCK_EXPECT", "three", "1, 3 or 5"))):
+            with self.subTest(join=join, expect=expect):
+                node = self.node().start(DUCK_JOIN=join, DUCK_EXPECT=expect)
+                self.assert_ends(node, harness.USAGE, *parts)
+                self.assertFalse((node.data / "record").exists())
+
+    def test_from_an_address_that_it_recognises_itself(self):
+        nodes = self.slots(3)
+        for node in nodes:
+            node.start("--listen", "0.0.0.0", "--insecure", **self.setting)
+        self.until_voters(nodes, 3)
+        self.assertEqual({it.status()["address"] for it in nodes}, {it.address for it in nodes})
+        self.nodes[0].signal(signal.SIGTERM)
+        self.assertEqual(self.nodes[0].wait(), 0)
+        nodes[0].start("--listen", "0.0.0.0", "--insecure", **self.setting)
+        self.until_voters(nodes, 3)
+        self.assertEqual(nodes[0].status()["address"], nodes[0].address)
+
+    # The node is no member any more, but its address in --join is still its own.
+    def test_from_an_address_that_it_recognised_before_it_was_demoted(self):
+        nodes = self.slots(3)
+        for node in nodes:
+            node.start("--listen", "0.0.0.0", "--insecure", **self.setting)
+        self.until_voters(nodes, 3)
+        code, _, err = nodes[0].command("set", "voters", 1)
+        self.assertEqual(code, 0, err)
+        self.until_voters(nodes, 1)
+        duck = next(it for it in nodes if not it.is_goose())
+        duck.signal(signal.SIGTERM)
+        self.assertEqual(duck.wait(), 0)
+        duck.start("--listen", "0.0.0.0", "--insecure", **self.setting)
+        back = harness.until("it is back", lambda: (duck.status() or {}).get("cluster_id")
+                             and duck.status())
+        self.assertEqual((back["role"], back["address"]), ("observer", duck.address))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,152 @@
+"""`duckduckgoose history` with real processes: which node was the goose, for how long and why."""
+
+import json
+import signal
+import time
+
+from tests.support import harness
+from tests.support.secret_fixture import SecretTest
+
+
+class History(SecretTest):
+    def rows(self, node, *words):
+        """The table without its title, and the text of standard error."""
+        code, out, err = node.command("history", *words)
+        self.assertEqual(code, 0, err)
+        title, *rows = out.splitlines()
+        self.assertEqual(title.split(), ["GOOSE", "TOKEN", "FROM", "FOR", "GAP", "BECAUSE"])
+        return rows, err
+
+    def test_joins_the_histories_of_all_nodes_and_names_those_that_do_not_answer(self):
+        nodes = self.cluster(3)
+        old = self.until_one_goose(nodes)
+        rows, err = self.rows(old)
+        self.assertEqual((len(rows), err), (1, ""))
+        self.assertIn(f"{old.address} founded the cluster", rows[0])
+        old.kill()
+        rest = [node for node in nodes if node is not old]
+        new = self.until_one_goose(rest)
+        duck = next(node for node in rest if node is not new)
+        rows, err = self.rows(duck)
+        self.assertEqual([row.split()[0] for row in rows], [new.address, old.address])
+        self.assertIn("no contact with the goose", rows[0])
+        self.assertEqual(err, f"duckduckgoose: without the history of {old.address}, which did not "
+                              "answer\n")
+        self.assertEqual(len(self.rows(duck, "-n", "1")[0]), 1)
+        self.assertEqual(len(self.rows(duck, "--since", "24h")[0]), 2)
+
+    def test_tells_the_gap_and_the_reason_if_the_next_goose_had_just_started(self):
+        """Only the witness has seen the last goose die. The next one asks it."""
+        first = self.first(DUCK_PROMISE="2s")
+        second = self.joined(first, DUCK_PROMISE="2s")
+        witness = self.joined(first, DUCK_PROMISE="2s", DUCK_WITNESS="yes")
+        self.until_voters([first, second, witness], 3)
+        self.hand_over_to(second, through=first)
+        first.signal(signal.SIGTERM)
+        first.wait()
+        began = time.monotonic()
+        second.kill()
+        first.start()
+        harness.until("it is the goose again", first.is_goose)
+        longest = (time.monotonic() - began) * 1000
+        why = f"no contact with the goose {second.address}"
+        harness.until("it knows why", lambda: why in first.status()["cause"])
+        tenure = self.ask(first, "/history")["tenures"][0]
+        self.assertIn(why, tenure["cause"])
+        self.assertNotIn("gap_ms", tenure.get("about", []))
+        self.assertLess(tenure["gap_ms"], longest + 300, "the last heartbeat came before that")
+        self.assertGreater(tenure["gap_ms"], 1000, "the witness waits for the promise")
+        witness.kill()
+        code, out, err = first.command("history", "--json")
+        self.assertEqual(code, 0, err)
+        self.assertEqual(json.loads(out)["tenures"][0]["gap_ms"], tenure["gap_ms"])
+
+    def test_of_a_node_that_was_off_has_what_it_has_missed(self):
+        """Its page shows this history alone, and would say that there was no goose meanwhile."""
+        first, *rest = self.cluster(3, DUCK_PROMISE="2s")
+        first.signal(signal.SIGTERM)
+        first.wait()
+        goose = self.until_one_goose(rest)
+        harness.until("its night is long", lambda: goose.status()["since_ms"] > 2500)
+        for _ in range(2):  # It may have heard of the first one before it ended.
+            self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
+            goose = self.until_one_goose(rest)
+
+        def seen_by(node):
+            """The last two tokens, and the last gap."""
+            tenures = self.ask(node, "/history")["tenures"]
+            return [it["token"] for it in tenures[:2]], tenures[0].get("gap_ms")
+        first.start()
+        self.until_one_goose([first, *rest])
+        harness.until("it knows all", lambda: seen_by(first) == seen_by(goose))
+
+    def test_is_kept_when_all_nodes_restart(self):
+        nodes = self.cluster(3)
+        token = self.until_one_goose(nodes).status()["token"]
+        for node in nodes:
+            harness.until("it is written", (node.data / "history").exists)
+        for node in nodes:
+            node.signal(signal.SIGTERM)
+        for node in nodes:
+            node.wait()
+            node.start()
+        goose = self.until_one_goose(nodes)
+        code, out, err = goose.command("history", "--json")
+        self.assertEqual((code, err), (0, ""))
+        tenures = json.loads(out)["tenures"]
+        self.assertEqual(tenures[0]["token"], goose.status()["token"])
+        self.assertNotIn("until", tenures[0])
+        self.assertEqual(tenures[-1]["token"], token)
+        self.assertIn("until", tenures[-1])
+
+    def test_comes_from_another_node_or_from_the_disk_if_the_own_node_is_dead(self):
+        nodes = self.cluster(3)
+        old = self.until_one_goose(nodes)
+        for node in nodes:
+            harness.until("it is written", (node.data / "history").exists)
+        old.kill()
+        self.until_one_goose([node for node in nodes if node is not old])
+        own = harness.environment(DUCK_PORT=old.port, DUCK_DATA=old.data)
+        code, out, err = harness.call("history", env=own)
+        self.assertEqual(code, 0, err)
+        self.assertEqual(len(out.splitlines()), 3, out)
+        self.assertIn(f"{old.address} does not answer, so localhost:", err)
+        for node in nodes:
+            node.kill()
+        code, out, err = harness.call("history", env=own)
+        self.assertEqual(code, harness.NOBODY, err)
+        self.assertTrue(out.startswith("this machine has seen no goose since 20"), out)
+        self.assertIn(f"\n{old.address} ", out)
+        self.assertIn("no node answers, so this is the history on the disk", err)
+
+    def test_shows_the_reasons_of_operators_to_operators_only(self):
+        secret = ("--secret-file", self.secret)
+        first = self.node().start(*secret)
+        harness.until("it is the goose", first.is_goose)
+        nodes = [first, *(self.node().start(*secret, DUCK_JOIN=first.address) for _ in range(2))]
+        self.until_voters(nodes, 3)
+        code, _, err = nodes[1].command("handover", "--because", "kernel update", *secret)
+        self.assertEqual(code, 0, err)
+        goose = self.until_one_goose(nodes)
+        self.assertTrue(self.rows(goose, *secret)[0][0].endswith(": kernel update"))
+        self.assertNotIn("kernel update", "".join(self.rows(goose)[0]), "without the secret")
+        for certificate, expected in ((self.certificate("operator"), True), (None, False)):
+            status, body = self.caller(first.port, certificate).ask("GET", "/history")
+            self.assertEqual((status, "kernel update" in body), (200, expected))
+
+    def test_refuses_reasons_with_control_characters(self):
+        node = self.first()
+        for words in "", "a\nb", "\x1b[2J", "x" * 201:
+            self.assert_refused(node.command("handover", "--because", words), harness.USAGE,
+                                "--because")
+
+    def test_is_refused_with_the_rule(self):
+        node = self.first()
+        self.assert_refused(node.command("history", "-n", "0"), harness.USAGE, "--limit",
+                            "1 to 100")
+        self.assert_refused(node.command("history", "--since", "1"), harness.USAGE, "--since",
+                            "unit")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,113 @@
+"""Many names in one cluster, with runners that speak to the nodes as docs/protocol.md says."""
+
+import json
+import os
+import signal
+import unittest
+
+from tests.support import fake_runner, harness, secret_fixture
+
+
+class HoldersTest(fake_runner.FakeRunnersTest):
+    def wait_for(self, name, *nodes):
+        """Starts a runner for the name on each of these machines."""
+        started = [fake_runner.FakeRunner(self.book, node, name) for node in nodes]
+        self.runners += started
+        return started
+
+    def holder(self, name="mail", but=None):
+        return harness.until(f"{name} has a machine", lambda: next(
+            (it for it in [self.book.holder(name)] if it and it != but), None))
+
+    def test_a_name_is_on_one_machine_and_moves_when_its_command_ends(self):
+        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        self.wait_for("mail", *nodes)
+        first = self.holder()
+        self.assertEqual(first.hello["cluster"], "default")
+        self.assertEqual(first.hello["id"], first.node.status()["id"])
+        first.end()
+        second = self.holder(but=first)
+        self.assertNotEqual(second.node, first.node)
+        self.assert_says(first.node, "mail is not on this machine any more: its command has ended")
+        self.assert_says(second.node, "mail is on this machine now")
+
+    def test_names_stay_when_the_goose_hands_over_or_its_node_crashes(self):
+        nodes = self.cluster(3, DUCK_PROMISE="3s")
+        names = ["mail", "report", "web"]
+        for name in names:
+            self.wait_for(name, *nodes)
+        tokens = [self.holder(name).token for name in names]
+        goose = self.goose_of(nodes)
+        heir = next(node for node in nodes if node != goose)
+        self.hand_over_to(heir, goose)
+        self.assertEqual([self.holder(name).token for name in names], tokens)
+        os.kill(heir.pid(), signal.SIGKILL)  # its keeper tells the others
+        heir.wait()
+        heir.start(DUCK_PROMISE="3s")
+        self.until_one_goose(nodes)
+        harness.until("the new goose has led for two promises",
+                      lambda: self.goose_of(nodes).status()["since_ms"] > 6500)
+        self.assertEqual([self.holder(name).token for name in names], tokens)
+
+    def test_the_names_of_a_dead_machine_go_to_others(self):
+        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        self.wait_for("mail", *nodes)
+        for _ in range(2):
+            dead = self.holder()
+            dead.kill()
+            dead.node.kill()
+            found = self.holder(but=dead)
+            self.assertNotEqual(found.node, dead.node)
+            self.assert_says(found.node, "because no other machine claims it")
+            dead.node.start(DUCK_PROMISE="2s")
+            self.until_voters(nodes, 3)
+            self.wait_for("mail", dead.node)
+
+    def test_a_cordoned_machine_gives_its_names_away(self):
+        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        self.wait_for("mail", *nodes)
+        first = self.holder()
+        code, _, err = first.node.command("cordon", first.node.address)
+        self.assertEqual(code, 0, err)
+        second = self.holder(but=first)
+        second.end()
+        third = self.holder(but=second)
+        self.assertNotIn(third.node, (first.node, second.node))
+
+    def test_the_promise_gets_shorter_in_steps_and_names_stay(self):
+        nodes = self.cluster(3, DUCK_PROMISE="4s")
+        self.wait_for("mail", *nodes)
+        first = self.holder()
+        code, _, err = nodes[0].command("set", "promise", "6s")
+        self.assertEqual(code, harness.USAGE, err)
+        self.assertIn("at most 5s", err)
+        code, out, err = nodes[0].command("set", "promise", "1s")
+        self.assertEqual(code, harness.TRY_AGAIN, out + err)  # The grants get shorter first.
+        self.assertIn("It becomes 1s as soon as", err)
+        harness.until("the promise is 1 s", lambda: nodes[1].status()["promise_ms"] == 1000)
+        self.assertEqual(self.holder().token, first.token)
+
+
+class StrangersTest(secret_fixture.SecretTest):
+    @unittest.skipIf(os.geteuid() != 0, "only root can call as another user")
+    def test_another_user_of_the_machine_gets_no_name_if_there_is_a_secret(self):
+        def hello(node, user):
+            os.seteuid(user)
+            try:
+                line = fake_runner.connect_to(node)
+            finally:
+                os.seteuid(0)
+            with line, line.makefile() as answers:
+                fake_runner.FakeRunner.say(line, type="runner", protocol=[1, 1], version="test",
+                                           run="0" * 32, name="mail", priority=100)
+                return json.loads(answers.readline())
+        stranger = 12345
+        closed = self.node().start(DUCK_SECRET_FILE=self.secret)
+        self.assert_says(closed, "event=goose")
+        self.assertIn("user 12345 may not have the name mail", hello(closed, stranger)["refused"])
+        self.assertNotIn("refused", hello(closed, 0))
+        self.assertNotIn("refused", hello(self.first(), stranger))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,394 @@
+"""The hooks of a node with real processes: when they run, and that they finish."""
+
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import signal
+import time
+import urllib.request
+
+from tests.support import harness, processes
+from tests.support.processes import alive, kill
+from tests.support.run_fixture import RunTest
+
+
+class Hooks(RunTest):
+    def test_work_without_a_command(self):
+        hooks = ["--on-goose", self.hook('echo "up $DUCK_ID" >>$BOOK'),
+                 "--on-duck", self.as_former_goose('echo "down $DUCK_ID" >>$BOOK')]
+        first = self.node().start(*hooks)
+        harness.until("it is the goose", first.is_goose)
+        second = self.node().start(*hooks, DUCK_JOIN=first.address)
+        third = self.node().start(*hooks, DUCK_JOIN=first.address)
+        self.until_voters([first, second, third], 3)
+        me = first.status()["id"]
+        self.assertEqual(self.until_line("up"), f"up {me}")
+        self.assertEqual(second.command("handover")[0], 0)
+        harness.until("another is up", lambda: len(self.lines()) == 3)
+        self.assertEqual(self.lines()[1], f"down {me}")
+        self.assertRegex(self.lines()[2], r"^up (?!%s)" % me)
+
+    def test_and_the_command_are_in_the_log_when_they_start_and_end(self):
+        node = self.run_one("--on-goose", "true", "--on-duck", "true", "--health", "true")
+        self.started()
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(), 0)
+        lines = [line for line in node.words().splitlines()
+                 if "event=hook" in line or "event=command" in line]
+        on_duck = ["the on-duck hook starts", "the on-duck hook has succeeded"]
+        expected = [*on_duck, "the on-goose hook starts", "the on-goose hook has succeeded",
+                    "the command starts", "the command has ended: signal 15", *on_duck]
+        self.assertEqual(len(lines), len(expected), lines)
+        for line, part in zip(lines, expected, strict=True):
+            self.assertIn(part, line)
+
+    def test_of_windows_are_explained(self):
+        """The shell only says that such a script is "not found"."""
+        script = pathlib.Path(self.folder, "of-windows")
+        script.write_bytes(b"#!/bin/sh\r\nexit\r\n")
+        script.chmod(0o755)
+        why = f'"{script}" has line ends of Windows, so its interpreter is not found'
+        for hook in "--on-goose", "--on-duck", "--health", "--on-change":
+            for text in f"{script} now", f"true && X=1 exec '{script}'":
+                with self.subTest(f"{hook} {text}"):
+                    self.assert_says(self.node().start(hook, text), why)
+        fine = self.node().start("--on-goose", f"echo {script}; [ -e /bin/sh ]")
+        self.assert_says(fine, "the on-goose hook has succeeded")
+        self.assertNotIn("Windows", fine.words())
+        self.assert_says(self.node().start("--on-goose", "true\r"),
+                         "a shell command has line ends of Windows")
+
+    def test_with_a_blank_in_their_path_are_explained(self):
+        script = pathlib.Path(self.folder, "Media Server", "warm up")
+        script.parent.mkdir()
+        script.write_text("#!/bin/sh\n")
+        script.chmod(0o755)
+        node = self.node().start("--on-goose", f"{script} --now")
+        self.assert_says(node, f'are taken away, so write: exec "{script}" --now')
+
+    def test_on_duck_runs_after_a_hold_and_before_a_handover(self):
+        """No node becomes the goose before the hold is over."""
+        first, *_ = self.cluster_of_three("--on-duck",
+                                          self.as_former_goose("date +%s.%N >$BOOK.down"))
+        self.started()
+        asked = time.time()
+        with urllib.request.urlopen(f"http://{first.address}/status?hold=1500",
+                                    timeout=harness.LIMIT) as answer:
+            held = json.load(answer)["held_for_ms"] / 1000
+        code, _, err = first.command("handover")
+        self.assertEqual(code, 0, err)
+        down = float(pathlib.Path(f"{self.book}.down").read_text())
+        self.assertGreater(down, asked + held)
+
+    def test_on_duck_that_fails_makes_the_others_wait_for_the_promise(self):
+        first, *rest = self.cluster_of_three("--on-duck", self.as_former_goose("false"))
+        self.started()
+        began = time.monotonic()
+        os.kill(first.pid(), signal.SIGKILL)
+        self.until_one_goose(rest)
+        self.assertGreater(time.monotonic() - began, 2, "nothing was released early")
+        self.assert_says(first, "the on-duck hook failed (exit code 1): check this host")
+
+    def test_on_goose_that_fails_makes_another_node_the_goose(self):
+        hooks = ["--on-goose", self.hook('echo "up $DUCK_ID" >>$BOOK; [ ! -e $BOOK.fail ]')]
+        first, second, third = self.cluster_of_three(*hooks)
+        self.started()
+        self.hand_over_to(second, first)
+        self.started(2)
+        pathlib.Path(f"{self.book}.fail").touch()
+        code, out, err = second.command("handover", "--to", third.address)
+        self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
+        harness.until("the third one gives it up",
+                      lambda: "its on-goose hook fails" in third.words())
+
+    def test_health_does_not_fail_because_the_command_ends(self):
+        node = self.run_one("--health", self.hook("touch $BOOK.check; sleep 0.3"), cmd=self.script(
+            "echo run >>$BOOK; while [ ! -e $BOOK.check ]; do sleep 0.02; done; rm $BOOK.check"))
+        harness.until("it has run three times", lambda: self.lines().count("run") == 3)
+        self.assertNotIn("health command failed", node.words())
+
+    def test_on_goose_that_hangs_is_killed(self):
+        hook = self.hook('echo "up" >>$BOOK; [ -e $BOOK.well ] || sleep 1000')
+        node = self.run_one("--stop-timeout", "3s", "--start-timeout", "3s", "--on-goose", hook)
+        harness.until("it is tried again", lambda: self.lines().count("up") == 2)
+        self.assert_says(node, "the on-goose hook failed: signal 9")
+        pathlib.Path(f"{self.book}.well").touch()
+        self.started()
+
+    def test_health_that_hangs_is_killed_after_two_seconds(self):
+        node = self.run_one("--health",
+                            self.hook('echo "check $(date +%s.%N)" >>$BOOK; sleep 1000'))
+        harness.until("the next one begins when the last is killed",
+                      lambda: any(1.5 < pause < 3.5 for pause in self.pauses()))
+        self.assert_says(node, "failed: it was too slow, and was killed after 2.0 s "
+                               "(DUCK_HEALTH_TIMEOUT), 1 of 3 times")
+
+    def test_health_may_have_more_time_or_less(self):
+        patient = self.run_one("--health", self.hook("sleep 2.5; echo well >>$BOOK"),
+                               DUCK_HEALTH_TIMEOUT=harness.LONG)
+        hasty = self.node().start("--health", "sleep 1000", "--health-timeout", "300ms")
+        self.assert_says(hasty, "it was too slow, and was killed after 300 ms")
+        harness.until("two checks have ended", lambda: self.lines().count("well") >= 2)
+        self.assertNotIn("health command failed", patient.words())
+        self.assert_ends(self.node().start("--health", "true", "--health-timeout", "0s"),
+                         harness.USAGE, "--health-timeout")
+
+    def pauses(self):
+        """The seconds from the start of each check to the start of the next."""
+        began = [float(line.split()[1]) for line in self.lines() if line.startswith("check")]
+        return [later - earlier for earlier, later in itertools.pairwise(began)]
+
+    def test_health_that_fails_makes_another_node_the_goose(self):
+        first, *rest = self.cluster_of_three("--health", self.hook('[ ! -e $BOOK.ill ]'))
+        self.assertTrue(first.status()["healthy"])
+        pathlib.Path(f"{self.book}.ill").touch()
+        harness.until("it is ill", lambda: not first.status()["healthy"])
+        pathlib.Path(f"{self.book}.ill").unlink()
+        harness.until("it recovers", lambda: first.status()["healthy"])
+        self.assertTrue(first.is_goose())
+        pathlib.Path(f"{self.book}.ill").touch()
+        harness.until("it gives up", lambda: not first.is_goose())
+        pathlib.Path(f"{self.book}.ill").unlink()
+        self.assertEqual(self.until_one_goose([first, *rest]).status()["cause_code"], "unhealthy")
+        self.assertFalse(first.status()["healthy"])
+
+    def test_health_that_fails_makes_a_lone_goose_unhealthy_until_it_succeeds(self):
+        node = self.run_one("--start-timeout", "1s", "--health", self.hook("[ -e $BOOK.well ]"))
+        harness.until("it may not give up",
+                      lambda: "no other node can be the goose" in node.words())
+        status = node.status()
+        self.assertEqual((status["mode"], status["healthy"]), ("goose", False))
+        pathlib.Path(f"{self.book}.well").touch()
+        harness.until("it recovers", lambda: node.status()["healthy"])
+
+
+class OnDuck(RunTest):
+    """The on-duck hook is repeated until it succeeds. Until then no other node is the goose."""
+
+    UP = 'echo "up $DUCK_ID" >>$BOOK'
+    DOWN = 'echo "down $DUCK_ID $DUCK_CAUSE" >>$BOOK'
+
+    def hooks(self, down=DOWN):
+        return ["--on-goose", self.hook(self.UP), "--on-duck", self.hook(down)]
+
+    def of(self, node):
+        """The lines that the hooks of the node have written: ["down", "up"]."""
+        return [line.split()[0] for line in self.lines() if line.split()[1] == node.id]
+
+    def cluster_with(self, *options, **variables):
+        """Starts three nodes. The first one is the goose."""
+        first = self.node().start(*options, **variables)
+        harness.until("it is the goose", first.is_goose)
+        rest = [self.node().start(*options, DUCK_JOIN=first.address, **variables)
+                for _ in range(2)]
+        nodes = [first, *rest]
+        self.until_voters(nodes, 3)
+        for node in nodes:
+            node.id = node.status()["id"]
+        return nodes
+
+    @staticmethod
+    def both(node):
+        return node.pid(), node.process.pid
+
+    @contextlib.contextmanager
+    def stopped(self, *nodes):
+        """Stops the nodes and their keepers for a while."""
+        pids = [pid for node in nodes for pid in self.both(node)]
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for pid in pids:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGCONT)
+
+    def test_runs_before_its_node_may_be_the_goose(self):
+        node = self.node().start(*self.hooks(
+            'echo "down begins" >>$BOOK; while [ ! -e $BOOK.go ]; do sleep 0.02; done'))
+        self.until_line("down")
+        harness.until("it says so", lambda: self.code_of(node) == "cleaning_up")
+        self.assertFalse(node.is_goose())
+        pathlib.Path(f"{self.book}.go").touch()
+        self.until_line("up")
+        self.assertTrue(node.is_goose())
+
+    def test_is_repeated_until_it_succeeds(self):
+        node = self.node().start(*self.hooks(
+            'echo "down" >>$BOOK; [ -e $BOOK.well ] || exit 3'))
+        harness.until("three tries", lambda: self.lines().count("down") >= 3)
+        self.assertEqual(self.code_of(node), "hook_failed")
+        self.assertIn("exit code 3", node.status()["cause"])
+        self.assertFalse(node.status()["healthy"])
+        self.assert_says(node, "the on-duck hook failed (exit code 3)")
+        pathlib.Path(f"{self.book}.well").touch()
+        self.until_line("up")
+        self.assertTrue(node.status()["healthy"])
+
+    def test_that_fails_on_all_nodes_leaves_the_last_goose_and_then_none(self):
+        nodes = self.cluster_with(*self.hooks("[ ! -e $BOOK.fail ]"))
+        pathlib.Path(f"{self.book}.fail").touch()
+
+        def have_failed(count):
+            return sum(self.code_of(it) == "hook_failed" for it in nodes if it.runs()) == count
+
+        def two_have_failed():
+            for node in nodes:
+                if node.is_goose():
+                    node.command("handover")
+            return have_failed(2)
+        harness.until("two nodes have been the goose, and their hooks have failed", two_have_failed)
+        last = self.until_one_goose(nodes)
+        code, out, err = last.command("handover")
+        self.assertEqual(code, 1, out)
+        self.assertIn("all of them stand aside", err)
+        last.kill()
+        harness.until("no node is the goose, and each says why", lambda: have_failed(2) and not any(
+               it.status()["goose"] for it in nodes if it.runs()))
+        pathlib.Path(f"{self.book}.fail").unlink()
+        self.until_one_goose([it for it in nodes if it is not last])
+
+    def test_runs_after_keeper_and_node_were_stopped(self):
+        first, *rest = self.cluster_with(*self.hooks())
+        with self.stopped(first):
+            self.until_one_goose(rest)
+        harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
+        self.until_one_goose([first, *rest])
+
+    def test_lets_its_node_end_after_keeper_and_node_were_stopped(self):
+        """The keeper and the node wake at the same time, and both kill the goose's processes."""
+        for level in ("sweep", "cgroup") * 3:
+            with self.subTest(level):
+                self.need(level)
+                node = self.node().start("--contain", level, *self.hooks(
+                    "sleep 0.1; " + self.DOWN), DUCK_PROMISE="1s")
+                self.until_line("up")
+                with self.stopped(node):
+                    self.book.write_text("")
+                    time.sleep(1.6)  # the lease ends in this time
+                self.until_line("down")
+                node.signal(signal.SIGTERM)
+                self.assertEqual(node.wait(), 0)
+                self.assertNotIn("hook failed", node.words())
+                self.book.write_text("")
+
+    def test_may_take_longer_than_the_lease(self):
+        first, *rest = self.cluster_with(
+            *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
+        with self.stopped(*rest):
+            harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
+        self.assertNotIn("on-duck hook failed", first.words())  # it ran once, and to its end
+        self.until_one_goose([first, *rest])
+
+    def test_says_that_it_took_longer_than_the_lease_of_a_dead_node(self):
+        first, *_ = self.cluster_with(*self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 4; ' + self.DOWN))
+        os.kill(first.pid(), signal.SIGKILL)
+        self.assert_says(first, "may have run beside that of the next one")
+
+    def test_may_take_longer_than_the_lease_without_the_keeper(self):
+        first, *rest = self.cluster_with(
+            *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
+        first.process.kill()
+        harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
+        self.until_one_goose(rest)
+
+    def test_that_hangs_without_the_keeper_has_failed(self):
+        node = self.run_one("--stop-timeout", "500ms",
+                            "--on-duck", self.as_former_goose("sleep 1000"))
+        self.started()
+        node.process.kill()
+        self.assert_says(node, "the on-duck hook failed (it was killed after 500 ms")
+
+    def test_runs_at_the_start_after_keeper_and_node_were_killed(self):
+        node = self.node().start(*self.hooks("echo down >>$BOOK"))
+        self.until_line("up")
+        node.kill()
+        node.start(*self.hooks("echo down >>$BOOK"))
+        harness.until("up again", lambda: len(self.lines()) == 4)
+        self.assertEqual([line.split()[0] for line in self.lines()], ["down", "up"] * 2)
+
+
+class Leftovers(RunTest):
+    """The keeper and the node were killed at once. The next run kills the processes that they left.
+    """
+
+    def kill_both(self, node):
+        command, daemon = self.started()
+        self.addCleanup(kill, daemon)
+        node.kill()
+        self.assertTrue(alive(daemon))
+        return command, daemon
+
+    def test_are_killed_before_a_new_command_starts(self):
+        for level in ("sweep", "cgroup"):
+            with self.subTest(level):
+                self.need(level)
+                self.book.write_text("")
+                cmd = self.script("""setsid sh -c 'sleep 1000 & echo "daemon $!" >>'$BOOK
+                    [ -n "$OLD" ] && [ -e /proc/$OLD ] && echo "together" >>$BOOK
+                    echo "start $DUCK_TOKEN $$" >>$BOOK; sleep 1000""")
+                node = self.run_one("--contain", level, cmd=cmd)
+                _, daemon = self.kill_both(node)
+                node.start("run", "--contain", level, "--", *cmd, OLD=daemon)
+                self.started(2)
+                self.assertFalse(alive(daemon))
+                self.assertNotIn("together", self.book.read_text())
+                self.assert_says(node, f"sleep ({daemon})")
+                self.end_all()
+
+    def test_of_a_run_that_has_cleaned_up_itself_are_killed_too(self):
+        node = self.run_one("--contain", "sweep")
+        for run in 1, 2:
+            _, daemon = self.started(run)
+            self.addCleanup(kill, daemon)
+            node.kill()
+            node.start("run", "--contain", "sweep", "--", *self.stays())
+            self.started(run + 1)
+            self.assertFalse(alive(daemon), f"of run {run}")
+
+    def test_are_killed_by_the_third_run_if_the_second_died_while_it_waited(self):
+        node = self.run_one("--contain", "sweep")
+        _, daemon = self.started()
+        self.addCleanup(kill, daemon)
+        keeper, its_node = node.process, node.pid()
+        keeper.send_signal(signal.SIGSTOP)
+        self.addCleanup(keeper.kill)
+        os.kill(its_node, signal.SIGKILL)
+        harness.until("the first node is dead", lambda: not processes.exists(its_node))
+        node.start()
+        harness.until("the second run waits for the first keeper",
+                      lambda: "left behind" in (node.status() or {"cause": ""})["cause"])
+        node.kill()
+        keeper.kill()
+        keeper.wait()
+        self.assertTrue(alive(daemon))
+        node.start()
+        harness.until("it is the goose", node.is_goose)
+        self.assertFalse(alive(daemon))
+
+    def test_are_killed_by_a_node_without_a_command(self):
+        node = self.run_one("--contain", "sweep")
+        _, daemon = self.kill_both(node)
+        node.start()
+        harness.until("it is the goose", node.is_goose)
+        self.assertFalse(alive(daemon))
+
+    def test_of_another_node_are_not_killed(self):
+        """Also if the data directory is a copy of that of a running node."""
+        node = self.run_one("--contain", "sweep")
+        _, daemon = self.started()
+        other = self.node()
+        other.data.mkdir()
+        for name in "record", "record.held", "run":
+            (other.data / name).write_bytes((node.data / name).read_bytes())
+        other.start("run", "--", "true")
+        harness.until("it has begun", lambda: other.status())
+        harness.until("it is the goose", other.is_goose)
+        self.assertTrue(alive(daemon))
+
+
+if __name__ == "__main__":
+    harness.main()

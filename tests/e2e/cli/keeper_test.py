@@ -1,0 +1,261 @@
+"""The keeper with real processes: what the keeper and the node do when the other one dies or is
+stopped.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import time
+
+from tests.support import harness, processes
+
+
+def kill_node(node, number=signal.SIGKILL):
+    os.kill(node.pid(), number)
+
+
+def command_line(pid):
+    """The words that ps(1) shows, without empty ones at the end."""
+    return pathlib.Path(f"/proc/{pid}/cmdline").read_text().rstrip("\0").split("\0")
+
+
+def connections(pid):
+    """The ports at both ends of each TCP connection of this process."""
+    files = set()
+    for file in pathlib.Path(f"/proc/{pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            files.add(os.readlink(file))
+    lines = [line.split() for name in ("tcp", "tcp6")
+             for line in pathlib.Path(f"/proc/net/{name}").read_text().splitlines()[1:]]
+    return {tuple(end.rsplit(":", 1)[1] for end in words[1:3]) for words in lines
+            if f"socket:[{words[9]}]" in files}
+
+
+def links(one, other):
+    """The connections between two nodes, as the first one sees them."""
+    there = connections(other.pid())
+    return {ports for ports in connections(one.pid()) if ports[::-1] in there}
+
+
+class Keeper(harness.ClusterTest):
+    def cause_of(self, nodes, old):
+        """Waits for a goose other than `old`. Returns it, and the cause that it gives."""
+        rest = [node for node in nodes if node is not old]
+        status = self.until_one_goose(rest).status()
+        return status["cause_code"], status["cause"]
+
+    def test_reports_the_death_of_its_node(self):
+        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
+        old = self.goose_of(nodes)
+        self.assertTrue(old.status()["guarded"])
+        kill_node(old)
+        code, cause = self.cause_of(nodes, old)
+        self.assertEqual(code, "proof_of_death", cause)
+        self.assertIn(old.address, cause)
+        self.assertEqual(old.wait(), 128 + signal.SIGKILL)
+        self.assert_says(old, "other voters were told within")
+
+    def test_makes_voters_elect_the_next_goose_before_they_dial(self):
+        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
+        old = self.goose_of(nodes)
+        rest = [node for node in nodes if node is not old]
+        harness.until("the other voters have one link", lambda: len(links(*rest)) == 1)
+        before = links(*rest)
+        kill_node(old)
+        self.cause_of(nodes, old)
+        self.assertEqual(links(*rest), before)
+
+    def test_logs_its_end_in_the_format_of_the_log(self):
+        node = self.first(DUCK_LOG_FORMAT="json", DUCK_LOG_LEVEL="off")
+        kill_node(node)
+        self.assertEqual(node.wait(), 128 + signal.SIGKILL)
+        said = json.loads(node.words())
+        self.assertEqual((said["level"], said["event"]), ("error", "keeper"))
+        self.assertIn("the node was killed (signal 9)", said["msg"])
+
+    def test_logs_a_failed_start_in_the_format_of_the_log(self):
+        node = self.node().start("--listen", "0.0.0.0", DUCK_LOG_FORMAT="json")
+        self.assertEqual(node.wait(), harness.CONFIGURATION)
+        said = json.loads(node.words().splitlines()[-1])
+        self.assertEqual((said["event"], said["exit_code"]), ("end", str(harness.CONFIGURATION)))
+
+    def test_reports_each_crash_of_the_same_node(self):
+        nodes = self.cluster(3, DUCK_PROMISE="10s")
+        for _ in range(3):
+            old = self.goose_of(nodes)
+            kill_node(old)
+            self.assertEqual(self.cause_of(nodes, old)[0], "proof_of_death")
+            old.wait()
+            old.start()
+            self.until_voters(nodes, 3)
+
+    def test_kills_a_goose_that_hangs(self):
+        nodes = self.cluster(3)
+        old = self.goose_of(nodes)
+        kill_node(old, signal.SIGSTOP)
+        code, cause = self.cause_of(nodes, old)
+        self.assertEqual(code, "proof_of_death", cause)
+        self.assertEqual(old.wait(), 128 + signal.SIGKILL)
+        self.assert_says(old, "does not answer and is killed: it was stopped")
+        self.assert_says(old, "did not answer and was killed")
+
+    def test_names_a_short_promise_when_it_kills_a_goose(self):
+        nodes = self.cluster(3, DUCK_PROMISE="900ms")
+        old = self.goose_of(nodes)
+        kill_node(old, signal.SIGSTOP)
+        self.assertEqual(old.wait(), 128 + signal.SIGKILL)
+        self.assert_says(old, "a goose may be silent for 225ms only")
+        self.assert_says(old, "`duckduckgoose set promise`")
+
+    def test_does_not_kill_a_duck_that_is_stopped_for_a_while(self):
+        nodes = self.cluster(3)
+        duck = next(node for node in nodes if not node.is_goose())
+        kill_node(duck, signal.SIGSTOP)
+        time.sleep(1)  # must not matter; a goose would be killed after a quarter of this
+        kill_node(duck, signal.SIGCONT)
+        self.until_voters(nodes, 3)
+        self.assertTrue(duck.runs())
+
+    def test_that_dies_makes_its_node_hand_over_and_end(self):
+        nodes = self.cluster(3, DUCK_PROMISE="10s")
+        old = self.goose_of(nodes)
+        node = old.pid()
+        old.signal(signal.SIGKILL)
+        code, cause = self.cause_of(nodes, old)
+        self.assertEqual(code, "unguarded", cause)
+        harness.until("the node has ended", lambda: not processes.exists(node))
+        self.assert_says(old, "the keeper is dead")
+
+    def test_that_is_stopped_makes_the_goose_hand_over(self):
+        nodes = self.cluster(3)
+        old = self.goose_of(nodes)
+        old.signal(signal.SIGSTOP)
+        code, cause = self.cause_of(nodes, old)
+        self.assertEqual(code, "unguarded", cause)
+        harness.until("it says that nobody guards it", lambda: not old.status()["guarded"])
+        old.signal(signal.SIGCONT)
+        harness.until("it is guarded again", lambda: old.status()["guarded"])
+        self.assertTrue(old.runs())
+
+    def test_that_dies_with_its_node_makes_the_others_wait_for_the_promise(self):
+        nodes = self.cluster(3)
+        old = self.goose_of(nodes)
+        old.kill()
+        self.assertEqual(self.cause_of(nodes, old)[0], "promise_ran_out")
+
+    def test_passes_on_the_signal_to_stop(self):
+        nodes = self.cluster(3, DUCK_PROMISE="10s")
+        old = self.goose_of(nodes)
+        old.signal(signal.SIGTERM)
+        self.assertEqual(self.cause_of(nodes, old)[0], "handover")
+        self.assertEqual(old.wait(), 0)
+
+    def test_waits_for_the_end_of_a_hold_before_it_reports_a_death(self):
+        nodes = self.cluster(3)
+        old = self.goose_of(nodes)
+        began = time.monotonic()
+        held = self.ask(old, "/status?hold=1500")["held_for_ms"]
+        self.assertGreater(held, 1000)
+        kill_node(old)
+        code, cause = self.cause_of(nodes, old)
+        self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
+        self.assertEqual(code, "proof_of_death", cause)
+
+    def test_waits_for_the_end_of_a_hold_when_it_is_stopped(self):
+        nodes = self.cluster(3, DUCK_PROMISE="10s")
+        old = self.goose_of(nodes)
+        began = time.monotonic()
+        held = self.ask(old, "/hold", b'{"ms":5000}')["held_for_ms"]
+        self.assertGreater(held, 4000)
+        old.signal(signal.SIGTERM)
+        harness.until("it drains", lambda: (old.status() or {}).get("draining"))
+        self.assertEqual(self.ask(old, "/status?hold=1000")["held_for_ms"], 0)
+        self.assertEqual(self.cause_of(nodes, old)[0], "handover")
+        self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
+
+    def test_ends_at_once_on_a_second_signal_also_during_a_hold(self):
+        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
+        old = self.goose_of(nodes)
+        began = time.monotonic()
+        held = self.ask(old, "/status?hold=55000")["held_for_ms"]
+        old.signal(signal.SIGINT)
+        harness.until("it drains", lambda: (old.status() or {}).get("draining"))
+        old.signal(signal.SIGINT)
+        self.assertEqual(old.wait(), 128 + signal.SIGINT)
+        self.assertLess(1000 * (time.monotonic() - began), held)
+
+    def test_stop_lets_a_waiting_handover_finish(self):
+        nodes = self.cluster(3, DUCK_PROMISE="10s")
+        old = self.goose_of(nodes)
+        self.assertGreater(self.ask(old, "/status?hold=1500")["held_for_ms"], 1000)
+        handover = subprocess.Popen([harness.PROGRAM, "handover", "--node", old.address],
+                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(handover.wait)
+        # When it gives no more holds, the request for the handover has arrived.
+        harness.until("it gives no hold",
+                      lambda: not self.ask(old, "/status?hold=9")["held_for_ms"])
+        old.signal(signal.SIGTERM)
+        self.assertEqual(self.cause_of(nodes, old)[0], "handover")
+        self.assertEqual(old.wait(), 0)
+
+    def test_works_if_its_parent_ignores_sigchld(self):
+        handler = signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+        try:
+            node = self.node()
+            node.start(restore_signals=False)
+        finally:
+            signal.signal(signal.SIGCHLD, handler)
+        harness.until("it is the goose", node.is_goose)
+        kill_node(node)
+        self.assertEqual(node.wait(), 128 + signal.SIGKILL)
+
+    def test_finds_voters_that_dialled_from_another_address(self):
+        first = self.first(DUCK_PROMISE="10s")
+        nodes = [first] + [self.joined(first, DUCK_LISTEN="127.0.0.1") for _ in range(2)]
+        self.until_voters(nodes, 3)
+        kill_node(first)
+        self.assertEqual(self.cause_of(nodes, first)[0], "proof_of_death")
+
+    def test_of_a_duck_has_no_hold_to_wait_for(self):
+        node = self.first()
+        duck = self.joined(node)
+        harness.until("it knows the goose", lambda: (duck.status() or {}).get("goose"))
+        self.assertEqual(self.ask(duck, "/status?hold=1000")["held_for_ms"], 0)
+
+    def test_has_the_exit_code_of_a_node_that_does_not_start(self):
+        first = self.first()
+        second = self.node()
+        second.start(DUCK_PORT=first.port)
+        self.assert_ends(second, harness.IN_USE, first.port)
+
+    def test_and_its_node_have_different_names_in_ps(self):
+        node = self.node()
+        words = ["--log-level", "info", "--port", str(node.port), "--data", str(node.data)]
+        node.start(*words)
+        harness.until("it is the goose", node.is_goose)
+        self.assertEqual(command_line(node.process.pid), [harness.PROGRAM, *words])
+        self.assertEqual(command_line(node.pid()), ["ddg-node", *words])
+
+    def test_with_a_short_command_line_cuts_the_name_of_its_node(self):
+        node = self.node()
+        short = pathlib.Path(self.folder, "d")
+        short.symlink_to(harness.PROGRAM)
+        words = ["--data", str(node.data)]
+        with contextlib.chdir(self.folder):
+            node.start_as(["./d", *words], DUCK_PORT=node.port)
+        harness.until("it is the goose", node.is_goose)
+        room = len("\0".join(["./d", *words]))
+        self.assertEqual("\0".join(command_line(node.pid())),
+                         "\0".join(["ddg-node", *words])[:room])
+
+    def test_is_optional(self):
+        node = self.first(DUCK_NO_KEEPER="yes")
+        self.assertFalse(node.status()["guarded"])
+        self.assertEqual(node.pid(), node.process.pid)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,94 @@
+"""--kill-mode: the processes of a command that get SIGTERM."""
+
+import json
+import pathlib
+import signal
+import sys
+
+from tests.support import harness
+from tests.support.processes import alive
+from tests.support.runner_fixture import RunnersTest
+
+# The first process asks its worker to finish, as Celery does. A second child knows of nothing.
+POOL = """
+import os, signal, sys
+def note(text):
+    print(text, file=open(sys.argv[1], "a"), flush=True)
+signals = {signal.SIGTERM, signal.SIGUSR1}
+signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+if (worker := os.fork()) == 0:
+    signal.sigwait({signal.SIGUSR1})
+    note("worker was hit" if signal.SIGTERM in signal.sigpending() else "worker has finished")
+    os._exit(0)
+if os.fork() == 0:
+    note("idle " + os.readlink("/proc/self"))
+    signal.pause()
+signal.sigwait({signal.SIGTERM})
+os.kill(worker, signal.SIGUSR1)
+os.waitpid(worker, 0)
+"""
+
+
+class KillMode(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.pool = pathlib.Path(self.folder, "pool.py")
+        self.pool.write_text(POOL)
+        self.line = f"{sys.executable} {self.pool} {self.book}"
+
+    def stop(self, process):
+        """Returns what the worker says about its end."""
+        self.until_line("idle")
+        process.signal(signal.SIGTERM)
+        self.assertEqual(process.wait(), 0)
+        said = self.until_line("worker")
+        self.book.write_text("")
+        return said
+
+    def test_usual_one_sends_sigterm_to_all(self):
+        node = self.run_one("--stop-timeout", "2s", cmd=self.line.split())
+        self.assertEqual(self.stop(node), "worker was hit")
+
+    def test_mixed_leaves_the_workers_to_the_first_process_and_then_kills_the_rest(self):
+        for level in "sweep", "pidns":
+            with self.subTest(level):
+                self.need(level)
+                node = self.run_one("--contain", level, "--stop-timeout", harness.LONG,
+                                    cmd=self.line.split(), DUCK_KILL_MODE="Mixed")
+                idle = self.until_line("idle").split()[1]
+                self.assertEqual(self.stop(node), "worker has finished")
+                self.assertFalse(level == "sweep" and alive(idle))
+
+    def test_mixed_counts_for_a_warm_command(self):
+        runner = self.run_at(self.first().port, "--warm", "--on-goose", "true", "--on-duck", "true",
+                             "--kill-mode", "mixed", cmd=self.line.split())
+        self.assertEqual(self.stop(runner), "worker has finished")
+
+    def test_mixed_warns_only_if_a_shell_stays_the_first_process(self):
+        node = self.first()
+        for text in self.line, f"cd / && exec {self.line}":
+            runner = self.run_at(node.port, "--kill-mode", "mixed", cmd=["/bin/sh", "-c", text])
+            self.assertEqual(self.stop(runner), "worker has finished")
+            self.assertNotIn("`exec`", runner.words())
+        runner = self.run_at(node.port, "--kill-mode", "mixed",
+                             cmd=["/bin/sh", "-c", f"cd / && {self.line}; true"])
+        self.until_line("idle")
+        self.assert_says(runner, "write `exec` before")
+        code, out, _ = node.command("status", "--all")
+        self.assertEqual(code, 0, out)
+        self.assertIn(f"nothing is wrong\nnote: {node.address} says about {self.name}: with", out)
+        note, = json.loads(node.command("status", "--all", "--json")[1])["notes"]
+        self.assertEqual((note["code"], note["nodes"]), ("settings", [node.address]))
+        self.assertIn("write `exec` before", note["what"])
+
+    def test_of_a_node_is_a_note_too(self):
+        node = self.run_one("--kill-mode", "mixed", cmd=["/bin/sh", "-c", "sleep 1000; true"])
+        harness.until("it is the goose", node.is_goose)
+        self.assertIn(f"note: {node.address} says: with", node.command("status", "--all")[1])
+
+    def test_that_is_unknown_is_refused(self):
+        self.assert_ends(self.run_one("--kill-mode", "process"), harness.USAGE, "control-group or")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,122 @@
+"""What a runner leaves behind when it is killed together with its keeper. Mostly that is nothing.
+Otherwise the node of its machine kills it before another machine gets the name.
+"""
+
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import time
+
+from tests.support import harness, processes, sandbox
+from tests.support.processes import alive, kill
+from tests.support.runner_fixture import Runner, RunnersTest
+
+OTHER_USER = 1234  # Needs no entry in /etc/passwd.
+
+
+class LeftBehindTest(RunnersTest):
+    def begin(self, **variables):
+        """Starts a cluster, and a runner on its first machine. Returns both, and all processes of
+        the command."""
+        nodes = self.cluster(3, DUCK_PROMISE="2s", **variables)
+        runner = self.run_at(nodes[0].port)
+        return nodes, runner, self.started()
+
+    def cause(self, node):
+        """The trouble of the name on the machine of this node."""
+        return self.ask(node, f"/names/{self.name}/status").get("cause", "")
+
+    def test_dies_before_another_machine_gets_the_name(self):
+        nodes, runner, (command, daemon) = self.begin()
+        self.run_at(nodes[1].port, cmd=self.script(f"""
+            for pid in {command} {daemon}; do [ -e /proc/$pid ] && echo "overlap $pid" >>$BOOK; done
+            echo second >>$BOOK; exec sleep 1000"""))
+        runner.kill()
+        self.until_line("second")
+        self.assertFalse([line for line in self.lines() if line.startswith("overlap")])
+        self.assert_says(nodes[0], "what it left behind is dead now")
+
+    def test_dies_although_its_keeper_is_stopped(self):
+        nodes, runner, (command, daemon) = self.begin()
+        runner.signal(signal.SIGSTOP)
+        kill(runner.pid())
+        killed = time.monotonic()
+        self.until_dead(command, daemon)
+        took = time.monotonic() - killed
+        self.assert_says(nodes[0], "what it left behind is dead now")
+        runner.signal(signal.SIGCONT)
+        self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
+        self.assertLess(took, 4, "without a goose another machine may have the name by then")
+
+    def test_keeps_the_name_if_the_node_may_not_kill_it(self):
+        program = pathlib.Path("/run/ddg")  # the other user can read it there
+        shutil.copy(harness.PROGRAM, program)
+        self.addCleanup(program.unlink)
+        pathlib.Path(self.folder).chmod(0o777)
+        as_other = ("setpriv", f"--reuid={OTHER_USER}", "--clear-groups")
+        node = self.node()
+        node.wrapper = as_other
+        node.start_as([program], DUCK_PORT=node.port, DUCK_DATA=node.data, DUCK_PROMISE="1s")
+        harness.until("it is the goose", node.is_goose)
+        runner = self.run_at(node.port, DUCK_DATA=node.data)
+        _, daemon = self.started()
+        runner.kill()
+        harness.until("it is named", lambda: f"({daemon})" in self.cause(node))
+        self.assertTrue(alive(daemon))
+        # Whoever may have another name has no say in this one, although anybody can read the mark.
+        environment = pathlib.Path(f"/proc/{daemon}/environ").read_text(encoding="utf-8")
+        mark = environment.split("DUCK_RUN_ID=")[1][:16]
+        hello = {"type": "runner", "protocol": [1, 1], "version": "1", "run": mark + 16 * "0",
+                 "name": "another", "priority": 100}
+        with socket.socket(socket.AF_UNIX) as line:
+            line.connect(str(node.data / "runners.sock"))
+            line.sendall(json.dumps(hello).encode() + b"\n")
+            self.assertNotIn(b"refused", line.recv(4096) or b"refused")
+        self.assertIn(f"({daemon})", self.cause(node))
+        second = self.run_at(node.port, "--on-duck", "true", DUCK_DATA=node.data)
+        self.until_dead(daemon)  # the next runner is root, and kills it
+        self.started(2)
+        self.assertTrue(second.runs())
+
+
+class CommandTest(RunnersTest):
+    """The line CMD= in the file of a name."""
+
+    def setUp(self):
+        super().setUp()
+        self.machine = self.first(DUCK_PROMISE="1s")
+        self.file = pathlib.Path("/etc/duckduckgoose/names.d", self.name)
+        self.addCleanup(self.file.unlink)
+
+    def run_file(self, *lines, **variables):
+        self.file.write_text("\n".join(lines) + "\n")
+        self.nodes.append(Runner(self.folder, self.machine.port))
+        self.nodes[-1].log = pathlib.Path(self.folder, f"runner-{len(self.nodes)}.log")
+        return self.nodes[-1].start_for(self.name, **variables)
+
+    def test_runs_without_a_shell_and_dies_with_its_keeper(self):
+        runner = self.run_file("CMD=sleep '1000'")
+        pid = harness.until("it runs", lambda: processes.child_named(runner.process.pid, "sleep"))
+        self.machine.kill()  # so that nobody is there to kill it
+        runner.kill()
+        self.until_dead(pid)
+
+    def test_runs_as_in_a_shell(self):
+        script = pathlib.Path(self.folder, "script")
+        script.write_text('echo "[$0] [$1] [$PWD]"; exit 7\n')
+        script.chmod(0o755)
+        for command, exit_code, output in (
+                (f"{script} 'a b'", 7, f"[{script}] [a b] [{os.getcwd()}]"),  # no #!
+                ("no-such-program -v", 127, "sh: 1: no-such-program: not found"),
+                ("exit 3", 3, ""),
+                ("A=b; echo \"<$A $DUCK_NAME>\"; exit 4", 4, f"<b {self.name}>")):
+            runner = self.run_file(f"CMD={command}", "DUCK_ON_EXIT=stop")
+            self.assertEqual(runner.wait(), exit_code, runner.words())
+            self.assertIn(output, runner.words())
+
+
+if __name__ == "__main__":
+    sandbox.main()

@@ -1,0 +1,32 @@
+"""The commands find a node that listens on one address only, as its settings say."""
+
+import pathlib
+
+from tests.support import harness, sandbox
+
+
+class ListenAddress(harness.ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.settings = pathlib.Path("/etc/default/duckduckgoose")
+        self.addCleanup(self.settings.unlink, missing_ok=True)
+        self.goose = self.node()
+        self.goose.address = f"127.0.0.9:{self.goose.port}"
+        self.goose.start(DUCK_LISTEN="127.0.0.9")
+        harness.until("it is the goose", self.goose.is_goose)
+
+    def test_of_the_service(self):
+        self.settings.write_text(f"DUCK_PORT={self.goose.port}\nDUCK_LISTEN=\"127.0.0.9\"\n")
+        self.assertEqual(harness.call("only", "--", "echo", "quack"), (0, "quack\n", ""))
+        for words in "status", "status --all", "wait", "members", "history":
+            self.assertEqual(harness.call(*words.split())[0], 0, words)
+        self.goose.kill()
+        self.assert_refused(harness.call("only", "--", "true"), harness.NOBODY, self.goose.address)
+
+    def test_of_the_environment(self):
+        env = harness.environment(DUCK_PORT=self.goose.port, DUCK_LISTEN="127.0.0.9")
+        self.assertEqual(harness.call("status", "--quiet", env=env)[0], 0)
+
+
+if __name__ == "__main__":
+    sandbox.main()

@@ -1,0 +1,68 @@
+"""The socket at which the runners of a machine find their node comes back, whatever has removed it:
+a logout, somebody who cleans /run, or another program.
+"""
+
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+
+from tests.support import harness, sandbox
+from tests.support.runner_fixture import Runner, RunnersTest
+
+FOLDER = pathlib.Path("/run/duckduckgoose")
+
+
+class LostSocketTest(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.machine = self.first(DUCK_PROMISE="1s")
+        self.path = FOLDER / f"{self.machine.port}.sock"
+
+    def assert_found(self, name):
+        """A new runner for this name gets it."""
+        self.nodes.append(Runner(self.folder, self.machine.port))
+        runner = self.nodes[-1]
+        runner.log = pathlib.Path(self.folder, f"{name}.log")
+        runner.start_for(name, "--", *self.script(f"echo {name} >>$BOOK; exec sleep 1000"),
+                         DUCK_DATA=self.machine.data)
+        self.until_line(name)
+
+    def replace(self, listens):
+        self.path.unlink()
+        other = socket.socket(socket.AF_UNIX)
+        other.bind(str(self.path))
+        if listens:
+            other.listen()
+            self.addCleanup(other.close)
+        else:
+            other.close()
+
+    def test_comes_back(self):
+        self.assertTrue(self.path.is_socket())
+        for name, remove in (
+                ("file", self.path.unlink),
+                ("folder", lambda: shutil.rmtree(FOLDER)),
+                ("new-folder", lambda: (shutil.rmtree(FOLDER), FOLDER.mkdir())),
+                ("new-run", lambda: subprocess.run(["mount", "-t", "tmpfs", "none", "/run"],
+                                                   check=True)),
+                ("replaced", lambda: self.replace(listens=False))):
+            with self.subTest(name):
+                remove()
+                harness.until("it is there again", lambda: self.path.is_socket())
+                self.assert_found(name)
+
+    def test_is_elsewhere_while_another_program_listens_there(self):
+        self.replace(listens=True)
+        elsewhere = self.machine.data / "runners.sock"
+        harness.until("it is in the data directory", elsewhere.is_socket)
+        self.assert_found("mail")
+        os.unlink(self.path)
+        harness.until("it is at its place again", self.path.is_socket)
+        self.assertFalse(elsewhere.exists())
+        self.assert_found("web")
+
+
+if __name__ == "__main__":
+    sandbox.main()

@@ -1,0 +1,216 @@
+"""GET /metrics of real nodes: its format, its description in the docs, and its numbers. Also the
+tables of alerts and of the log's events in docs/operating.md.
+"""
+
+import os
+import re
+import signal
+import time
+import unittest
+import urllib.request
+
+from tests.support import ROOT, harness, openmetrics
+from tests.support.run_fixture import RunTest
+
+PREFIX = "duckduckgoose_"
+OF_PROMETHEUS = ("application/openmetrics-text;version=1.0.0,"
+                 "application/openmetrics-text;version=0.0.1;q=0.75,"
+                 "text/plain;version=0.0.4;q=0.5,*/*;q=0.1")
+
+
+def scrape(node, accept=OF_PROMETHEUS):
+    """The content type and the text of /metrics."""
+    request = urllib.request.Request(f"http://{node.address}/metrics", headers={"Accept": accept})
+    with urllib.request.urlopen(request, timeout=harness.LIMIT) as answer:
+        return answer.headers["Content-Type"], answer.read().decode()
+
+
+def figures(node):
+    """The values of the metrics, by their names without the prefix."""
+    found = openmetrics.samples(openmetrics.parse(scrape(node)[1]))
+    return {name.removeprefix(PREFIX): value for name, value in found.items()}
+
+
+def section(page, title):
+    """The text of a page of docs/ below this heading."""
+    text = (ROOT / "docs" / page).read_text(encoding="utf-8")
+    return text.split(f"\n## {title}\n")[1].split("\n## ")[0]
+
+
+def first_cells(text):
+    """The words in `backticks` that the rows of all tables begin with."""
+    rows = re.findall("^\\| (`.*?) \\|", text, re.MULTILINE)
+    return [word for row in rows for word in re.findall("`(.*?)`", row)]
+
+
+def names_in(text):
+    """All names of metrics in `text`, such as rules for Prometheus."""
+    return set(re.findall(PREFIX + "[a-z_]+", text))
+
+
+class Stalls(harness.ClusterTest):
+    def test_are_a_reason_against_a_short_promise(self):
+        node = self.first()
+
+        def has_stalled():
+            os.kill(node.pid(), signal.SIGSTOP)
+            time.sleep(0.4)  # this is the stall
+            os.kill(node.pid(), signal.SIGCONT)
+            seen = figures(node)
+            return seen["loop_stall_seconds_count"] - seen["loop_stall_seconds_bucket{le=0.1}"] > 2
+        harness.until("the node has measured it", has_stalled)
+        code, out, err = node.command("set", "promise", "20s")
+        self.assertEqual((code, err, "Warning" in out), (0, "", False), out)
+        code, out, err = node.command("set", "promise", "300ms")
+        self.assertEqual((code, err), (0, ""))
+        self.assertRegex(out, "Warning: this node was late by more than 50 ms .* choose at least")
+        self.assert_says(node, "level=warn")
+        self.assert_says(node, "choose at least")
+
+
+class Format(harness.ClusterTest):
+    def test_is_openmetrics_on_request(self):
+        goose, *ducks = self.cluster(3)
+        for node in goose, *ducks:
+            kind, text = scrape(node)
+            self.assertEqual(kind, "application/openmetrics-text; version=1.0.0; charset=utf-8")
+            openmetrics.parse(text)
+
+    def test_has_the_same_samples_in_prometheus_text(self):
+        node = self.first()
+        kind, text = scrape(node, "*/*")
+        self.assertEqual(kind, "text/plain; version=0.0.4; charset=utf-8")
+        samples, others = [re.findall("^(\\w+)", it, re.MULTILINE)
+                           for it in (text, scrape(node)[1])]
+        self.assertEqual(set(samples), set(others))
+        types = re.findall("# TYPE (\\S+) counter", text)
+        self.assertTrue(types and all(name.endswith("_total") for name in types), types)
+        self.assertNotRegex(text, "# (UNIT|EOF)")
+
+
+class Docs(harness.ClusterTest):
+    # Only a node with --vip has these, and --vip needs root.
+    WITH_VIP = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} gauge\n{PREFIX}{it} 0\n"
+                       for it in ("has_vip", "vip_trouble"))
+    # Only a cluster with names has these.
+    WITH_NAMES = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} {kind}\n"
+                         f'{PREFIX}{it}{end}{{name="mail"}} 0\n'
+                         for it, kind, end in (("name_is_goose", "gauge", ""),
+                                               ("name_healthy", "gauge", ""),
+                                               ("name_changes", "counter", "_total")))
+
+    def setUp(self):
+        super().setUp()
+        self.metrics = openmetrics.parse(self.WITH_VIP + self.WITH_NAMES +
+                                         scrape(self.first())[1])
+
+    def test_list_all_metrics_and_no_others(self):
+        listed = {it.split("{")[0] for it in first_cells(section("api.md", "GET /metrics"))}
+        there = {name.removeprefix(PREFIX) + ("_total" if it.about["TYPE"] == "counter" else "")
+                 for name, it in self.metrics.items()}
+        self.assertEqual(listed, there)
+
+    def test_and_alerts_use_names_that_exist(self):
+        there = set(openmetrics.samples(self.metrics)) | set(self.metrics)
+        there |= {name.split("{")[0] for name in there}
+        alerts = names_in((ROOT / "packaging/alerts.yml").read_text(encoding="utf-8"))
+        self.assertTrue(alerts)
+        self.assertLessEqual(alerts, there)
+        watched = {PREFIX + it for it in first_cells(section("operating.md", "What to watch"))}
+        self.assertTrue(watched)
+        self.assertLessEqual(watched, there)
+
+
+class Tables(unittest.TestCase):
+    """Tables of docs/operating.md that have one row for each name."""
+
+    def test_has_all_alerts(self):
+        alerts = (ROOT / "packaging/alerts.yml").read_text(encoding="utf-8")
+        self.assertCountEqual(first_cells(section("operating.md", "Alerts")),
+                              re.findall("- alert: (\\w+)", alerts))
+
+    def test_has_all_events_of_the_log(self):
+        # The event is the first text in a call such as log.warn("hook", "the hook failed").
+        call = re.compile(r"(?:(?:\b(?:log_?|words)|[)}])\s*\."
+                          r"(?:write|debug|info|warn|error|repeat)|\bnote|\btext_of"
+                          r"|\bsay(?=\(LogLevel))"
+                          r'\(([^";{]*)"(\w+)",')
+        sources = [it.read_text(encoding="utf-8") for it in (ROOT / "src").rglob("*.cpp")]
+        events = {found[1] for text in sources for found in call.findall(text)}
+        formats = {"logfmt", "systemd", "terminal", "json"}
+        listed = first_cells(section("operating.md", "The log"))
+        self.assertCountEqual(set(listed) - formats, events)
+        self.assertEqual(len(listed), len(set(listed)), "each has one row")
+
+
+class Figures(harness.ClusterTest):
+    def test_are_those_of_status(self):
+        for node in self.cluster(3):
+            status, told = node.status(), figures(node)
+            self.assertEqual(told["is_goose"], status["mode"] == "goose")
+            self.assertEqual(told["has_goose"], 1)
+            self.assertEqual(told["build_info{version=%s}" % status["version"]], 1)
+            for name, key in (("term", "term"), ("token", "token"), ("voters", "voters"),
+                              ("voters_connected", "voters_connected"), ("observers", "observers"),
+                              ("failures_tolerated", "tolerates"), ("guarded", "guarded")):
+                self.assertEqual(told[name], status[key], name)
+            self.assertEqual(told["promise_seconds"] * 1000, status["promise_ms"])
+            self.assertEqual(told["lease_remaining_seconds"] > 0, status["mode"] == "goose")
+            self.assertGreater(told["process_resident_memory_bytes"], 1e6)
+
+    def test_name_voters_and_no_observers(self):
+        goose, *ducks = self.cluster(4)
+        harness.until("the goose knows the observer", lambda: goose.status()["observers"] == 1)
+        voters = {it["id"] for it in goose.status()["members"] if it["voter"]}
+        others = voters - {goose.status()["id"]}
+        for name in "link_up", "heartbeat_round_trip_seconds":
+            def peers(of=name):
+                return set(re.findall(of + "{peer=(.*?)}", "\n".join(figures(goose))))
+            harness.until(f"{name} of {others}", lambda look=peers: look() == others)
+        observer = next(it for it in ducks if it.status()["id"] not in voters)
+        self.assertEqual(figures(observer)["is_goose"], 0)
+
+    def test_count_the_death_of_a_goose(self):
+        goose, *ducks = self.cluster(3)
+        before = [figures(duck) for duck in ducks]
+        os.kill(goose.pid(), signal.SIGKILL)
+        for duck, old in zip(ducks, before):
+            self.assertEqual(old["keeper_releases_total"], 0)
+            self.assertEqual(old["goose_changes_total{cause=proof_of_death}"], 0)
+            harness.until("its keeper was heard",
+                          lambda it=duck: figures(it)["keeper_releases_total"])
+            harness.until("another goose came",
+                          lambda it=duck: figures(it)["goose_changes_total{cause=proof_of_death}"])
+            told = figures(duck)
+            self.assertEqual(told["goose_gap_seconds_count"], old["goose_gap_seconds_count"] + 1)
+            self.assertGreater(told["record_write_seconds_count"],
+                               old["record_write_seconds_count"])
+
+    def test_count_a_lost_lease(self):
+        goose, *ducks = self.cluster(3, DUCK_PROMISE="1s")
+        harness.until("it has renewed its lease", lambda: goose.status().get("lease_slack_ms"))
+        self.assertRegex(goose.command("status")[1], "lease .* \\(.* at worst\\)")
+        for duck in ducks:
+            duck.kill()
+        harness.until("it has lost its lease",
+                      lambda: figures(goose)["tenure_end_total{cause=lost_majority}"] == 1)
+        told = figures(goose)
+        self.assertEqual((told["is_goose"], told["has_goose"]), (0, 0))
+        self.assertNotIn("token", told)
+        self.assertEqual(goose.status()["lease_slack_ms"], 0)
+        harness.until("the time without a goose is counted", lambda: figures(goose)[
+               "no_goose_seconds_total"] > told["no_goose_seconds_total"])
+
+
+class Command(RunTest):
+    def test_is_counted_when_it_starts_and_ends(self):
+        node = self.run_one(cmd=self.script("echo start >>$BOOK; [ $(wc -l <$BOOK) -gt 1 ] && "
+                                            "exec sleep 1000; exit 3"))
+        harness.until("it runs again", lambda: len(self.lines()) == 2)
+        harness.until("both are counted", lambda: figures(node)["command_starts_total"] == 2)
+        self.assertEqual(figures(node)["command_exits_total{how=failure}"], 1)
+        self.assertEqual(figures(node)["command_exits_total{how=success}"], 0)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,67 @@
+"""--on-change with real processes: each node reports a new goose, and no failover waits for that.
+"""
+
+import os
+import signal
+
+from tests.support import harness
+from tests.support.processes import alive
+from tests.support.run_fixture import RunTest
+
+
+class OnChange(RunTest):
+    TELL = 'echo "$DUCK_ID $DUCK_GOOSE $DUCK_TOKEN" >>$BOOK'
+
+    def until_told(self, nodes, goose):
+        """Waits until the hook of each node has reported the present goose."""
+        token = goose.status()["token"]
+        lines = [f"{node.status()['id']} {goose.address} {token}" for node in nodes]
+        harness.until("all have told", lambda: set(lines) <= set(self.lines()))
+
+    def test_runs_once_on_each_node_for_each_goose(self):
+        nodes = self.cluster(3, DUCK_ON_CHANGE=self.hook(self.TELL))
+        old = self.until_one_goose(nodes)
+        self.until_told(nodes, old)
+        duck = next(node for node in nodes if node is not old)
+        harness.until("it is written", (duck.data / "history").exists)
+        duck.signal(signal.SIGTERM)
+        self.assertEqual(duck.wait(), 0)
+        duck.start(DUCK_ON_CHANGE=self.hook(self.TELL))
+        self.until_voters(nodes, 3)
+        self.assertEqual(old.command("handover")[0], 0)
+        self.until_told(nodes, self.until_one_goose(nodes))
+        self.assertEqual(len(self.lines()), 6, "a restart is no change")
+
+    def test_runs_when_there_is_no_goose_for_long(self):
+        nodes = self.cluster(3, DUCK_PROMISE="1s", DUCK_ON_CHANGE=self.hook(self.TELL))
+        goose = self.until_one_goose(nodes)
+        id = goose.status()["id"]
+        for node in nodes:
+            if node is not goose:
+                node.kill()
+        self.until_line(f"{id}  ")
+
+    def test_that_hangs_delays_no_failover_and_ends_with_its_node(self):
+        hook = self.hook("trap '' TERM; setsid sleep 1000 & echo \"hook $!\" >>$BOOK; wait")
+        nodes = self.cluster_of_three("--on-change", hook, DUCK_PROMISE=harness.LONG)
+        first, *rest = nodes
+        self.started()
+        harness.until("it hangs everywhere",
+                      lambda: sum(line.startswith("hook ") for line in self.lines()) >= 3)
+        hanging = [int(line.split()[1]) for line in self.lines() if line.startswith("hook ")]
+        os.kill(first.pid(), signal.SIGKILL)
+        self.until_one_goose(rest)
+        for node in rest:
+            node.signal(signal.SIGTERM)
+        for node in nodes:
+            node.wait()
+        harness.until("the hooks are dead", lambda: not any(alive(pid) for pid in hanging))
+
+    def test_that_fails_is_in_the_log(self):
+        node = self.first(DUCK_ON_CHANGE="exit 3")
+        harness.until("it says so",
+                      lambda: "the on-change hook failed: exit code 3" in node.words())
+
+
+if __name__ == "__main__":
+    harness.main()

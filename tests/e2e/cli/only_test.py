@@ -1,0 +1,294 @@
+"""`duckduckgoose only` with real processes: for crontabs."""
+
+import os
+import pathlib
+import signal
+import subprocess
+import time
+import unittest
+
+from tests.support import fake_node, harness, processes
+from tests.support.run_fixture import BookTest
+
+
+class OnlyTest(BookTest):
+    def only(self, node, *words, cmd):
+        return harness.call("only", "--node", node.address, *words, "--", *cmd)
+
+    def begin(self, node, cmd, *options):
+        """Starts `only` in the background, and waits until its command has written `start PID` to
+        the book.
+        """
+        process = subprocess.Popen([harness.PROGRAM, "only", "--node", node.address, *options, "--",
+                                    *cmd],
+                                   env=harness.environment(), stdin=subprocess.DEVNULL,
+                                   stderr=subprocess.PIPE, text=True)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        harness.until("it runs", lambda: "start" in self.book.read_text())
+        return process, int(self.book.read_text().split()[1])
+
+
+class Only(OnlyTest):
+    def test_does_nothing_on_a_duck(self):
+        nodes = self.cluster(3)
+        duck = next(node for node in nodes if not node.is_goose())
+        cmd = self.script("echo ran >>$BOOK")
+        self.assertEqual(self.only(duck, cmd=cmd), (0, "", ""))
+        self.assertEqual(self.only(duck, "-E", "75", cmd=cmd), (75, "", ""))
+        self.assertEqual(self.only(duck, "--exit-code", "1", cmd=cmd), (1, "", ""))
+        self.assertEqual(self.book.read_text(), "")
+
+    def test_says_on_the_last_goose_that_perhaps_no_machine_ran_the_command(self):
+        """Cron starts it everywhere at the same time. The next goose may have been a duck then."""
+        nodes = self.cluster(3)
+        cmd = self.script("echo ran >>$BOOK")
+
+        def warned():
+            last = self.until_one_goose(nodes)
+            code, _, err = last.command("handover")
+            if code != 0:
+                return None
+            answer = self.only(last, "-E", "3", cmd=cmd)
+            return answer if err == "" and answer[2] else None
+        code, out, err = harness.until("it is asked within a second", warned)
+        self.assertEqual((code, out), (3, ""))
+        self.assertRegex(err, r"was the goose until \d+ ms ago.* on no machine\n$")
+        self.assertEqual(self.book.read_text(), "")
+
+    def test_exits_with_75_if_no_goose_is_known(self):
+        first, *rest = self.cluster(3)
+        for node in rest:
+            node.kill()
+        harness.until("it knows no goose", lambda: not first.status()["goose"])
+        cmd = self.script("echo ran >>$BOOK")
+        self.assert_refused(self.only(first, cmd=cmd), harness.TRY_AGAIN, "no goose", first.address)
+        self.assert_refused(self.only(first, "-E", "3", cmd=cmd), harness.TRY_AGAIN, "no goose")
+        self.assertEqual(self.book.read_text(), "")
+
+    def test_exits_with_75_if_the_goose_is_lost(self):
+        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
+        goose = self.goose_of(nodes)
+        duck = next(node for node in nodes if node is not goose)
+        lost = goose.status()["id"]
+        goose.kill()
+        harness.until("the link is gone", lambda: not any(
+               it["connected"] for it in duck.status()["members"] if it["id"] == lost))
+        self.assertTrue(duck.status()["goose"])
+        cmd = self.script("echo ran >>$BOOK")
+        self.assert_refused(self.only(duck, cmd=cmd), harness.TRY_AGAIN, "no contact")
+        self.assertEqual(self.book.read_text(), "")
+
+    def test_succeeds_if_the_command_ended_in_time_while_the_node_hung(self):
+        goose = self.first(DUCK_PROMISE="10s")
+        process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; sleep 0.5"))
+        for stopped in goose.process.pid, goose.pid():
+            os.kill(stopped, signal.SIGSTOP)
+        self.assertEqual(process.wait(harness.LIMIT), 0)
+
+    def test_keeps_its_hold_while_the_promise_becomes_shorter(self):
+        goose = self.first()
+        process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; sleep 3"))
+        code, _, err = goose.command("set", "promise", "500ms")
+        self.assertEqual(code, 0, err)
+        self.assertEqual(process.wait(harness.LIMIT), 0)
+
+    def test_runs_on_the_goose(self):
+        goose = self.first()
+        status = goose.status()
+        code, out, err = self.only(goose, cmd=["sh", "-c",
+                                               'cat; echo "$DUCK_TOKEN [$0] [$1]"; exit 5',
+                                               "[a]", ""])
+        self.assertEqual((code, out, err), (5, f"{status['token']} [[a]] []\n", ""))
+        self.assertEqual(self.only(goose, cmd=["sh", "-c", "kill -9 $$"])[0], 137)
+        self.assertEqual(self.only(goose, cmd=["true"]), (0, "", ""))
+
+    def test_passes_its_standard_input_on(self):
+        done = subprocess.run([harness.PROGRAM, "only", "--node", self.first().address, "--",
+                               "cat"],
+                              env=harness.environment(), input="a dump", capture_output=True,
+                              text=True, check=False)
+        self.assertEqual((done.returncode, done.stdout), (0, "a dump"), done.stderr)
+
+    def test_refuses_a_command_that_cannot_run(self):
+        goose = self.first()
+        self.assert_refused(self.only(goose, cmd=["no-such-program"]), 127, "no-such-program")
+        self.assert_refused(self.only(goose, cmd=["/tmp"]), 126, "/tmp", "directory")
+        self.assert_refused(self.only(goose, "-E", "256", cmd=["true"]), harness.USAGE, "256",
+                            "255")
+        self.assert_refused(harness.call("only"), harness.USAGE, "only -- CMD")
+        goose.kill()
+        self.assert_refused(self.only(goose, cmd=["true"]), harness.NOBODY, goose.address)
+
+    def test_leaves_no_daemon_behind(self):
+        goose = self.first()
+        code, _, err = self.only(goose, cmd=self.script(
+            "setsid sh -c 'sleep 1000 & echo $! >'$BOOK"))
+        self.assertFalse(processes.exists(int(self.book.read_text())))
+        self.assertEqual(code, 0)
+        self.assertIn("sh has left processes in the background, which were killed", err)
+        self.assertEqual(self.only(goose, cmd=self.script("true | true & wait")), (0, "", ""))
+
+    def test_refuses_a_goose_that_names_no_promise(self):
+        status = fake_node.STATUS | {"mode": "goose", "token": 1001, "held_for_ms": 1000,
+                                     "goose": {"id": fake_node.STATUS["id"]}}
+        status.pop("promise_ms", None)
+        node = fake_node.start(self, lambda *_: status)
+        self.assert_refused(self.only(node, cmd=["true"]), harness.PROTOCOL, "promise_ms")
+
+    def test_passes_sigterm_on(self):
+        goose = self.first()
+        process, _ = self.begin(goose, self.script(
+            "trap 'exit 9' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
+        process.terminate()
+        self.assertEqual(process.wait(harness.LIMIT), 9)
+
+    def test_lets_the_programs_of_a_shell_finish(self):
+        worker = ('trap "sleep 0.1; echo finished >>$BOOK; exit" TERM; echo start $$ >>$BOOK; '
+                  "while :; do sleep 0.02; done")
+        process, _ = self.begin(self.first(), self.script(
+            f"export BOOK; sh -c '{worker}'; echo never >>$BOOK"))
+        process.send_signal(signal.SIGTERM)
+        process.wait()
+        self.assertEqual(self.book.read_text().splitlines()[1:], ["finished"])
+
+    def test_exits_with_the_signal_if_the_command_ignores_it(self):
+        goose = self.first()
+        for number in signal.SIGTERM, signal.SIGINT:
+            process, command = self.begin(goose, self.script(
+                "trap '' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
+            process.send_signal(number)
+            self.assertEqual(process.wait(harness.LIMIT), 128 + number)
+            self.assertFalse(processes.exists(command))
+            words = process.stderr.read()
+            self.assertIn(f"signal {int(number)}", words)
+            self.assertNotIn("could not be kept", words)
+            self.book.write_text("")
+
+    def test_exits_with_75_on_a_goose_that_hands_over(self):
+        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
+        goose = self.goose_of(nodes)
+        self.assertGreater(self.ask(goose, "/status?hold=50000")["held_for_ms"], 40000)
+        with subprocess.Popen([harness.PROGRAM, "handover", "--node", goose.address],
+                              env=harness.environment(), stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as handover:
+            harness.until("it gives no hold",
+                          lambda: not self.ask(goose, "/status?hold=9")["held_for_ms"])
+            self.assertTrue(goose.is_goose())
+            cmd = self.script("echo ran >>$BOOK")
+            self.assert_refused(self.only(goose, cmd=cmd), harness.TRY_AGAIN, "gave no hold")
+            handover.kill()
+        self.assertEqual(self.book.read_text(), "")
+
+    def test_renews_its_hold_beyond_one_lease(self):
+        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        goose = self.goose_of(nodes)
+        began = time.monotonic()
+        self.assertEqual(self.only(goose, cmd=["sleep", "5"])[0], 0)
+        self.assertGreaterEqual(time.monotonic() - began, 5)
+
+    def test_delays_a_handover(self):
+        nodes = self.cluster(3)
+        goose = self.goose_of(nodes)
+        process, _ = self.begin(goose, self.script(
+            "echo start $$ >>$BOOK; while [ ! -e $BOOK.end ]; do sleep 0.02; done; exit 6"))
+        with subprocess.Popen([harness.PROGRAM, "handover", "--node", goose.address],
+                              env=harness.environment(), stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as handover:
+            time.sleep(0.5)  # for something that must not happen
+            self.assertTrue(goose.is_goose())
+            pathlib.Path(f"{self.book}.end").touch()
+            self.assertEqual(process.wait(harness.LIMIT), 6)
+            handover.wait(harness.LIMIT)
+        harness.until("another one is the goose", lambda: not goose.is_goose())
+
+    def test_ends_its_command_before_another_node_is_the_goose(self):
+        nodes = self.cluster(3)
+        goose = self.goose_of(nodes)
+        process, command = self.begin(goose, self.script(
+            "trap '' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
+        os.kill(goose.pid(), signal.SIGKILL)
+        self.until_one_goose([node for node in nodes if node is not goose])
+        self.assertFalse(processes.exists(command))
+        self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
+        self.assertIn("could not be kept", process.stderr.read())
+
+    def test_cannot_be_stopped_by_the_terminal(self):
+        """If Ctrl-Z stopped `only`, its command would go on without a hold."""
+        goose = self.first()
+        process, _ = self.begin(goose, self.script(
+            "echo start $$ >>$BOOK; while [ ! -e $BOOK.end ]; do sleep 0.02; done"))
+        process.send_signal(signal.SIGTSTP)
+        pathlib.Path(f"{self.book}.end").touch()
+        self.assertEqual(process.wait(harness.LIMIT), 0)
+
+    def test_that_is_killed_takes_all_processes_with_it(self):
+        goose = self.first()
+        for options in [(), ("--contain", "sweep")]:
+            process, daemon = self.begin(goose, self.script(
+                "setsid sh -c 'echo start $$ >>$0; while :; do sleep 0.02; done' $BOOK & wait"),
+                *options)
+            process.kill()
+            harness.until("the daemon is dead", lambda pid=daemon: not processes.exists(pid))
+            self.book.write_text("")
+
+    @unittest.skipIf(os.geteuid(), "only root can run a job as another user")
+    def test_that_is_killed_takes_a_job_of_another_user_with_it(self):
+        """When a process changes its user, the kernel forgets that it should die with its parent.
+        """
+        process, job = self.begin(self.first(), self.script(
+            'exec 3>>$BOOK; exec setpriv --reuid=65534 --clear-groups sh -c "'
+            'echo start \\$\\$ >&3; while :; do sleep 0.02; done"'))
+        process.kill()
+        harness.until("the job is dead", lambda: not processes.exists(job))
+
+    def test_that_is_stopped_loses_its_command_before_the_hold_is_over(self):
+        first, *rest = self.cluster(3)
+        process, command = self.begin(first, self.script(
+            "trap '' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
+        process.send_signal(signal.SIGSTOP)
+        harness.until("it hands over", lambda: first.command("handover")[0] == 0)
+        self.until_one_goose(rest)
+        self.assertFalse(processes.exists(command))
+        process.send_signal(signal.SIGCONT)
+        self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
+        self.assertIn("could not be kept", process.stderr.read())
+
+
+class Hold(OnlyTest):
+    """Each answer has a hold of 1.9 s. The command writes down until when it lives."""
+
+    def end_after(self, held):
+        """Runs `only` until the hold is lost, and returns when the command was alive last."""
+        asked = []
+
+        status = fake_node.STATUS | {"mode": "goose", "token": 1001, "promise_ms": 2000,
+                                     "goose": {"id": fake_node.STATUS["id"]}}
+
+        def answer(_, path, __):
+            if path != "/hold":
+                return status
+            asked.append(time.time())
+            return status | {"held_for_ms": 1900} | held(len(asked))
+        node = fake_node.start(self, answer)
+        process, _ = self.begin(node, self.script(
+            "echo start $$ >>$BOOK; for i in $(seq 60); do date +%s.%N >>$BOOK; sleep 0.05; done"))
+        self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
+        self.assertIn("could not be kept", process.stderr.read())
+        return asked, float(self.book.read_text().split()[-1])
+
+    def test_counts_from_the_question(self):
+        def held(number):
+            if number == 2:
+                time.sleep(0.9)
+            return {"held_for_ms": 1900 if number < 3 else 0}
+        asked, last = self.end_after(held)
+        self.assertLess(last, asked[1] + 1.9)
+
+    def test_is_lost_with_the_turn_of_the_machine_although_that_gets_the_next_one(self):
+        asked, last = self.end_after(lambda number: {"token": 1001 if number < 2 else 1002})
+        self.assertLess(last, asked[0] + 1.9)
+
+
+if __name__ == "__main__":
+    harness.main()

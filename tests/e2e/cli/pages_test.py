@@ -1,0 +1,25 @@
+"""Pages in a browser on the machine of a node. Pages of other sites may read, and do nothing else.
+"""
+
+from tests.support import harness
+
+
+class Pages(harness.ClusterTest):
+    def test_of_another_site_change_nothing_and_get_no_hold(self):
+        goose = self.first()
+        json = {"Content_Type": "application/json", "Origin": "http://elsewhere.example"}
+        for headers in {"Sec_Fetch_Site": "cross-site"}, {"Origin": "http://elsewhere.example"}:
+            self.assertEqual(harness.code_of(goose, "GET", "/status", **headers), 200)
+            for target in "/status?hold=400", "/status?confirm=quorum", "/joincluster/h:1":
+                self.assertEqual(harness.code_of(goose, "GET", target, **headers), 403, target)
+        for target in "/hold", "/death", "/handover", "/leave":
+            self.assertEqual(harness.code_of(goose, "POST", target, "{}", **json), 403, target)
+
+    def test_whose_name_was_rebound_to_this_machine_read_nothing(self):
+        goose = self.first()
+        for target in "/status", "/status?hold=400":
+            self.assertEqual(harness.code_of(goose, "GET", target, Host="elsewhere.example"), 421)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,91 @@
+"""The commands that ask the store of `run --elector`: `status`, `handover` and `try-elector`."""
+
+import pathlib
+
+from tests.support import harness
+from tests.support.run_fixture import RunTest
+from tests.support.runner_fixture import Runner
+
+# A record in a file. While $STORE.away is there, the store does not answer.
+SCRIPT = """#!/bin/sh
+[ ! -e "$STORE.away" ] || exit 1
+case $1 in
+read) cat "$STORE" 2>/dev/null || : ;;
+swap)
+  exec 9>"$STORE.lock"
+  flock 9
+  [ "$(cat "$STORE" 2>/dev/null)" = "$2" ] || exit 0
+  echo "$3" >"$STORE.new"
+  mv "$STORE.new" "$STORE" ;;
+watch)
+  while :; do
+    now=$(cat "$STORE" 2>/dev/null)
+    [ "$now" = "$last" ] || echo changed
+    last=$now
+    sleep 0.05
+  done ;;
+esac
+"""
+
+
+class RecordCommandsTest(RunTest):
+    def setUp(self):
+        super().setUp()
+        self.store = pathlib.Path(self.folder, "record")
+        self.file = self.write(SCRIPT)
+
+    def write(self, text):
+        file = pathlib.Path(self.folder, "store.sh")
+        file.write_text(text)
+        file.chmod(0o755)
+        return f"script:{file}"
+
+    def run_one(self):
+        runner = Runner(self.folder, harness.free_port())  # the port only names its files
+        self.nodes.append(runner)
+        return runner.start_as([harness.PROGRAM, "run", "--elector", self.file, "--name", "mail",
+                                "--lease", "5s", "--", *self.stays()],
+                               STORE=self.store, DUCK_DATA=runner.data)
+
+    def check(self, code, sentence, *words):
+        done = harness.call(*words, env=harness.environment(STORE=self.store))
+        self.assertEqual(done[0], code, done)
+        self.assertIn(sentence, done[1] + done[2])
+
+    def test_says_where_a_name_is_and_moves_it(self):
+        def check(code, sentence, command, *words):
+            self.check(code, sentence, command, "--elector", self.file, "--name", "mail", *words)
+        check(harness.TRY_AGAIN, "has no record of mail", "status")
+        self.store.write_text("holder=,token=7,wait_ms=0,nonce=1,why=was-stopped,from=b.1\n")
+        check(1, "mail is on no machine", "handover")
+        self.run_one()
+        self.started()
+        check(0, ", because b was stopped", "status")
+        check(0, "", "status", "--quiet")
+        check(1, "b does not wait for it", "handover", "b")
+        second = self.run_one()
+        harness.until("it waits", lambda: "waits for mail, which is on" in second.words())
+        check(0, "mail is on", "handover")
+        self.started(2)
+        check(0, "handed over", "status")
+        check(harness.USAGE, "--all is about nodes", "status", "--all")
+        pathlib.Path(f"{self.store}.away").touch()
+        check(harness.NOBODY, "does not answer", "status")
+
+    def test_tries_a_script(self):
+        compare = SCRIPT.partition("  flock 9\n")[2].partition("\n")[0]
+        for code, sentence, old, new in [
+                (0, "can be used", "", ""),
+                (1, "in one step", f"  flock 9\n{compare}", f"{compare}\n  sleep 0.5"),
+                (1, "only if it is still OLD", "|| exit 0", ""),
+                (1, "the record and nothing else", "read) ", "read) echo connected; "),
+                (1, "does not replace the record", "swap)", "swap) exit 0"),
+                (1, "that it has just written", "swap)", 'swap) [ -z "$2" ] || exit 0')]:
+            with self.subTest(sentence):
+                self.store.unlink(missing_ok=True)
+                self.assertIn(old, SCRIPT)
+                self.check(code, sentence, "try-elector", self.write(SCRIPT.replace(old, new, 1)))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,210 @@
+"""`duckduckgoose recover`: one node goes on alone when the majority of its cluster is lost."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+
+from tests.support import harness
+
+
+class Recover(harness.ClusterTest):
+    def lost(self, before=lambda nodes: None, **variables):
+        """Three stopped nodes. All but the first have lost their disks."""
+        nodes = self.cluster(3, **variables)
+        self.token = self.until_one_goose(nodes).status()["token"]
+        self.cluster_id = nodes[0].status()["cluster_id"]
+        before(nodes)
+        harness.until("the history is written", (nodes[0].data / "history").exists)
+        self.end_all()
+        for node in nodes[1:]:
+            shutil.rmtree(node.data)
+        return nodes
+
+    def recover(self, node, *words, typed=""):
+        return harness.call("recover", "--data", node.data, *words, typed=typed)
+
+    def test_makes_a_cluster_of_one_that_others_join(self):
+        left, *others = self.lost()
+        code, out, err = self.recover(left, typed="default\n")
+        self.assertEqual(code, 0, err)
+        for part in (self.cluster_id, others[0].address, "reset", "Type the cluster's name"):
+            self.assertIn(part, out)
+        left.start()
+        harness.until("it is the goose", left.is_goose)
+        status = left.status()
+        self.assertEqual((status["cause_code"], status["cause"]),
+                         ("recovered", f"the cluster was recovered on {left.address}"))
+        self.assertNotEqual(status["cluster_id"], self.cluster_id)
+        self.assertGreaterEqual(status["token"], self.token + 2**20)
+        tokens = [it["token"] for it in self.ask(left, "/history")["tenures"]]
+        self.assertEqual((tokens[0], self.token in tokens), (status["token"], True))
+        for node in others:
+            node.start(DUCK_JOIN=left.address)
+        self.until_voters([left, *others], 3)
+
+    def test_ends_the_cordon_of_the_node(self):
+        """Only a goose can end a cordon, and a cordoned node is none."""
+        left, *_ = self.lost(before=lambda nodes: harness.call("cordon", nodes[0].address))
+        self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
+        left.start()
+        harness.until("it is the goose", left.is_goose)
+
+    def test_by_root_keeps_the_owner_of_the_record(self):
+        """systemd runs the node as this user, which must be able to read the record."""
+        if os.geteuid() != 0:
+            self.skipTest("needs root")
+        left, *_ = self.lost()
+        os.chown(left.data, 12345, 12345)
+        self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
+        self.assertEqual((left.data / "record").stat().st_uid, 12345)
+
+    def test_works_after_new_nodes_have_joined_the_last_voter(self):
+        """The new nodes have the addresses of the lost voters, so all three answer in one cluster.
+        The new ones leave it ten promises after the recovery.
+        """
+        left, *others = self.lost(DUCK_PROMISE="1s")
+        left.start()
+        for node in others:
+            node.start(DUCK_JOIN=left.address)
+        harness.until("the new ones have joined", lambda: all(
+               (it.status() or {}).get("cluster_id") == self.cluster_id for it in others))
+        self.assertIsNone(left.status()["goose"])
+        harness.until("it names the way out", lambda: (
+               "`duckduckgoose recover`" in left.status()["cause"]))
+        left.kill()
+        code, out, err = self.recover(left, "--confirm", "default")
+        self.assertEqual(code, 0, err)
+        for node in others:
+            self.assertIn(f"{node.address} (is a new node without a vote)", out)
+        left.start()
+        self.until_voters([left, *others], 3)
+
+    def test_asks_the_others_again_after_the_operator_has_typed(self):
+        """They may come back while the question stands, and elect a goose."""
+        first, *others = self.cluster(3)
+        self.until_one_goose([first, *others])
+        self.end_all()
+        ours, theirs = os.openpty()
+        self.addCleanup(os.close, ours)
+        with subprocess.Popen([harness.PROGRAM, "recover", "--data", str(first.data)], stdin=theirs,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              env=harness.environment()) as asked:
+            os.close(theirs)
+            told = b""
+            while b"Type the cluster's name" not in told:
+                told += os.read(asked.stdout.fileno(), 4096) or self.fail(f"it has ended: {told}")
+            for node in others:
+                node.start()
+            self.until_one_goose(others)
+            os.write(ours, b"default\n")
+            err = asked.communicate(timeout=harness.LIMIT)[1]
+        self.assertEqual(asked.returncode, 78, err)
+        self.assertIn(b"is not lost", err)
+
+    def test_of_a_second_voter_is_refused(self):
+        """Otherwise there would be two geese."""
+        first, second, _ = self.cluster(3)
+        self.end_all()
+        self.assertEqual(self.recover(first, "--confirm", "default")[0], 0)
+        first.start()
+        harness.until("it is the goose", first.is_goose)
+        self.assert_refused(self.recover(second, "--confirm", "default"), harness.CONFIGURATION,
+                            f"{first.address} is in another cluster default", "reset")
+
+    def test_takes_the_name_as_an_option(self):
+        left = self.lost()[0]
+        code, _, err = self.recover(left, "--confirm", "default")
+        self.assertEqual(code, 0, err)
+
+    def test_waits_for_the_longest_grant_of_a_name(self):
+        """The last goose may have died just before, and its grants last for up to 10 s."""
+        left = self.lost()[0]
+        began = time.monotonic()
+        code, out, err = self.recover(left, "--confirm", "default")
+        self.assertEqual(code, 0, err)
+        self.assertRegex(out, r"Waits \d+ s\. If the cluster had names")
+        self.assertGreaterEqual(time.monotonic() - began, 10)
+
+    def test_without_the_right_name_changes_nothing(self):
+        left = self.lost()[0]
+        before = (left.data / "record").read_bytes()
+        for words, typed in (((), ""), ((), "yes\n"), (("--confirm", "pond"), "default\n")):
+            with self.subTest(words=words, typed=typed):
+                code, _, err = self.recover(left, *words, typed=typed)
+                self.assertEqual(code, harness.USAGE)
+                self.assertIn("default", err)
+                self.assertEqual((left.data / "record").read_bytes(), before)
+
+    def test_of_a_running_cluster_is_refused(self):
+        nodes = self.cluster(3)
+        stopped = next(node for node in nodes if not node.is_goose())
+        code, _, err = self.recover(stopped, "--confirm", "default")
+        self.assertEqual(code, harness.IN_USE, err)
+        stopped.kill()
+        code, _, err = self.recover(stopped, "--confirm", "default")
+        self.assertEqual(code, harness.CONFIGURATION)
+        self.assertIn("not lost", err)
+        stopped.start()
+        self.until_voters(nodes, 3)
+
+    def test_is_refused_if_enough_voters_answer(self):
+        nodes = self.cluster(3, DUCK_PROMISE="10s")
+        first, second, _ = nodes
+        self.end_all()
+        second.start()
+        harness.until("it answers", second.status)
+        code, _, err = self.recover(first, "--confirm", "default")
+        self.assertEqual(code, harness.CONFIGURATION)
+        self.assertIn("2 of 3 voters are there", err)
+
+    def test_is_refused_if_no_majority_is_lost(self):
+        alone = self.first()
+        alone.kill()
+        code, _, err = self.recover(alone, "--confirm", "default")
+        self.assertEqual(code, harness.CONFIGURATION)
+        self.assertIn("one voter, which is this node", err)
+        nobody = self.node()
+        code, _, err = self.recover(nobody, "--confirm", "default")
+        self.assertEqual(code, harness.CONFIGURATION)
+        self.assertIn("no record", err)
+
+    def test_of_an_observer_is_refused(self):
+        nodes = self.cluster(4)
+        observer = next(it for it in nodes if it.status()["role"] == "observer")
+        self.end_all()
+        self.assert_refused(self.recover(observer, "--confirm", "default"), harness.CONFIGURATION,
+                            "had no vote", "If none is left, reset all nodes")
+
+    def test_of_a_missing_directory_does_not_create_it(self):
+        missing = f"{self.folder}/no/such"
+        for path in (missing, "/proc/no/such"):
+            self.assert_refused(harness.call("recover", "--data", path, "--confirm", "default"),
+                                harness.CONFIGURATION, f"no record in {path}", "--data")
+            self.assertEqual(harness.call("record", "--data", path)[0], 1)
+            self.assertEqual(harness.call("reset", "--data", path)[0], 0)
+        self.assertFalse(pathlib.Path(missing).parent.exists())
+
+    def test_is_noticed_by_old_voters_that_come_back(self):
+        """The other voters were not lost after all. They are a majority of the old cluster, but
+        elect no goose.
+        """
+        left, *others = self.cluster(3)
+        self.end_all()
+        self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
+        left.start()
+        harness.until("it is the goose", left.is_goose)
+        for node in others:
+            node.log.unlink()
+        others[0].start()
+        self.assert_ends(others[0], harness.CONFIGURATION, f"recovered on {left.address}", "reset")
+        for node in others:
+            node.start(DUCK_JOIN=left.address)
+        self.until_voters([left, *others], 3)
+        self.assertTrue(left.is_goose())
+        self.assertEqual([it for it in others if "this node is the goose" in it.words()], [])
+
+
+if __name__ == "__main__":
+    harness.main()

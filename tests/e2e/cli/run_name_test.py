@@ -1,0 +1,97 @@
+"""`duckduckgoose run --name` on three machines, each with a node and a runner: whatever is killed,
+one command lives, and the next one starts when the old one is dead.
+"""
+
+import os
+import signal
+
+from tests.support import harness, processes
+from tests.support.processes import alive, kill
+from tests.support.runner_fixture import RunnersTest
+
+# Notes each process of earlier commands that still lives when this one starts. A zombie has no
+# memory.
+NO_OTHER = """
+    for pid in $(sed -n 's/^start [0-9]* //p; s/^daemon //p' $BOOK); do
+      read -r size _ 2>/dev/null </proc/$pid/statm && [ "$size" != 0 ] &&
+        echo "overlap $pid" >>$BOOK
+    done"""
+
+
+class RunNameTest(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.machines = self.cluster(3, DUCK_PROMISE="2s")
+        self.runners = [self.start_runner(node) for node in self.machines]
+
+    def tearDown(self):
+        super().tearDown()
+        self.assertFalse([line for line in self.lines() if line.startswith("overlap")])
+        self.assertEqual(self.tokens(), sorted(self.tokens()))
+
+    def start_runner(self, node):
+        return self.run_at(node.port, cmd=self.stays(NO_OTHER))
+
+    def tokens(self):
+        return [int(line.split()[1]) for line in self.lines() if line.startswith("start ")]
+
+    def command(self, times):
+        """Waits for this start. Returns the ids of the processes, and the runner that has it."""
+        pids = self.started(times)
+        return pids, next(it for it in self.runners
+                          if it.runs() and pids[0] in processes.children(it.process.pid))
+
+    def replace(self, runner):
+        """Starts a runner at the node of this one, which has ended."""
+        runner.wait()
+        node = next(it for it in self.machines if it.port == runner.port)
+        self.runners[self.runners.index(runner)] = self.start_runner(node)
+
+    def test_command_starts_again_on_its_machine(self):
+        (pid, _), runner = self.command(1)
+        kill(pid)
+        self.assertIs(self.command(2)[1], runner)
+        self.assertEqual(len(set(self.tokens())), 1)
+
+    def test_moves_when_its_runner_dies(self):
+        _, runner = self.command(1)
+        kill(runner.pid())
+        _, second = self.command(2)
+        self.assertIsNot(second, runner)
+        self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
+        self.replace(runner)
+        kill(second.process.pid)  # the keeper
+        left, third = self.command(3)
+        self.assertIsNot(third, second)
+        self.replace(second)
+        third.kill()  # both, so that nobody is there to kill the command
+        self.assertIsNot(self.command(4)[1], third)
+        self.assertFalse(any(map(alive, left)))
+        self.assertEqual(len(set(self.tokens())), 4)
+
+    def test_goes_on_while_its_node_restarts(self):
+        pids, runner = self.command(1)
+        node = next(it for it in self.machines if it.port == runner.port)
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(), 0)
+        node.start(DUCK_PROMISE="2s")
+        self.until_one_goose(self.machines)
+        os.kill(node.pid(), signal.SIGKILL)
+        node.wait()
+        node.start(DUCK_PROMISE="2s")
+        self.until_voters(self.machines, 3)
+        goose = self.goose_of(self.machines)
+        harness.until("all grants of before are over", lambda: goose.status()["since_ms"] > 4500)
+        self.assertTrue(all(map(alive, pids)), runner.words())
+        self.assertEqual(len(self.tokens()), 1)
+
+    def test_moves_when_its_runner_stops(self):
+        pids, runner = self.command(1)
+        runner.signal(signal.SIGTERM)
+        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertFalse(any(map(alive, pids)))
+        self.assertIsNot(self.command(2)[1], runner)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,377 @@
+"""`duckduckgoose run --name`, at a fake node: what the runner says, and when its command runs.
+"""
+
+import os
+import pathlib
+import signal
+import socket
+import time
+import unittest
+from unittest import mock
+
+from tests.support import harness
+from tests.support.fake_socket_node import CLUSTER, FakeSocketNode
+from tests.support.processes import alive, kill
+from tests.support.runner_fixture import Runner, RunnersTest
+
+
+class RunnerTest(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.port = harness.free_port()
+        self.path = pathlib.Path(self.folder, "duckduckgoose", f"{self.port}.sock")
+        self.home = {"XDG_RUNTIME_DIR": self.folder, "HOME": self.folder}
+
+    def fake_node(self, token=None, **hello):
+        node = FakeSocketNode(self.path, token, **hello)
+        self.addCleanup(node.close)
+        return node
+
+    def runner(self, *words, cmd=None, **variables):
+        return self.run_at(self.port, *words, cmd=cmd, **self.home | variables)
+
+    def until_asked(self, node, **keys):
+        """Waits for a question with these keys, and returns it."""
+        return harness.until(f"a question with {keys}", lambda: next(
+            (it for it in node.asks() if keys.items() <= it.items()), None))
+
+    @staticmethod
+    def until_reported(node, trouble):
+        harness.until(f"the node hears {trouble!r}", lambda: any(
+               it["type"] == "report" and trouble in it["trouble"]
+               for line in list(node.lines) for it in list(line.heard)))
+
+
+class Turn(RunnerTest):
+    def test_begins_with_the_answer_and_ends_with_sigterm(self):
+        node = self.fake_node()
+        runner = self.runner("--priority", "7", cmd=self.script(
+            'echo "start $DUCK_TOKEN $DUCK_NAME $DUCK_CLUSTER ${DUCK_TERM-none}" >>$BOOK\n'
+            'exec sleep 1000'))
+        self.until_asked(node, **{"is": "waits"})
+        hello = node.lines[0].heard[0]
+        self.assertEqual((hello["name"], hello["priority"]), (self.name, 7))
+        self.assertEqual(self.lines(), [])
+        node.give(1001)
+        self.assertEqual(self.until_line("start"), f"start 1001 {self.name} default none")
+        self.until_asked(node, **{"is": "runs", "token": 1001})
+        runner.signal(signal.SIGTERM)
+        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertEqual(node.asks()[-1]["is"], "over")
+        self.assertEqual(node.asks()[-1]["token"], 1001)
+
+    def test_ends_for_another_machine_when_all_processes_are_dead(self):
+        node = self.fake_node()
+        self.runner()
+        node.give(1001)
+        command, daemon = self.started()
+        seen = []
+        node.answer_to, answer_to = (
+            lambda ask: (ask["is"] == "waits" and seen.append((alive(command), alive(daemon))),
+                         answer_to(ask))[1], node.answer_to)
+        node.more = {"end": True}
+        self.until_asked(node, **{"is": "waits", "token": 1001})
+        harness.until("the answer", lambda: seen)
+        self.assertEqual(seen[0], (False, False))
+        node.give(1002)
+        self.started(2)
+
+    def test_outlives_a_start_of_the_node(self):
+        node = self.fake_node()
+        self.runner()
+        node.give(1001)
+        pids = self.started()
+        self.until_asked(node, **{"is": "runs"})
+        node.close()
+        node = self.fake_node(token=1001)
+        asked = self.until_asked(node, **{"is": "runs", "token": 1001})
+        self.assertGreater(asked["left_us"], 1_000_000)
+        harness.until("it is prolonged", lambda: len(node.asks()) > 8)
+        self.assertTrue(all(map(alive, pids)))
+
+
+class Death(RunnerTest):
+    def begin(self):
+        node = self.fake_node()
+        runner = self.runner()
+        node.give(1001)
+        pids = self.started()
+        self.until_asked(node, **{"is": "runs"})
+        return node, runner, pids
+
+    def test_of_the_runner_is_told_by_its_keeper(self):
+        node, runner, pids = self.begin()
+        kill(runner.pid())
+        over = self.until_asked(node, **{"is": "over", "token": 1001, "cluster_id": CLUSTER})
+        self.assertFalse(any(map(alive, pids)))
+        self.assertEqual(over["number"], 1)
+        self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
+
+    def test_of_the_keeper_is_told_by_the_runner(self):
+        node, runner, pids = self.begin()
+        child = runner.pid()
+        kill(runner.process.pid)
+        self.until_asked(node, **{"is": "over", "token": 1001})
+        self.assertFalse(any(map(alive, pids)))
+        self.until_dead(child)
+
+    def test_is_assumed_of_a_keeper_that_stands_still(self):
+        """When it goes on, this machine wants the name again."""
+        node, runner, pids = self.begin()
+        runner.signal(signal.SIGSTOP)
+        self.addCleanup(runner.signal, signal.SIGCONT)
+        self.until_asked(node, **{"is": "over", "token": 1001})
+        self.assertFalse(any(map(alive, pids)))
+        runner.signal(signal.SIGCONT)
+        self.until_asked(node, **{"is": "waits", "token": 1001})
+        node.give(1002)
+        self.started(2)
+
+    def test_is_assumed_of_a_keeper_that_stands_still_while_the_runner_waits(self):
+        node = self.fake_node()
+        runner = self.runner()
+        self.until_asked(node, **{"is": "waits"})
+        runner.signal(signal.SIGSTOP)
+        self.addCleanup(runner.signal, signal.SIGCONT)
+        self.until_asked(node, **{"is": "over"})
+        asked = len(node.asks())
+        runner.signal(signal.SIGCONT)
+        harness.until("it wants the name again", lambda: len(node.asks()) > asked)
+        node.give(1001)
+        self.started()
+
+    def test_is_assumed_of_a_keeper_that_stands_still_when_the_name_comes(self):
+        node = self.fake_node()
+        runner = self.runner()
+        self.until_asked(node, **{"is": "waits"})
+        runner.signal(signal.SIGSTOP)
+        self.addCleanup(runner.signal, signal.SIGCONT)
+        node.give(1001)
+        self.until_asked(node, **{"is": "over", "token": 1001})
+        runner.signal(signal.SIGCONT)
+        self.until_asked(node, **{"is": "waits", "token": 1001})
+        node.give(1002)
+        self.started()
+
+    def test_of_both_leaves_the_rest_to_the_next_runner(self):
+        node, runner, pids = self.begin()
+        node.token = None
+        runner.kill()
+        seen = []
+        node.answer_to, answer_to = (
+            lambda ask: (ask["is"] == "waits" and seen.append([*map(alive, pids)]),
+                         answer_to(ask))[1], node.answer_to)
+        self.runner()
+        harness.until("the next runner waits", lambda: seen)
+        self.assertEqual(seen[0], [False, False])
+
+    @unittest.skipIf(os.geteuid(), "only root can start a process that it may not kill then")
+    def test_of_a_command_that_survives_is_awaited_by_all_later_runners(self):
+        """Also if one of them ends before that process does."""
+        node = self.fake_node()
+        first = self.runner("--contain", "sweep", cmd=self.script(
+            'exec 3>>$BOOK; exec setpriv --reuid=65534 --clear-groups sh -c "'
+            'echo start \\$\\$ >&3; exec sleep 1000"'))
+        node.give(1001)
+        command = int(self.until_line("start").split()[1])
+        self.addCleanup(kill, command)
+        first.kill()
+        with mock.patch.object(Runner, "wrapper", ("setpriv", "--bounding-set=-kill")):
+            second = self.runner()
+            self.assert_says(second, "waits until the processes are dead that an earlier run has")
+            second.signal(signal.SIGTERM)
+            second.wait()
+            third = self.runner()
+        self.assert_says(third, "waits until the processes are dead that an earlier run has")
+        self.assertNotIn(f"waits for {self.name}", third.words())
+        kill(command)
+        self.assert_says(third, f"waits for {self.name}")
+
+
+class Node(RunnerTest):
+    def test_that_is_missing_is_named(self):
+        runner = self.runner()
+        self.assert_says(runner, f"duckduckgoose --port {self.port}")
+        self.assertEqual(self.lines(), [])
+        self.fake_node(token=1001)
+        self.started()
+
+    def test_of_another_version_ends_the_runner(self):
+        self.fake_node(protocol=[2, 3], version="9.0")
+        self.assert_ends(self.runner(), harness.PROTOCOL, "9.0")
+
+    def test_that_refuses_is_quoted(self):
+        node = self.fake_node(refused="this node has 256 names already")
+        runner = self.runner()
+        self.assert_says(runner, "this node has 256 names already")
+        self.assertEqual(node.asks(), [])
+
+
+class Service(RunnerTest):
+    def test_is_ready_while_there_is_no_node(self):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.settimeout(harness.LIMIT)
+            manager.bind(str(pathlib.Path(self.folder, "notify")))
+            self.runner(NOTIFY_SOCKET=pathlib.Path(self.folder, "notify"), INVOCATION_ID="1")
+            first = manager.recv(4096).decode()
+            self.assertTrue(first.startswith("READY=1\nSTATUS=waits for the node"), first)
+            self.assertIn("systemctl restart duckduckgoose", first)
+            node = self.fake_node()
+            self.assertIn(f"STATUS=waits for {self.name}", manager.recv(4096).decode())
+            node.give(1001)
+            self.assertIn(f"{self.name} is on this machine", manager.recv(4096).decode())
+
+
+class Hook(RunnerTest):
+    def test_that_fails_at_the_end_is_left_to_the_keeper(self):
+        node = self.fake_node()
+        runner = self.runner("--on-duck", self.as_former_goose("exit 1"))
+        node.give(1001)
+        self.started()
+        child = runner.pid()
+        runner.signal(signal.SIGTERM)
+        over = self.until_asked(node, **{"is": "over", "token": 1001})
+        self.assertEqual(over["number"], 1, "the keeper says it")
+        self.until_dead(child)
+        self.assertEqual(runner.wait(), harness.TRY_AGAIN)
+
+    def test_runs_when_the_machine_wakes_after_its_turn(self):
+        """Then all that would kill the hook in time is late, too."""
+        node = self.fake_node()
+        node.lasts_us = 1_000_000
+        runner = self.runner("--on-duck", self.as_former_goose("sleep 0.3; echo undo >>$BOOK"))
+        node.give(1001)
+        self.started()
+        both = [runner.process.pid, runner.pid()]
+        for pid in both:
+            os.kill(pid, signal.SIGSTOP)
+        over = time.monotonic() + 1.5 * node.lasts_us / 1e6
+        harness.until("the turn is over", lambda: time.monotonic() > over)
+        for pid in both:
+            os.kill(pid, signal.SIGCONT)
+        self.until_line("undo")
+        self.until_asked(node, **{"is": "waits", "token": 1001})
+        node.give(1002)
+        self.started(2)
+
+    def test_that_fails_before_the_first_turn_is_reported(self):
+        node = self.fake_node(token=1001)
+        runner = self.runner("--on-duck", "exit 3", cmd=self.script("echo start >>$BOOK"))
+        self.until_reported(node, "the on-duck hook fails (exit code 3), so this machine does not")
+        self.assert_says(runner, "the on-duck hook fails")
+        self.assertEqual(self.lines(), [])
+
+
+class Command(RunnerTest):
+    def test_once_gives_its_exit_code(self):
+        node = self.fake_node()
+        runner = self.runner("--once", cmd=["sh", "-c", "exit 7"])
+        node.give(1001)
+        self.assertEqual(runner.wait(), 7, runner.words())
+        self.assertEqual(node.asks()[-1]["is"], "over")
+
+
+class Warm(RunnerTest):
+    """A command that runs on all machines, and hears from its hooks when it is its turn."""
+
+    def warm(self, *words, goose="", duck="", cmd=None):
+        return self.runner(
+            "--warm", *words, "--on-goose", self.hook(f"echo goose $DUCK_TOKEN >>$BOOK; {goose}"),
+            "--on-duck", self.hook(f"echo duck >>$BOOK; {duck}"), cmd=cmd)
+
+    def ready(self, *words, **hooks):
+        """A standby whose machine waits for the name, and the processes of its command."""
+        node = self.fake_node()
+        runner = self.warm(*words, **hooks)
+        self.until_asked(node, **{"is": "waits"})
+        return node, runner, self.started()
+
+    def told(self):
+        return [it.split()[0] for it in self.lines() if it.startswith(("duck", "goose"))]
+
+    def test_command_stays_when_the_name_comes_and_goes(self):
+        node, _, pids = self.ready()
+        node.give(1001)
+        self.until_line("goose 1001")
+        self.until_asked(node, **{"is": "runs"})
+        node.give(1001, end=True)
+        self.until_asked(node, **{"is": "waits", "token": 1001})
+        self.assertEqual(self.told(), ["duck", "goose", "duck"])
+        self.assertTrue(all(map(alive, pids)))
+
+    def test_command_that_ends_frees_the_name_at_once(self):
+        node, _, pids = self.ready()
+        node.give(1001)
+        self.until_line("goose 1001")
+        kill(pids[0])
+        self.until_asked(node, **{"is": "over", "token": 1001})
+        self.until_dead(*pids)
+        self.until_asked(node, **{"is": "waits", "token": 1001})
+        self.started(2)
+        self.assertEqual(self.told(), ["duck", "goose", "duck"])
+
+    def test_command_ends_if_its_on_duck_hook_fails(self):
+        node, _, pids = self.ready(duck="[ -z \"$DUCK_TOKEN\" ]")
+        node.give(1001)
+        self.until_line("goose 1001")
+        node.give(1001, end=True)
+        self.until_asked(node, **{"is": "over", "token": 1001})
+        self.assertFalse(any(map(alive, pids)))
+        self.until_asked(node, **{"is": "waits", "token": 1001})
+
+    def test_command_dies_if_its_on_duck_hook_is_late(self):
+        node, _, pids = self.ready("--stop-timeout", "300ms",
+                                   duck="[ -z \"$DUCK_TOKEN\" ] || sleep 99")
+        node.give(1001)
+        self.until_line("goose 1001")
+        node.give(1001, end=True)
+        self.until_asked(node, **{"is": "over", "token": 1001})
+        self.assertFalse(any(map(alive, pids)))
+
+    def test_command_without_hooks_and_library_is_told_what_to_write(self):
+        runner = self.run_at(self.first().port, "--warm", cmd=["sleep", "1000"])
+        self.assert_says(runner, "even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true")
+        self.assertNotIn("on-duck hook", runner.words())
+
+    def test_command_ends_with_its_runner(self):
+        """It gets SIGTERM, and SIGKILL after --stop-timeout."""
+        _, runner, pids = self.ready("--stop-timeout", "300ms",
+                                     cmd=self.stays("trap 'echo term >>$BOOK' TERM"))
+        runner.signal(signal.SIGTERM)
+        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertFalse(any(map(alive, pids)))
+        self.assertIn("term", self.lines())
+
+    def test_command_dies_if_the_runner_or_its_keeper_is_killed(self):
+        for victim in "runner", "keeper":
+            for has_name in False, True:
+                with self.subTest(victim=victim, has_name=has_name):
+                    self.book.write_text("")
+                    node, runner, pids = self.ready()
+                    if has_name:
+                        node.give(1001)
+                        self.until_line("goose 1001")
+                    child = runner.pid()
+                    kill(child if victim == "runner" else runner.process.pid)
+                    self.until_dead(child, *pids)
+                    runner.process.wait()
+                    node.close()
+
+
+class Second(RunnerTest):
+    def test_runner_of_a_machine_waits_for_the_first(self):
+        node = self.fake_node()
+        first = self.runner()
+        node.give(1001)
+        command, _ = self.started()
+        second = self.runner()
+        self.assert_says(second, "another runner")
+        self.assertEqual(len(node.lines), 1)
+        self.assertTrue(alive(command))
+        first.signal(signal.SIGTERM)
+        self.assertEqual(first.wait(), 0)
+        harness.until("the second one asks", lambda: len(node.lines) == 2)
+
+
+if __name__ == "__main__":
+    harness.main()

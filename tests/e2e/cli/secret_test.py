@@ -1,0 +1,243 @@
+"""The secret of a cluster: how it is made and shared, and replaced while the cluster runs."""
+
+import json
+import os
+import pathlib
+import re
+import signal
+import socket
+import ssl
+import subprocess
+import urllib.request
+
+from tests.support import harness
+from tests.support.secret_fixture import UNAUTHORISED, SecretTest, trusting
+
+
+class Command(SecretTest):
+    def test_makes_a_secret_that_only_its_owner_can_read(self):
+        self.assertEqual(self.secret.stat().st_mode & 0o777, 0o600)
+        self.assertRegex(self.secret.read_text(), r"\Aduckduckgoose_[a-z2-7]{56}\n\Z")
+
+    def test_never_overwrites_a_file(self):
+        before = self.secret.read_text()
+        self.assert_refused(harness.call("secret", self.secret), harness.DISK, "is there already")
+        self.assertEqual(self.secret.read_text(), before)
+
+    def test_needs_a_file_or_a_role(self):
+        for words in ((), ("--for", "operator", self.secret), ("--for", "nobody")):
+            self.assert_refused(harness.call("secret", *words), harness.USAGE, "operator")
+
+    def test_prints_a_certificate_its_key_and_the_authority(self):
+        env = harness.environment(CREDENTIALS_DIRECTORY=self.folder)
+        for role in ("node", "operator"):
+            code, out, err = harness.call("secret", "--for", role, env=env)
+            self.assertEqual(code, 0, err)
+            self.assertEqual(re.findall("BEGIN (.*)-----", out),
+                             ["CERTIFICATE", "PRIVATE KEY", "CERTIFICATE"])
+
+    def test_says_if_the_certificate_could_not_be_written(self):
+        with open("/dev/full", "wb") as full:
+            done = subprocess.run(
+                [harness.PROGRAM, "secret", "--for", "operator", "--secret-file", self.secret],
+                stdout=full, stderr=subprocess.PIPE, timeout=harness.LIMIT, check=False)
+        self.assertEqual(done.returncode, harness.DISK)
+        self.assertIn(b"could not be written", done.stderr)
+
+    def test_warns_when_others_can_read_the_key_that_it_prints(self):
+        for umask, warns in ((0o022, True), (0o077, False)):
+            with open(os.open(pathlib.Path(self.folder, f"{umask}.pem"), os.O_WRONLY | os.O_CREAT,
+                              0o666 & ~umask), "wb") as output:
+                done = subprocess.run(
+                    [harness.PROGRAM, "secret", "--for", "operator", "--secret-file", self.secret],
+                    stdout=output, stderr=subprocess.PIPE, timeout=harness.LIMIT, check=True)
+            self.assertEqual(b"chmod go-r" in done.stderr, warns)
+
+
+class Node(SecretTest):
+    def test_does_not_start_with_a_secret_that_cannot_be_used(self):
+        self.secret.chmod(0o622)
+        node = self.node().start(DUCK_SECRET_FILE=self.secret)
+        self.assert_ends(node, harness.CONFIGURATION, f"chmod go-w {self.secret}")
+        self.secret.chmod(0o600)
+        for text, why in (("duckduckgoose_abc\n", "line 1 is cut off"), ("", "has no secret")):
+            self.secret.write_text(text)
+            node.start(DUCK_SECRET_FILE=self.secret)
+            self.assert_ends(node, harness.CONFIGURATION, self.secret, why)
+
+    def test_does_not_show_a_secret_that_stands_in_place_of_its_file(self):
+        secret = self.secret.read_text().strip()
+        for text in (secret, f'"{secret}"', f"{secret}\r", f" {secret} "):
+            with self.subTest(text=text):
+                node = self.node().start(DUCK_SECRET_FILE=text)
+                self.assert_ends(node, harness.CONFIGURATION, "a secret itself", "path")
+                self.assertNotIn(secret[20:], node.words())
+
+    def test_joins_only_with_the_secret(self):
+        first, *_ = nodes = self.cluster(3, DUCK_SECRET_FILE=self.secret)
+        status = self.until_one_goose(nodes).status()
+        self.assertTrue(status["secure"])
+        self.assertEqual([it["key"] for it in status["members"]], ["current"] * 3)
+        stranger = self.joined(first)
+        other = self.joined(first, DUCK_SECRET_FILE=self.new_secret("other"))
+        harness.until("one is refused", lambda: "nodes with its secret" in stranger.words())
+        harness.until("the other refuses", lambda: "another secret" in other.words())
+        self.assertEqual(len(first.status()["members"]), 3)
+
+    def test_is_replaced_at_once_when_it_dies(self):
+        nodes = self.cluster(3, DUCK_SECRET_FILE=self.secret)
+        goose = self.until_one_goose(nodes)
+        os.kill(goose.pid(), signal.SIGKILL)
+        heir = self.until_one_goose([node for node in nodes if node is not goose])
+        self.assertEqual(heir.status()["cause_code"], "proof_of_death")
+
+    def test_speaks_no_older_tls_and_gives_no_ticket(self):
+        """A client without a ticket can send no early data. An attacker could repeat such data."""
+        node = self.first(DUCK_SECRET_FILE=self.secret)
+        certificate = self.certificate("operator")
+        caller = self.caller(node.port, certificate)
+        self.assertEqual(caller.ask("GET", "/ping")[0], 200)
+        self.assertEqual(caller.connection.sock.version(), "TLSv1.3")
+        self.assertFalse(caller.connection.sock.session.has_ticket)
+        older = trusting(certificate)
+        older.maximum_version = ssl.TLSVersion.TLSv1_2
+        with socket.create_connection(("localhost", node.port),
+                                      timeout=harness.LIMIT) as connection, \
+                self.assertRaisesRegex(ssl.SSLError, "PROTOCOL_VERSION"):
+            older.wrap_socket(connection, server_hostname="localhost")
+
+    def test_redirects_a_tls_client_to_the_goose_by_tls(self):
+        first = self.first(DUCK_SECRET_FILE=self.secret)
+        duck = self.joined(first, DUCK_SECRET_FILE=self.secret)
+        self.until_one_goose([first, duck])
+        with urllib.request.urlopen(f"https://{duck.address}/goose?redirect", timeout=harness.LIMIT,
+                                    context=trusting(self.certificate("operator"))) as answer:
+            self.assertEqual(answer.url, f"https://{first.address}/goose")
+
+    def test_is_changed_by_commands_only_with_the_secret(self):
+        first = self.first(DUCK_SECRET_FILE=self.secret)
+        second = self.joined(first, DUCK_SECRET_FILE=self.secret)
+        harness.until("both are there", lambda: len(first.status()["members"]) == 2)
+        self.assert_refused(first.command("set", "promise", "5s"), UNAUTHORISED,
+                            "needs the cluster's secret")
+        for words in (("set", "promise", "5s"), ("remove", second.address)):
+            code, out, err = first.command(*words, "--secret-file", self.secret)
+            self.assertEqual(code, 0, out + err)
+
+    def test_is_changed_by_curl_with_a_certificate_of_an_operator(self):
+        node = self.first(DUCK_SECRET_FILE=self.secret)
+        pem = self.certificate("operator")
+        done = subprocess.run(["curl", "-sS", "--fail-with-body", "--cert", pem, "--cacert", pem,
+                               "--json", '{"promise_ms":5000}',
+                               f"https://localhost:{node.port}/settings"],
+                              text=True, capture_output=True, timeout=harness.LIMIT, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertTrue(json.loads(done.stdout)["in_force"])
+
+
+class Rotation(SecretTest):
+    def until_keys(self, nodes, *expected):
+        harness.until(f"all show {expected}", lambda: all(
+               {it.get("key") for it in node.status()["members"]} == {*expected} for node in nodes))
+
+    def test_replaces_the_secret_while_the_goose_stays(self):
+        nodes = self.cluster(3, DUCK_SECRET_FILE=self.secret)
+        token = self.until_one_goose(nodes).status()["token"]
+        old, new = self.secret.read_text(), self.new_secret("new").read_text()
+        pem = self.certificate("operator")
+        caller = self.caller(nodes[0].port, pem)
+        change = ("POST", "/settings", {"promise_ms": 5000})
+        self.assertEqual(caller.ask(*change)[0], 200)
+
+        self.secret.write_text(old + new)
+        for node in nodes:
+            harness.until("it trusts both", lambda: "and trusts 1 more" in node.words())
+        self.secret.write_text(new + old)
+        harness.until("an old certificate is seen", lambda: any(
+               it["key"] == "old" for node in nodes for it in node.status()["members"]))
+        self.until_keys(nodes, "current")
+        self.assertEqual(caller.ask(*change)[0], 200)
+
+        self.secret.write_text(new)
+        harness.until("a certificate of the old secret is void, on a connection that stands",
+                      lambda: caller.ask(*change)[0] == 403)
+        with self.assertRaises(OSError):
+            self.caller(nodes[0].port, pem).ask(*change)
+        self.until_voters(nodes, 3)
+        self.until_keys(nodes, "current")
+        self.assertEqual(self.until_one_goose(nodes).status()["token"], token)
+
+    def test_ends_the_link_to_a_node_with_a_removed_secret(self):
+        old = self.new_secret("old")
+        self.secret.write_text(old.read_text())
+        first = self.first(DUCK_SECRET_FILE=self.secret)
+        left_behind = self.joined(first, DUCK_SECRET_FILE=old)
+        self.until_one_goose([first, left_behind])
+        self.secret.write_text(self.new_secret("new").read_text())
+        harness.until("it is out", lambda: len(first.status()["members"]) == 1)
+        harness.until("it says why", lambda: "another secret" in left_behind.status()["cause"])
+
+    def test_names_a_secret_that_was_removed_too_early_as_the_cause(self):
+        """Two of three voters forget the old secret while the goose still uses it."""
+        old, new = self.secret.read_text(), self.new_secret("new").read_text()
+        files = [pathlib.Path(self.folder, name) for name in "abc"]
+        for file in files:
+            file.write_text(old + new)
+            file.chmod(0o600)
+        goose = self.first(DUCK_SECRET_FILE=files[0])
+        others = [self.joined(goose, DUCK_SECRET_FILE=file) for file in files[1:]]
+        self.until_voters([goose, *others], 3)
+        for file in files[1:]:
+            file.write_text(new)
+        heir = self.until_one_goose(others)
+        self.assertRegex(heir.status()["cause"], f"no contact with the goose {goose.address} for "
+                                                 f".*: {heir.address} refuses {goose.address} "
+                                                 r"\(its certificate was made from a secret")
+        for node in others:
+            harness.until("it warns", lambda log=node.words: re.search(
+                   f"has lost a line that is still used by .*{goose.address}", log()))
+
+    def test_goes_on_when_the_file_is_half_written_or_gone(self):
+        node = self.first(DUCK_SECRET_FILE=self.secret)
+        text = self.secret.read_text()
+        for broken, why in (("", "has no secret in it"), (text[:40], "is cut off")):
+            self.secret.write_text(broken)
+            harness.until("it says so", lambda: why in node.words())
+            self.assertEqual(node.command("handover")[0], UNAUTHORISED)
+        self.secret.unlink()
+        harness.until("it says so", lambda: "No such file" in node.words())
+        self.assertEqual(node.command("handover")[0], UNAUTHORISED)
+        self.assertTrue(node.status()["secure"])
+
+    def test_gives_an_insecure_cluster_a_secret_node_by_node(self):
+        nodes = self.cluster(3, DUCK_INSECURE="yes")
+        for variables in ({"DUCK_INSECURE": "yes"}, {}):
+            for node in nodes:
+                node.signal(signal.SIGTERM)
+                self.assertEqual(node.wait(), 0)
+                node.start(DUCK_SECRET_FILE=self.secret, **variables)
+                self.until_voters(nodes, 3)
+                if variables and node is nodes[0]:
+                    self.until_keys([node], "current", "none")
+            self.until_keys(nodes, "current")
+        self.assertEqual(nodes[0].command("handover")[0], UNAUTHORISED)
+
+
+class Leak(SecretTest):
+    def test_is_in_no_log_answer_or_command(self):
+        seen = pathlib.Path(self.folder, "seen")
+        look = f"env >{seen}; ls -l /proc/$$/fd >>{seen}; echo END >>{seen}; sleep 60"
+        node = self.node().start("run", "--", "sh", "-c", look, DUCK_SECRET_FILE=self.secret,
+                                 DUCK_LOG_LEVEL="debug")
+        harness.until("it has looked", lambda: seen.exists() and seen.read_text().endswith("END\n"))
+        caller = self.caller(node.port)
+        answers = [caller.ask("GET", path)[1] for path in ("/status", "/members", "/duck")]
+        environment, files = seen.read_text().split("total", 1)
+        self.assertNotIn(str(self.secret), files)
+        secret = self.secret.read_text()[len("duckduckgoose_"):][:20]
+        for text in (environment, node.words(), *answers):
+            self.assertNotIn(secret, text)
+
+
+if __name__ == "__main__":
+    harness.main()

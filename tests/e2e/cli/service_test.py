@@ -1,0 +1,220 @@
+"""Tests packaging/duckduckgoose.service. They start the program as systemd would, to check that the
+unit is right about it.
+"""
+
+import configparser
+import contextlib
+import os
+import pathlib
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+
+from tests.support import harness
+
+UNIT = pathlib.Path(sys.argv.pop(1))
+
+
+class Unit(configparser.ConfigParser):
+    def __init__(self):
+        super().__init__(interpolation=None, delimiters="=", strict=False)
+        self.optionxform = str
+        self.read(UNIT)
+
+    def says(self, key):
+        return self["Service"][key]
+
+    def environment(self):
+        return dict(it.split("=", 1) for it in shlex.split(self.says("Environment")))
+
+
+class Service(harness.ClusterTest):
+    """`started` is the process that systemd would run, in a folder of its own, with a socket to
+    report to. Its arguments are the lines of /etc/default/duckduckgoose, which win over the unit.
+    """
+
+    def setUp(self):
+        super().setUp()
+        self.unit = Unit()
+        path = pathlib.Path(self.folder, "notify")
+        self.manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.addCleanup(self.manager.close)
+        self.manager.bind(str(path))
+        self.manager.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+        self.manager.settimeout(harness.LIMIT)
+        self.state = pathlib.Path(self.folder, "lib", self.unit.says("StateDirectory"))
+        self.state.mkdir(parents=True)
+        self.system = {"NOTIFY_SOCKET": path, "STATE_DIRECTORY": self.state}
+
+    def started(self, **variables):
+        return self.configured(**{"DUCK_ALONE": "yes"} | variables)
+
+    def configured(self, node=None, **variables):
+        program, *words = self.unit.says("ExecStart").split()
+        self.assertEqual(pathlib.Path(program).name, pathlib.Path(harness.PROGRAM).name)
+        node = node or self.node()
+        variables = {"DUCK_PORT": node.port} | self.system | self.unit.environment() | variables
+        variables = {name: value for name, value in variables.items() if value is not None}
+        return node.start_as([harness.PROGRAM, *words], **variables)
+
+    def test_without_its_settings_founds_no_cluster(self):
+        what_to_write = "/etc/default/duckduckgoose", "DUCK_JOIN=a:4001,", "DUCK_ALONE=yes"
+        for lines, why in (({}, "no setting names the cluster"), ({"DUCK_JOIN": ""}, "no setting"),
+                           ({"DUCK_EXPECT": 3}, "no setting names the cluster"),
+                           ({"DUCK_ALONE": ""}, "no setting names the cluster"),
+                           ({"DUCK_ALONE": "yes", "DUCK_JION": "a:4001"}, "remove that line"),
+                           ({"DUCK_JION": "a:4001"}, "did you mean DUCK_JOIN?")):
+            with self.subTest(lines=lines):
+                node = self.configured(**lines)
+                self.assert_ends(node, harness.CONFIGURATION, why, *what_to_write)
+                self.assertFalse((self.state / "record").exists())
+
+    def test_whose_settings_name_only_itself_founds_no_cluster(self):
+        node = self.node()
+        itself = {"DUCK_JOIN": f"127.0.0.1:{node.port}", "DUCK_EXPECT": 1}
+        self.configured(node, **itself)
+        self.assert_ends(node, harness.CONFIGURATION, "--join names only this node",
+                         "/etc/default/duckduckgoose", "DUCK_JOIN=a:4001,", "DUCK_ALONE=yes")
+        self.configured(node, **itself, DUCK_ALONE=None)
+        harness.until("it is the goose", node.is_goose)
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(), 0)
+        self.configured(node, **itself)
+        warning = "alone in its cluster, and --join names no other node"
+        harness.until("it warns", lambda: warning in node.command("status")[1])
+
+    def test_that_founded_alone_before_goes_on_and_warns(self):
+        """Before the unit had DUCK_ALONE=no, a node whose settings were lost founded a cluster."""
+        warning = "this node founded a cluster alone, which no other machine can join"
+        node = self.configured(DUCK_ALONE=None)
+        harness.until("it is the goose", node.is_goose)
+        cluster = node.status()["cluster_id"]
+        for lines, warns in (({}, True), ({}, True), ({"DUCK_ALONE": "yes"}, False)):
+            node.signal(signal.SIGTERM)
+            self.assertEqual(node.wait(), 0)
+            node.log.unlink()
+            self.configured(node, **lines)
+            harness.until("it is the goose again", node.is_goose)
+            self.assertEqual(node.status()["cluster_id"], cluster)
+            self.assertEqual(warning in node.command("status")[1], warns)
+            if warns:
+                self.assert_says(node, f'event=alone msg="{warning}')
+
+    def test_after_init_needs_no_settings(self):
+        node = self.node()
+        words = "init", "--data", self.state, "--advertise", f"127.0.0.1:{node.port}"
+        self.assertEqual(harness.call(*words)[0], 0)
+        self.configured(node)
+        harness.until("it is the goose", node.is_goose)
+
+    def hear(self):
+        """Waits for the next report. Returns its text and the id of its sender."""
+        words, control, _, _ = self.manager.recvmsg(4096, socket.CMSG_SPACE(12))
+        sender = next(data for _, kind, data in control if kind == socket.SCM_CREDENTIALS)
+        return words.decode(), int.from_bytes(sender[:4], sys.byteorder)
+
+    def hear_until(self, part):
+        """All reports up to the first with this part in it."""
+        heard = []
+        while not heard or part not in heard[-1]:
+            words, sender = self.hear()
+            heard.append(words)
+            self.assertEqual(sender, self.main, "NotifyAccess=main")
+        return heard
+
+    def fill(self):
+        """Fills the queue of the socket. Returns the number of messages in it."""
+        count = 0
+        while True:
+            # A new socket for each message, because the kernel limits each sender too.
+            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
+                sender.setblocking(False)
+                before = count
+                with contextlib.suppress(BlockingIOError):
+                    while True:
+                        sender.sendto(b"of somebody else", str(self.system["NOTIFY_SOCKET"]))
+                        count += 1
+                if count == before:
+                    return count
+
+    def drain(self, count):
+        for _ in range(count):
+            self.assertEqual(self.hear(), ("of somebody else", os.getpid()))
+
+    def test_gets_the_status_from_its_main_process(self):
+        self.assertEqual((self.unit.says("Type"), self.unit.says("NotifyAccess")),
+                         ("notify", "main"))
+        node = self.started()
+        self.main = node.process.pid
+        heard = self.hear_until("founded the cluster")
+        self.assertTrue(heard[0].startswith("READY=1\nSTATUS="), heard)
+        node.signal(signal.SIGTERM)
+        heard = self.hear_until("STOPPING=1")
+        self.assertEqual(node.wait(), 0, "Restart=on-failure: not after a stop")
+        self.manager.setblocking(False)
+        with self.assertRaises(BlockingIOError):
+            self.fail(f"{self.hear()[0]} after STOPPING=1")
+
+    def test_gets_the_status_later_if_its_queue_was_full(self):
+        count = self.fill()
+        node = self.started()
+        self.main = node.process.pid
+        harness.until("it is the goose", node.is_goose)
+        self.drain(count)
+        words, _ = self.hear()
+        self.assertTrue(words.startswith("READY=1\nSTATUS="), words)
+        self.assertEqual(words.count("STATUS="), 1, "the latest alone is kept")
+        if "founded the cluster" not in words:
+            self.hear_until("founded the cluster")
+
+    def test_with_a_full_queue_delays_nothing(self):
+        self.fill()
+        node = self.started()
+        harness.until("it is the goose", node.is_goose)
+        self.assertTrue(node.status()["guarded"])
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(), 0)
+
+    def test_keeps_its_data_in_the_state_directory(self):
+        node = self.started()
+        harness.until("it is the goose", node.is_goose)
+        self.assertTrue(any(self.state.iterdir()))
+
+    def test_restarts_only_if_that_can_help(self):
+        self.assertEqual(self.unit.says("Restart"), "on-failure")
+        useless = {int(code) for code in self.unit.says("RestartPreventExitStatus").split()}
+        node = self.started()
+        harness.until("it is the goose", node.is_goose)
+        os.kill(node.pid(), signal.SIGKILL)
+        self.assertNotIn(node.wait(), {0} | useless)
+        self.assertEqual(self.started(DUCK_PROMISE="soon").wait(), harness.USAGE)
+        self.assertEqual(self.started(DUCK_CLUSTER="other").wait(), harness.CONFIGURATION)
+        self.assertEqual(useless, {harness.USAGE, harness.CONFIGURATION})
+        # While the machine boots, its address may still be missing.
+        late = self.started(DUCK_LISTEN="192.0.2.1", DUCK_INSECURE="yes")
+        self.assertNotIn(late.wait(), {0} | useless)
+
+    def assert_fine(self, *words):
+        """systemd-analyze has no complaint about the unit."""
+        if shutil.which("systemd-analyze") is None:
+            self.skipTest("no systemd here")
+        program = self.unit.says("ExecStart").split()[0]
+        copy = pathlib.Path(self.folder, UNIT.name)
+        copy.write_text(UNIT.read_text().replace(program, harness.PROGRAM))
+        done = subprocess.run(["systemd-analyze", *words, copy], text=True, capture_output=True,
+                              timeout=harness.LIMIT, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+
+    def test_is_valid_for_systemd(self):
+        self.assert_fine("verify", "--man=no")
+
+    def test_has_few_rights(self):
+        """The score of a service that may do everything is 100."""
+        self.assert_fine("security", "--no-pager", "--offline=true", "--threshold=15")
+
+
+if __name__ == "__main__":
+    harness.main()

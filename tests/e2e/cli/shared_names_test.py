@@ -1,0 +1,156 @@
+"""The commands for names, with real nodes and runners that speak as docs/protocol.md says."""
+
+import json
+import re
+
+from tests.support import fake_runner, harness
+
+
+class SharedNamesTest(fake_runner.FakeRunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.nodes = self.cluster(3, DUCK_PROMISE="2s")
+        self.goose = self.until_one_goose(self.nodes)
+
+    def wait_for(self, name, *nodes):
+        """Starts a runner for the name on each of these machines. The first one gets the name."""
+        for node in nodes:
+            self.runners.append(fake_runner.FakeRunner(self.book, node, name))
+            harness.until(f"{name} has a machine", lambda: self.book.holder(name))
+        harness.until("the goose knows all", lambda: self.runners_of(name) == len(nodes))
+        return self.book.holder(name).node
+
+    def runners_of(self, name):
+        names = {it["name"]: it for it in self.ask(self.goose, "/names")["names"]}
+        return names.get(name, {"runners": 0})["runners"]
+
+    def machines(self):
+        return [it["goose"]["address"] for it in self.ask(self.goose, "/names")["names"]]
+
+    def test_status_has_a_table_only_if_there_are_names(self):
+        first, second, _ = self.nodes
+        code, before, err = second.command("status")
+        self.assertEqual((code, err), (0, ""))
+        self.assertNotIn("RUNNERS", before)
+        self.assertEqual(self.ask(second, "/names"), {"names": []})
+        self.assert_refused(second.command("status", "--name", "mail"), harness.TRY_AGAIN,
+                            "No machine has mail")
+        self.wait_for("mail", first, second)
+        code, out, err = second.command("status")
+        self.assertEqual((code, err), (0, ""))
+        self.assertEqual(len(out.splitlines()), len(before.splitlines()) + 2)
+        self.assertRegex(out, rf"(?m)^  NAME  ON +TOKEN +FOR +RUNNERS\n  mail  {first.address}  "
+                              r"\d{16}  \d+ m?s +2$")
+        code, out, err = second.command("status", "--name", "mail")
+        self.assertEqual((code, err), (0, ""))
+        self.assertRegex(out, rf"^mail is on {first.address} for \d.*, token \d+\n"
+                              rf"{second.address} waits for it\n$")
+        self.assertEqual(first.command("status", "--name", "mail", "--quiet"), (0, "", ""))
+        self.assertEqual(second.command("status", "--name", "mail", "--quiet"), (1, "", ""))
+        shown = json.loads(first.command("status", "--name", "mail", "--json")[1])
+        self.assertEqual((shown["mode"], shown["name"]), ("goose", "mail"))
+
+    def test_wait_returns_when_a_machine_has_the_name(self):
+        first, second, _ = self.nodes
+        code, _, err = first.command("wait", "--name", "mail", "--timeout", "200ms")
+        self.assertEqual(code, harness.TRY_AGAIN)
+        self.assertIn("No machine has mail or waits for it", err)
+        self.wait_for("mail", first)
+        code, out, err = second.command("wait", "--name", "mail")
+        self.assertEqual((code, err), (0, ""))
+        self.assertRegex(out, rf"^mail is on {first.address}, token \d+\n$")
+        self.assertEqual(first.command("wait", "--goose", "--name", "mail", "--quiet")[0], 0)
+        code, _, err = second.command("wait", "--goose", "--name", "mail", "--timeout", "200ms")
+        self.assertEqual(code, harness.TRY_AGAIN)
+        self.assertIn(f"mail is not on {second.address}", err)
+
+    def test_handover_moves_a_name_and_not_the_goose(self):
+        first, second, third = self.nodes
+        self.wait_for("mail", first, second)
+        self.assert_refused(first.command("handover", "--name", "mail", "--to", third.address), 1,
+                            f"{third.address} does not wait for mail")
+        for words in ("--to", second.address), (first.address,):
+            code, out, err = third.command("handover", "--name", "mail", *words)
+            self.assertEqual((code, out, err), (0, f"mail is on {words[-1]}.\n", ""))
+            self.assertEqual(self.machines(), [words[-1]])
+        self.assertTrue(self.goose.is_goose())
+
+    def test_only_runs_the_command_where_the_name_is(self):
+        first, second, third = self.nodes
+
+        def only(node, *options):
+            return harness.call("only", "--node", node.address, "--name", "report", *options, "--",
+                                "sh", "-c", 'echo "$DUCK_NAME $DUCK_TOKEN ${DUCK_TERM-none}"')
+        self.assert_refused(only(first), harness.TRY_AGAIN, "no machine has report", "not run here")
+        self.wait_for("report", first, second)
+        token = self.book.holder("report").token
+        self.assertEqual(only(first), (0, f"report {token} none\n", ""))
+        self.assertEqual(only(second), (0, "", ""))
+        self.assertEqual(only(third, "-E", "3"), (3, "", ""))
+
+    def test_spread_moves_names_to_the_machines_with_few(self):
+        names = ["a", "b", "c", "d", "e"]
+        for name in names:
+            self.wait_for(name, *self.nodes)
+            if self.machines()[-1] != self.nodes[0].address:
+                self.nodes[1].command("handover", "--name", name, "--to", self.nodes[0].address)
+        self.assertEqual(set(self.machines()), {self.nodes[0].address})
+        code, out, err = self.nodes[2].command("spread")
+        self.assertEqual((code, err), (0, ""))
+        *moves, last = out.splitlines()
+        self.assertEqual(len(moves), 3, out)
+        self.assertRegex(moves[0], rf"^\w moves from {self.nodes[0].address} to ")
+        self.assertEqual(sorted(re.findall(r"has (\d) name", last)), ["1", "2", "2"])
+        self.assertEqual(sorted(self.machines().count(it.address) for it in self.nodes), [1, 2, 2])
+        self.assertEqual(self.nodes[2].command("spread")[1], last + "\n")
+
+    def test_spread_leaves_names_where_an_operator_prefers_them(self):
+        first, second, _ = self.nodes
+        for name in "a", "b":
+            for node, priority in (first, 200), (second, 100):
+                self.runners.append(fake_runner.FakeRunner(self.book, node, name, priority))
+                harness.until(f"{name} has a machine", lambda name=name: self.book.holder(name))
+            harness.until("both wait", lambda name=name: self.runners_of(name) == 2)
+        self.assertEqual(self.machines(), [first.address] * 2)
+        code, out, err = second.command("spread")
+        self.assertEqual((code, err), (0, ""))
+        self.assertCountEqual(out.strip().split(", "), [f"{first.address} has 2 names",
+                                                        f"{second.address} has 0 names"])
+
+    def test_history_says_where_a_name_was_and_why_it_moved(self):
+        first, second, third = self.nodes
+        self.wait_for("mail", first, second)
+        harness.until("it has moved", lambda: first.command(
+               "handover", "--name", "mail", "--because", "a new disk")[0] == 0)
+
+        def rows():
+            code, out, err = third.command("history", "--name", "mail")
+            self.assertEqual((code, err), (0, ""))
+            return out.splitlines()[1:]
+        last, before = harness.until("the goose has seen it", lambda: len(rows()) == 2 and rows())
+        self.assertRegex(last, rf"^{second.address} .* an operator moved it away from "
+                               rf"{first.address}: a new disk$")
+        self.assertRegex(before, rf"^{first.address} .* no machine had it$")
+        self.assertEqual(self.goose.command("handover")[0], 0)
+        harness.until("the next goose knows it", lambda: any(
+               self.ask(it, "/names/mail/history")["tenures"] for it in self.nodes
+               if it is not self.goose))
+        self.assertEqual([it.split()[:4] for it in rows()],
+                         [it.split()[:4] for it in (last, before)])
+
+    def test_cordon_says_which_names_stay(self):
+        first, second, _ = self.nodes
+        self.wait_for("alone", first)
+        self.wait_for("mail", first, second)
+        code, out, err = second.command("cordon", first.address)
+        self.assertEqual((code, err), (0, ""))
+        self.assertIn(f"\nalone stays on {first.address}, because no other machine waits for it\n",
+                      out)
+        self.assertNotIn("mail", out)
+        harness.until("mail has moved", lambda: self.book.holder("mail") and
+                      self.book.holder("mail").node is second)
+        self.assertIs(self.book.holder("alone").node, first)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,96 @@
+"""Slow saves with real processes. A goose whose save ends before its lease stays the goose."""
+
+import pathlib
+import subprocess
+import sys
+
+from tests.support import harness
+from tests.support.processes import alive, kill
+from tests.support.run_fixture import RunTest
+
+PRELOAD = harness.preloading(sys.argv.pop(1))
+
+
+class SlowSave(harness.ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.slowness = pathlib.Path(self.folder, "slowness")
+        self.slowness.write_text("0")
+        slow = PRELOAD | {"SLOW_SAVE": self.slowness}
+        self.goose = self.first(**slow)
+        self.ducks = [self.joined(self.goose) for _ in range(2)]
+        self.until_voters([self.goose, *self.ducks], 3)
+
+    def save(self, milliseconds):
+        """Makes the goose save once, this slowly: an observer is removed for ever."""
+        observer = self.joined(self.goose)
+        harness.until("it has joined", lambda: (observer.status() or {}).get("role") == "observer")
+        id = observer.status()["id"]
+        self.slowness.write_text(str(milliseconds // 2))  # a save syncs a file and a folder
+        code, _, words = self.goose.command("remove", id)
+        self.slowness.write_text("0")
+        observer.kill()
+        return code, words
+
+    def test_that_ends_before_the_lease_has_no_effect(self):
+        before = self.goose.status()
+        for milliseconds in (5, 50, 1200):
+            code, words = self.save(milliseconds)
+            after = self.goose.status()
+            self.assertEqual((code, after["token"], after["starts"], after["mode"]),
+                             (0, before["token"], before["starts"], "goose"),
+                             f"{milliseconds} ms: {words}")
+
+    def test_that_outlives_the_lease_ends_the_tenure_but_not_the_node(self):
+        before = self.goose.status()
+        self.save(7_000)  # longer than the lease, but its keeper does not kill it yet
+        harness.until("a newer goose is known", lambda: (
+               (self.goose.status() or {}).get("token", 0) > before["token"]))
+        self.assertEqual(self.goose.status()["starts"], before["starts"], "it was not killed")
+        self.until_one_goose([self.goose, *self.ducks])
+
+
+class SlowDisk(harness.ClusterTest):
+    def test_is_found_by_the_command_that_asks_all_nodes(self):
+        slowness = pathlib.Path(self.folder, "slowness")
+        slowness.write_text("600")  # twice a save, which is more than a tenth of the promise
+        goose = self.first()
+        slow = self.joined(goose, **PRELOAD, SLOW_SAVE=slowness)
+        self.until_voters([goose, slow, self.joined(goose)], 3)
+        harness.until("it is found", lambda: (
+               f"{slow.address} has a slow disk" in goose.command("status", "--all")[1]))
+
+
+class SlowSaveOfRun(RunTest):
+    def test_with_little_lease_left_starts_no_command(self):
+        """The first save of its tenure takes nearly all of the goose's lease."""
+        slowness = pathlib.Path(self.folder, "slowness")
+        slowness.write_text("2000")
+        node = self.run_one("--once", "--grace", "2s", cmd=["true"], **PRELOAD,
+                            SLOW_SAVE=slowness)
+        self.assertEqual(node.wait(), 0, node.words())
+        self.assert_says(node, "starts after the next renewal")
+
+    def test_does_not_save_the_command_when_the_keeper_dies(self):
+        slowness = pathlib.Path(self.folder, "slowness")
+        slowness.write_text("0")
+        goose = self.run_one(DUCK_PROMISE=harness.LONG, **PRELOAD, SLOW_SAVE=slowness)
+        harness.until("it is the goose", goose.is_goose)
+        self.addCleanup(kill, goose.pid())
+        command, daemon = self.started()
+        observer = self.joined(goose)
+        harness.until("it has joined", lambda: (observer.status() or {}).get("role") == "observer")
+        slowness.write_text("30000")
+        words = [harness.PROGRAM, "remove", observer.status()["id"], "--node", goose.address]
+        with subprocess.Popen(words, env=harness.environment(), stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as remove:
+            harness.until("it saves", lambda: goose.status(0.2) is None)
+            goose.process.kill()
+            harness.until("CMD and its daemon are dead",
+                          lambda: not alive(command) and not alive(daemon))
+            self.assertIsNone(goose.status(0.2), "it still saves")
+            remove.kill()
+
+
+if __name__ == "__main__":
+    harness.main()

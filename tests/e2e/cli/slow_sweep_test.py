@@ -1,0 +1,33 @@
+"""A look at all processes that takes longer than the lease, with real processes. The lease is
+renewed meanwhile.
+"""
+
+import signal
+import sys
+
+from tests.support import harness
+from tests.support.processes import alive
+from tests.support.run_fixture import RunTest
+
+PRELOAD = harness.preloading(sys.argv.pop(1))
+
+
+class SlowSweep(RunTest):
+    def test_has_killed_all_before_another_node_is_the_goose(self):
+        nodes = self.cluster_of_three("--contain", "sweep", DUCK_PROMISE="2s", **PRELOAD,
+                                      SLOW_SWEEP=4000)
+        old = self.goose_of(nodes)
+        command, daemon = self.started()
+        token = old.status()["token"]
+        old.process.send_signal(signal.SIGKILL)
+        rest = [node for node in nodes if node is not old]
+        new = self.goose_of(rest)
+        self.assertFalse(alive(command) or alive(daemon), "they live longer than the tenure")
+        cause = self.until_one_goose(rest).status()
+        self.assertEqual(cause["cause_code"], "unguarded", cause["cause"])
+        self.assertNotIn("lease was not renewed in time", old.words())
+        self.assertGreater(new.status()["token"], token)
+
+
+if __name__ == "__main__":
+    harness.main()

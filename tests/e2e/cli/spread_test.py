@@ -1,0 +1,65 @@
+"""`spread` moves one name after the other, and waits for each: it asks a fake node."""
+
+import itertools
+import threading
+import unittest
+
+from tests.support import fake_node, harness
+
+A, B = ({"id": f"{it:016x}", "address": f"localhost:{it}"} for it in (1, 2))
+
+
+def name(word, machine, *waiting, **more):
+    """One name as GET /names shows it. `machine`: none has it."""
+    has = {"goose": machine, "token": 1, "since_ms": 1} if machine else {}
+    return {"name": word, "runners": 2, "waiting": list(waiting)} | has | more
+
+
+class Spread(unittest.TestCase):
+    def spread(self, *looks, on_move=lambda: {"detail": "done"}, options=()):
+        """Types `spread` at a node that shows these names, one list after the other. The last one
+        stays. Returns the result, and the paths of the node that were asked for.
+        """
+        shown = itertools.chain(looks, itertools.repeat(looks[-1]))
+        places = itertools.chain([(7, 1)] * 4, itertools.repeat((8, 2)))
+
+        def answer(method, path, _):
+            if method == "POST":
+                return on_move()
+            if path == "/names/x/status":
+                return fake_node.status_of("x", *next(places))
+            return {"names": next(shown)} if path == "/names" else fake_node.STATUS
+        node = fake_node.start(self, answer)
+        done = harness.call("spread", "--node", node.address, *options)
+        return done, [path for _, path in node.asked if path.startswith("/names")]
+
+    def test_waits_until_a_name_is_on_the_next_machine(self):
+        before = [name("x", A, B), name("y", A, B), name("z", A, B)]
+        after = [name("x", B, A), *before[1:]]
+        late = 202, {"in_force": False, "detail": "x leaves localhost:1."}
+        (code, out, err), asked = self.spread(before, after, on_move=lambda: late)
+        self.assertEqual((code, err), (0, ""))
+        self.assertEqual(out, "x moves from localhost:1 to localhost:2\n"
+                              "localhost:1 has 2 names, localhost:2 has 1 name\n")
+        self.assertEqual(asked.count("/names/x/handover"), 1)
+        self.assertEqual(asked.count("/names/x/status"), 5, "it looks until the name has moved")
+
+    def test_says_why_a_name_cannot_get_a_machine(self):
+        why = "the goose b:4001 is of an older release"
+        done, asked = self.spread([name("x", A, B), name("y", None, B, cause=why)])
+        self.assertEqual(done, (harness.TRY_AGAIN, "", f"duckduckgoose: {why}\n"))
+        self.assertEqual(asked, ["/names"])
+
+    def test_says_where_a_command_still_stops(self):
+        is_over = threading.Event()
+        self.addCleanup(is_over.set)
+        (code, _, err), _ = self.spread([name("x", A, B), name("y", A, B)],
+                                        on_move=lambda: is_over.wait(harness.LIMIT),
+                                        options=["--timeout", "200ms"])
+        self.assertEqual(code, harness.TRY_AGAIN)
+        self.assertIn("x is still on localhost:1: its command has not ended yet", err)
+        self.assertIn("`duckduckgoose status --name x`", err)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,246 @@
+"""How a node ends, and what a frozen node answers when it wakes."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+
+from tests.support import harness, processes
+
+
+class Stop(harness.ClusterTest):
+    def test_of_the_goose_hands_over_at_once(self):
+        for number in (signal.SIGTERM, signal.SIGINT):
+            with self.subTest(signal=number):
+                nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
+                old = self.until_one_goose(nodes)
+                left = [node for node in nodes if node is not old]
+                old.signal(number)
+                self.assertEqual(old.wait(), 0, old.words())
+                new = self.until_one_goose(left)
+                status = new.status()
+                self.assertEqual(status["cause_code"], "handover")
+                self.assertEqual(status["voters"], 3, "it stays a member")
+                self.end_all()
+
+    def test_of_a_duck_changes_nothing(self):
+        nodes = self.cluster(3)
+        goose = self.until_one_goose(nodes)
+        term = goose.status()["term"]
+        duck = next(node for node in nodes if node is not goose)
+        duck.signal(signal.SIGTERM)
+        self.assertEqual(duck.wait(), 0)
+        duck.start()
+        self.until_voters(nodes, 3)
+        self.assertEqual(self.until_one_goose(nodes).status()["term"], term)
+
+    def test_of_all_nodes_one_after_the_other_leaves_the_cluster_a_goose(self):
+        """After `wait` the restarted voter can vote, so the next one may be stopped."""
+        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        for node in nodes:
+            node.signal(signal.SIGTERM)
+            self.assertEqual(node.wait(), 0)
+            node.start()
+            code, _, err = node.command("wait")
+            self.assertEqual(code, 0, err)
+            self.assertNotEqual(node.status()["role"], "restarting")
+
+    def test_of_a_lone_goose_is_quick(self):
+        node = self.first(DUCK_PROMISE=harness.LONG)
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(), 0)
+        # A single voter that gave no hold waits for no old promise.
+        node.start()
+        harness.until("it is the goose again", node.is_goose)
+
+
+class Hangup(harness.ClusterTest):
+    def in_terminal(self, *wrapper):
+        """A goose with a terminal of its own, and the descriptor that keeps this terminal."""
+        ours, theirs = os.openpty()
+        node = self.node()
+        node.wrapper, node.input = ("setsid", "--ctty", *wrapper), theirs
+        node.start()
+        os.close(theirs)
+        harness.until("it is the goose", node.is_goose)
+        return node, ours
+
+    def test_of_its_terminal_stops_the_node(self):
+        node, terminal = self.in_terminal()
+        os.close(terminal)
+        self.assertEqual(node.wait(), 0, node.words())
+        self.assert_says(node, "this node stops; it stays a member")
+
+    def test_is_ignored_under_nohup(self):
+        node, terminal = self.in_terminal("nohup")
+        node.signal(signal.SIGHUP)
+        os.close(terminal)
+        for _ in range(50):  # With each answer SIGHUP has had more time to stop the node.
+            self.assertFalse(node.status()["draining"])
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(), 0)
+
+    def test_without_a_terminal_changes_nothing(self):
+        """logrotate sends it to the services of all machines in the same minute."""
+        for variables in {"DUCK_ON_CHANGE": "true", "DUCK_ON_GOOSE": "true"}, {"DUCK_NO_KEEPER": 1}:
+            with self.subTest(told=variables):
+                node = self.node()
+                node.wrapper = ("setsid",)
+                node.start(**variables)
+                harness.until("it is the goose", node.is_goose)
+                if "DUCK_ON_GOOSE" in variables:
+                    self.assert_says(node, "the on-goose hook has succeeded")
+                before = node.status()
+                # As `systemctl kill`, which sends it to all processes of the service.
+                everybody = node.process.pid, *processes.children(node.process.pid)
+                self.assertEqual(len(everybody), 1 if "DUCK_NO_KEEPER" in variables else 3)
+                for number in signal.SIGHUP, signal.SIGUSR1:
+                    for pid in everybody:
+                        os.kill(pid, number)
+                    self.assert_says(node, f"{number.name} does nothing to a node")
+                self.assertTrue(node.is_goose())
+                self.assertEqual(node.status()["token"], before["token"])
+                self.assertEqual((node.process.pid, *processes.children(node.process.pid)),
+                                 everybody)
+                node.signal(signal.SIGTERM)
+                self.assertEqual(node.wait(), 0)
+
+    def test_without_a_terminal_does_not_end_a_node_that_starts(self):
+        """The node wants to warn of a setting, and waits because nobody reads its warnings."""
+        node = self.node()
+        warnings = pathlib.Path(self.folder, "warnings")
+        os.mkfifo(warnings)
+        pipe = os.open(warnings, os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, pipe)
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                os.write(pipe, b"." * 4096)
+        node.wrapper = "setsid", "sh", "-c", f'exec "$0" "$@" 2>{warnings}'
+        node.start(DUCK_JION="a:4001")
+        place = pathlib.Path(f"/proc/{node.process.pid}/wchan")
+        harness.until("the node waits", lambda: "pipe_write" in place.read_text())
+        for number in signal.SIGHUP, signal.SIGUSR1:
+            node.signal(number)
+        with contextlib.suppress(BlockingIOError):
+            while os.read(pipe, 4096):
+                pass
+        harness.until("it is the goose", node.is_goose)
+
+
+class LeaveOnStop(harness.ClusterTest):
+    def test_removes_the_node_that_is_stopped_also_the_goose(self):
+        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
+        goose = self.until_one_goose(nodes)
+        token = goose.status()["token"]
+        left = [node for node in nodes if node is not goose]
+        goose.signal(signal.SIGTERM)
+        self.assertEqual(goose.wait(), 0, goose.words())
+        self.assert_says(goose, "has left its cluster")
+        self.until_voters(left, 1)
+        heir = self.until_one_goose(left)
+        self.assertGreater(heir.status()["token"], token)
+        members = self.ask(heir, "/members")["members"]
+        self.assertEqual({it["address"] for it in members}, {it.address for it in left})
+
+    def test_waits_until_a_dead_voter_is_replaced(self):
+        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
+        goose = self.until_one_goose(nodes)
+        for setting, value in (("voters", 3), ("replace-after", "1s")):
+            self.assertEqual(goose.command("set", setting, value)[0], 0)
+        dead, needed = [node for node in nodes if node is not goose]
+        dead.kill()
+        needed.signal(signal.SIGTERM)
+        newcomers = [self.joined(goose), self.joined(goose)]
+        self.assertEqual(needed.wait(), 0, needed.words())
+        self.assert_says(needed, "has left its cluster")
+        self.until_voters([goose, *newcomers], 3)
+
+    def test_is_cancelled_if_the_node_is_needed_after_all(self):
+        """One voter is stopped when another one leaves, and no node knows that yet."""
+        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
+        goose = self.until_one_goose(nodes)
+        still, needed = [node for node in nodes if node is not goose]
+        both = still.pid(), still.process.pid
+        for pid in both:
+            os.kill(pid, signal.SIGSTOP)
+        needed.signal(signal.SIGTERM)
+        self.assertEqual(needed.wait(), 0, needed.words())
+        self.assert_says(needed, "stays a member")
+        needed.start()
+        self.until_one_goose([goose, needed])
+        for pid in both:
+            os.kill(pid, signal.SIGCONT)
+        self.until_voters(nodes, 3)
+
+    def test_of_the_last_node_keeps_the_cluster(self):
+        node = self.first(DUCK_LEAVE_ON_STOP=1)
+        cluster = node.status()["cluster_id"]
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(), 0, node.words())
+        self.assert_says(node, "stays a member")
+        node.start()
+        harness.until("it is the goose again", node.is_goose)
+        self.assertEqual(node.status()["cluster_id"], cluster)
+
+    def test_without_a_majority_gives_up_after_the_time_for_a_change(self):
+        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
+        last = self.until_one_goose(nodes)
+        for node in nodes:
+            if node is not last:
+                node.kill()
+        last.signal(signal.SIGTERM)
+        self.assertEqual(last.wait(), 0, last.words())
+        self.assert_says(last, "stays a member")
+
+
+def ask_ahead(node):
+    """Sends a request and returns the connection. A frozen node answers when it wakes."""
+    connection = socket.create_connection(("127.0.0.1", node.port), timeout=harness.LIMIT)
+    connection.sendall(b"GET /status HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+    return connection
+
+
+def answer_of(connection):
+    received = b""
+    with connection:
+        while more := connection.recv(65536):
+            received += more
+    return received.decode()
+
+
+class Frozen(harness.ClusterTest):
+    # The request came while another node may have been the goose for long.
+    def test_goose_is_a_duck_as_soon_as_it_wakes(self):
+        nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
+        old = self.until_one_goose(nodes)
+        before = old.status()
+        left = [node for node in nodes if node is not old]
+        old.signal(signal.SIGSTOP)
+        asked = [ask_ahead(old) for _ in range(8)]
+        new = self.goose_of(left)
+        self.assertGreater(new.status()["token"], before["token"])
+        old.signal(signal.SIGCONT)
+        for connection in asked:
+            answer = answer_of(connection)
+            self.assertIn('"mode":"duck"', answer)
+        for _ in range(50):
+            self.assertFalse(old.is_goose())
+        self.assertIs(self.until_one_goose(nodes), new)
+
+    def test_duck_does_not_depose_the_goose_when_it_wakes(self):
+        nodes = self.cluster(3, DUCK_NO_KEEPER="yes", DUCK_PROMISE="2s")
+        goose = self.until_one_goose(nodes)
+        term = goose.status()["term"]
+        duck = next(node for node in nodes if node is not goose)
+        duck.signal(signal.SIGSTOP)
+        harness.until("the goose has not heard it for two promises", lambda: any(
+               member["address"] == duck.address and member.get("heard_ms", 0) > 4000
+               for member in goose.status()["members"]))
+        duck.signal(signal.SIGCONT)
+        self.until_voters(nodes, 3)
+        self.assertEqual(self.until_one_goose(nodes).status()["term"], term)
+
+
+if __name__ == "__main__":
+    harness.main()

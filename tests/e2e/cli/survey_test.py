@@ -1,0 +1,265 @@
+"""`duckduckgoose status --all`: what is wrong in a cluster, and what to type."""
+
+import datetime
+import http.server
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import threading
+import time
+
+from tests.support import harness
+from tests.support.secret_fixture import SecretTest
+
+WRONG = 1  # There is a goose, and something is wrong.
+
+
+class SurveyTest(SecretTest):
+    def survey(self, node, *words, **variables):
+        """The exit code, the codes of the findings, and the answer of --json."""
+        words = words or ("--node", node.address)
+        code, out, err = harness.call("status", "--all", "--json", *words,
+                                      env=harness.environment(**variables))
+        self.assertEqual(err, "")
+        self.assertEqual(out.count("\n"), 1)
+        answer = json.loads(out)
+        return code, {it["code"] for it in answer["findings"]}, answer
+
+    def until_found(self, node, *codes):
+        """Waits until exactly these troubles are found. Returns the answer."""
+        def found():
+            code, present, answer = self.survey(node)
+            return answer if (code, present) == (WRONG, set(codes)) else None
+        return harness.until(f"{codes} are found", found)
+
+
+class Survey(SurveyTest):
+    def test_of_a_healthy_cluster_names_the_goose_and_finds_nothing(self):
+        nodes = self.cluster(3)
+        goose = self.until_one_goose(nodes)
+        duck = next(node for node in nodes if node is not goose)
+        harness.until("nothing is wrong", lambda: self.survey(duck)[:2] == (0, set()))
+        code, out, err = duck.command("status", "--all")
+        self.assertEqual((code, err), (0, ""), out)
+        head, verdict, table = out.split("\n\n")
+        self.assertTrue(head.startswith(f"GOOSE  {goose.address}  since 20"), head)
+        self.assertIn("\nbecause ", head)
+        self.assertIn("\n3 of 3 voters, survives 1 failure; named by 3 of 3 nodes\n", head)
+        self.assertIn(" in the last 24 h", head)
+        self.assertEqual(verdict, "nothing is wrong")
+        self.assertEqual(len(table.splitlines()), 4)
+        self.assertLessEqual(max(map(len, out.splitlines())), 80)
+        self.assertEqual(duck.command("status", "--all", "--quiet"), (0, "", ""))
+
+    def test_says_how_to_start_dead_nodes_until_there_is_no_goose(self):
+        nodes = self.cluster(3)
+        goose = self.until_one_goose(nodes)
+        one, two = (node for node in nodes if node is not goose)
+        one.kill()
+        code, out, err = goose.command("status", "--all")
+        self.assertEqual((code, err), (WRONG, ""))
+        self.assertIn(f"\n1. {one.address} refused the connection", out)
+        self.assertIn(f"\n   type: DUCK_PORT={one.port} duckduckgoose\n", out)
+        two.kill()
+        harness.until("there is no goose", lambda: not goose.is_goose())
+        code, out, err = goose.command("status", "--all")
+        self.assertEqual((code, err), (harness.TRY_AGAIN, ""))
+        self.assertTrue(out.startswith("NO GOOSE  since 20"), out)
+        self.assertIn("knows no goose: 2 of 3 voters unreachable", out)
+        goose.kill()
+        code, out, err = goose.command("status", "--all")
+        self.assertEqual((code, err), (harness.NOBODY, ""))
+        self.assertTrue(out.startswith("NO ANSWER"), out)
+
+    def test_finds_the_others_if_the_node_of_this_machine_is_dead(self):
+        nodes = self.cluster(3)
+        nodes[0].kill()
+        goose = self.until_one_goose(nodes[1:])
+        by_join = {"DUCK_JOIN": nodes[1].address, "DUCK_DATA": self.folder + "/none"}
+        for variables in by_join, {"DUCK_DATA": nodes[0].data}:
+            code, found, answer = self.survey(None, "--timeout", "20s", DUCK_PORT=nodes[0].port,
+                                              **variables)
+            self.assertEqual((code, found), (WRONG, {"unreachable"}), variables)
+            self.assertEqual(answer["goose"]["address"], goose.address)
+
+    def test_finds_a_node_that_hangs(self):
+        nodes = self.cluster(3)
+        goose = self.until_one_goose(nodes)
+        duck = next(node for node in nodes if node is not goose)
+        duck.signal(signal.SIGSTOP)  # its keeper would end it
+        os.kill(duck.pid(), signal.SIGSTOP)
+        _, found, answer = self.survey(None, "--node", goose.address, "--timeout", "1s")
+        self.assertIn("unreachable", found)
+        self.assertIn("takes connections, but does not answer", answer["findings"][0]["what"])
+
+    def test_finds_a_node_with_another_secret(self):
+        own = pathlib.Path(self.folder, "third")
+        shutil.copy2(self.secret, own)
+        first = self.first(DUCK_SECRET_FILE=self.secret)
+        second = self.joined(first, DUCK_SECRET_FILE=self.secret)
+        third = self.joined(first, DUCK_SECRET_FILE=own)
+        self.until_voters([first, second, third], 3)
+        third.signal(signal.SIGTERM)
+        third.wait()
+        shutil.copy2(self.new_secret("other"), own)
+        third.start(DUCK_SECRET_FILE=own)
+        answer = self.until_found(first, "other_secret")
+        self.assertEqual(answer["findings"][0]["nodes"], [third.address])
+
+    def test_finds_a_node_with_another_job(self):
+        first = self.first(DUCK_ON_GOOSE="true")
+        same = self.joined(first, DUCK_ON_GOOSE="true")
+        other = self.joined(first, DUCK_ON_GOOSE="true # as before")
+        self.until_voters([first, same, other], 3)
+        answer = self.until_found(first, "other_job")
+        self.assertEqual(answer["findings"][0]["nodes"], [other.address])
+        self.assertIn("--on-goose", answer["findings"][0]["what"])
+
+    def test_finds_a_removed_node_and_one_in_a_cluster_of_its_own(self):
+        nodes = self.cluster(3)
+        goose = self.until_one_goose(nodes)
+        removed = next(node for node in nodes if node is not goose)
+        self.assertEqual(goose.command("remove", removed.address, "--confirm", "default")[0], 0)
+        alone = self.first()
+        join = ",".join(node.address for node in [*nodes, alone])
+        for asked in goose, alone:  # the larger cluster is the right one, whoever is asked
+            code, found, answer = self.survey(None, "--timeout", "20s", DUCK_JOIN=join,
+                                              DUCK_PORT=asked.port)
+            self.assertEqual((code, found), (WRONG, {"not_a_member", "other_cluster"}))
+            self.assertEqual(answer["goose"]["address"], goose.address)
+            self.assertEqual({it["code"]: it["nodes"] for it in answer["findings"]}, {
+                "not_a_member": [removed.address], "other_cluster": [alone.address]})
+
+    def test_finds_that_no_node_can_follow_the_goose(self):
+        nodes = self.cluster(3)
+        goose = self.until_one_goose(nodes)
+        for node in nodes:
+            if node is not goose:
+                self.assertEqual(goose.command("cordon", node.address)[0], 0)
+        self.until_found(goose, "no_successor")
+
+    def test_finds_a_host_with_too_many_votes(self):
+        first = self.first(DUCK_HOST="rack1")
+        self.until_voters([first, self.joined(first, DUCK_HOST="rack1"),
+                           self.joined(first, DUCK_HOST="rack2")], 3)
+        answer = self.until_found(first, "fatal_host")
+        self.assertIn("rack1 has 2 of 3 votes", answer["findings"][0]["what"])
+
+    def test_finds_work_that_nobody_does(self):
+        first = self.first()
+        able = self.joined(first, DUCK_ON_GOOSE="true")
+        self.until_voters([first, able, self.joined(first)], 3)
+        first.command("cordon", able.address)
+        harness.until("it is found", lambda: "work_undone" in self.survey(first)[1])
+
+    def test_finds_a_node_whose_hook_fails(self):
+        first = self.first()
+        broken = self.joined(first, DUCK_ON_GOOSE="false")
+        self.until_voters([first, broken, self.joined(first)], 3)
+        first.command("handover", "--to", broken.address)
+        harness.until("its hook fails", lambda: not broken.status()["healthy"])
+        self.assertIn("unhealthy", self.survey(first)[1])
+
+
+class Node(http.server.BaseHTTPRequestHandler):
+    """Answers each path with what its function in `server.answers` returns."""
+
+    def do_GET(self):
+        body = self.server.answers[self.path.split("?")[0]]().encode()
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class WithFakeNode(SurveyTest):
+    """Nodes whose machines have troubles that a test cannot make."""
+
+    def setUp(self):
+        super().setUp()
+        self.servers = []
+        for _ in range(3):
+            server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node)
+            server.address = f"127.0.0.1:{server.server_port}"
+            thread = threading.Thread(target=server.serve_forever, args=[0.01])
+            thread.start()
+            self.addCleanup(server.server_close)
+            self.addCleanup(thread.join)
+            self.addCleanup(server.shutdown)
+            self.servers.append(server)
+        self.members = [{"id": f"{number:016x}", "address": server.address, "voter": True,
+                         "mode": "duck", "connected": True}
+                        for number, server in enumerate(self.servers, 1)]
+        for number, server in enumerate(self.servers):
+            self.answer(server, number)
+
+    def answer(self, server, number, late=0, **more):
+        mine = self.members[number]
+        status = {"mode": "duck" if number else "goose", "peers": [], "id": mine["id"],
+                  "cluster": "default", "cluster_id": f"{9:016x}", "address": mine["address"],
+                  "token": 7, "goose": {k: self.members[0][k] for k in ("id", "address")},
+                  "members": self.members, "cause": "", "cause_code": "founded", "sequence": 0,
+                  "healthy": True, "draining": False, "guarded": True, "insecure": False,
+                  "promise_ms": 1000, "protocol": {"min": 1, "max": 1}, "version": "0.2.0",
+                  "starts": 1} | more
+
+        def history():
+            now = datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=late)
+            return json.dumps({"cluster_id": f"{9:016x}", "tenures": [],
+                               "now": now.strftime("%Y-%m-%dT%H:%M:%S.000Z")})
+
+        server.answers = {"/status": lambda: json.dumps(status), "/history": history,
+                          "/members": lambda: json.dumps({"members": self.members})}
+
+    def test_troubles_are_found(self):
+        first, second, third = self.servers
+        self.assertEqual(self.survey(first)[:2], (0, set()))
+        self.answer(second, 1, version="0.1.0")
+        self.assertEqual(self.survey(first)[:2], (WRONG, {"other_version"}))
+        self.answer(second, 1, late=90)
+        self.assertEqual(self.survey(first)[:2], (WRONG, {"wrong_clock"}))
+        self.answer(second, 1, figures={"saves": {"all": 9, "slow": 0}, "round_trips": [],
+                                        "timers": {"all": 100, "slow": 10}, "names": [],
+                                        "ill_names": []})
+        self.assertEqual(self.survey(first)[:2], (WRONG, {"busy"}))
+        # Its address would stand in a command that somebody copies.
+        self.answer(second, 1, address="b:1; rm x")
+        self.assertEqual(self.survey(first)[:2], (WRONG, {"unreachable"}))
+        self.answer(second, 1)
+        self.answer(third, 2, goose=None, cause="2 of 3 voters unreachable")
+        self.assertEqual(self.survey(first)[:2], (WRONG, {"disagrees"}))
+
+    def test_a_node_that_never_answers_costs_one_limit(self):
+        first = self.servers[0]
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            self.members[2]["address"] = f"127.0.0.1:{silent.getsockname()[1]}"
+            self.answer(first, 0)
+            code, found, answer = self.survey(None, "--node", first.address, "--timeout", "500ms")
+        self.assertEqual((code, found), (WRONG, {"unreachable"}))
+        self.assertIn("takes connections, but does not answer", answer["findings"][0]["what"])
+        self.assertEqual([it.get("error") is None for it in answer["nodes"]].count(False), 1)
+
+    def test_200_nodes_that_never_answer_cost_one_limit(self):
+        first = self.servers[0]
+        for number in range(1, 201):
+            silent = socket.create_server((f"127.0.0.{number}", 0))
+            self.addCleanup(silent.close)
+            address = "{}:{}".format(*silent.getsockname())
+            self.members.append({"id": f"{number + 99:016x}", "address": address, "voter": False,
+                                 "connected": False})
+        self.answer(first, 0)
+        began = time.monotonic()
+        code, found, answer = self.survey(None, "--node", first.address, "--timeout", "5s")
+        self.assertEqual((code, found), (WRONG, {"unreachable"}))
+        self.assertEqual(sum(len(it["nodes"]) for it in answer["findings"]), 200)
+        self.assertLess(time.monotonic() - began, 15, "two groups would need 10 s, and four 20 s")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,94 @@
+"""A change may need longer than its command waits. Then the command says what goes on, and where to
+see the end.
+"""
+
+import itertools
+import json
+import threading
+import unittest
+
+from tests.support import fake_node, harness
+
+SLOW = ["--timeout", "200ms"]
+
+
+class Handover(unittest.TestCase):
+    """A node answers after 5 s at the latest, and a command may need longer to end."""
+
+    def hand_over(self, name, *looks, options=()):
+        """Types `handover` at a node that accepts it. After that the goose has each of these tokens
+        and places when somebody looks. The last one stays.
+        """
+        shown = itertools.chain(looks, itertools.repeat(looks[-1]))
+        late = {"in_force": False, "detail": "It ends as soon as its command has ended."}
+
+        def answer(method, path, _):
+            if method == "POST":
+                return 202, late
+            has_begun = any(asked == "POST" for asked, _ in node.asked)
+            look = next(shown) if has_begun else (7, 1)
+            return fake_node.status_of(name if path.startswith("/names/") else "", *look)
+        node = fake_node.start(self, answer)
+        words = ["--name", name] if name else []
+        return harness.call("handover", *words, "--node", node.address, *options)
+
+    def test_returns_when_another_machine_has_taken_over(self):
+        for name, text in ("", "localhost:2 is the goose"), ("db", "db is on localhost:2"):
+            with self.subTest(name=name):
+                looks = (7, 1), (7, 1), (8, 2)
+                self.assertEqual(self.hand_over(name, *looks), (0, f"{text}.\n", ""))
+                code, out, _ = self.hand_over(name, *looks, options=["--json"])
+                self.assertEqual((code, json.loads(out)),
+                                 (0, {"in_force": True, "detail": f"{text}."}))
+
+    def test_is_refused_if_the_same_or_another_machine_takes_over(self):
+        code, _, err = self.hand_over("db", (7, 1), (8, 1))
+        self.assertEqual(code, 1)
+        self.assertIn("no other machine has taken over: db is on localhost:1 again", err)
+        code, _, err = self.hand_over("", (7, 1), (8, 2), options=["--to", "0" * 15 + "3"])
+        self.assertEqual(code, 1)
+        self.assertIn("the wanted node did not take over: localhost:2 is the goose", err)
+
+    def test_waits_no_longer_than_it_may(self):
+        for name in "", "db":
+            code, out, err = self.hand_over(name, (7, 1), options=SLOW)
+            self.assertEqual((code, out), (harness.TRY_AGAIN, ""))
+            self.assertIn("It ends as soon as its command has ended. `duckduckgoose status", err)
+
+
+class Unfinished(unittest.TestCase):
+    def change(self, *words, answers=True):
+        """Types a command at a node that works on it for longer than the command waits."""
+        is_over = threading.Event()
+        self.addCleanup(is_over.set)
+
+        def answer(method, path, _):
+            if method != "GET" or not answers:
+                is_over.wait(harness.LIMIT)
+            return fake_node.status_of("db" if path.startswith("/names/") else "", 7, 1)
+        self.node = fake_node.start(self, answer)
+        code, out, err = harness.call(*words, *SLOW, "--node", self.node.address)
+        self.assertEqual((code, out), (harness.TRY_AGAIN, ""), err)
+        return err
+
+    def test_says_where_a_name_or_the_goose_still_is(self):
+        err = self.change("handover", "--name", "db")
+        self.assertIn("db is on localhost:1. If its command there still runs, that ends first", err)
+        self.assertIn(f"`duckduckgoose status --name db --node {self.node.address}`", err)
+        self.assertIn("the goose is localhost:1", self.change("handover"))
+
+    def test_says_where_the_end_of_another_change_is_seen(self):
+        for words, look in ((["set", "promise", "2s"], "status --json"), (["cordon"], "status"),
+                            (["remove", "0" * 15 + "2", "--confirm", "default"], "members"),
+                            (["leave", "--confirm", "default"], "members")):
+            with self.subTest(words=words):
+                err = self.change(*words)
+                self.assertIn("has not finished it yet", err)
+                self.assertIn(f"`duckduckgoose {look} --node {self.node.address}`", err)
+
+    def test_is_not_said_of_a_node_that_answers_nothing(self):
+        self.assertIn("gave no whole answer", self.change("set", "promise", "2s", answers=False))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,466 @@
+"""UNIT= without systemd: a script stands for systemctl, and a folder for the control group.
+
+The test says what `systemctl show` prints, and reads what the program has asked for.
+tests/packaging/units_test.py has a real systemd.
+"""
+
+import fcntl
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+
+from tests.support import harness, sandbox
+from tests.support.runner_fixture import Runner
+
+# Each line of `calls` begins with the state of the group at the time of the call.
+SYSTEMCTL = """#!/bin/sh
+cd "${0%/*}"
+read -r frozen <group/cgroup.freeze
+read -r tasks <group/pids.max
+[ ! -e "on-$1" ] || . "./on-$1"
+[ "$1" != show ] || cat unit
+echo "$frozen $tasks $*" >>calls
+"""
+NAMES = pathlib.Path("/etc/duckduckgoose/names.d")
+RUN = pathlib.Path("/run/duckduckgoose-names/web")
+GUARD = "only", "-E", "1", "--name", "web", "--", "true", "unit-guard"
+LOADED = {"Id": "web.service", "LoadState": "loaded", "Type": "simple", "Slice": "system.slice",
+          "Result": "success", "TimeoutStopUSec": "1min 30s", "ExecCondition": " ".join(GUARD),
+          "DropInPaths": "/run/systemd/generator/web.service.d/zz-duckduckgoose-web.conf"}
+CLEANS_UP = {"SubState": "stop-post", "ControlPID": 7, "ExecStopPost": "{ code=(null) }"}
+START_AGAIN = "start --job-mode=ignore-dependencies --no-block web.service"
+
+
+def replace(path: pathlib.Path, text: str) -> None:
+    """No reader sees a part of the text."""
+    new = path.with_name("new")
+    new.write_text(text)
+    new.rename(path)
+
+
+class WithScript(harness.ClusterTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.home = pathlib.Path(self.folder)
+        (self.home / "systemctl").write_text(SYSTEMCTL)
+        (self.home / "systemctl").chmod(0o755)
+        (self.home / "calls").touch()
+        self.group = self.make_group()
+        (self.home / "group").symlink_to(self.group)
+        for file, text in ("cgroup.freeze", "0"), ("pids.max", "max"), ("cgroup.kill", ""):
+            (self.group / file).write_text(text)
+        self.variables = {"PATH": f"{self.home}:{os.environ['PATH']}"}
+        for folder in RUN, NAMES:
+            shutil.rmtree(folder, ignore_errors=True)
+            folder.mkdir(parents=True)
+        self.group_has()
+        self.unit_is("inactive")
+
+    def make_group(self) -> pathlib.Path:
+        (self.home / "web.service").mkdir()
+        return self.home / "web.service"
+
+    def group_has(self, *processes: int) -> None:
+        replace(self.group / "cgroup.procs", "".join(f"{it}\n" for it in processes))
+        replace(self.group / "cgroup.events", f"populated {int(bool(processes))}\n")
+
+    def unit_is(self, state: str, file: str = "unit", **more: object) -> None:
+        properties = LOADED | {"ActiveState": state} | more
+        replace(self.home / file, "".join(f"{key}={it}\n" for key, it in properties.items()))
+
+    def on(self, job: str, script: str) -> None:
+        replace(self.home / f"on-{job}", script)
+
+    def calls(self) -> list[list[str]]:
+        """For each call: cgroup.freeze, pids.max, and the words."""
+        return [it.split(" ", 2) for it in (self.home / "calls").read_text().splitlines()]
+
+    def jobs(self) -> list[str]:
+        return [words for _, _, words in self.calls() if not words.startswith("show")]
+
+    def until_job(self, words: str) -> None:
+        harness.until(words, lambda: words in self.jobs())
+
+    def is_frozen(self) -> bool:
+        return (self.group / "cgroup.freeze").read_text() == "1"
+
+    def is_killed(self) -> bool:
+        return (self.group / "cgroup.kill").read_text() == "1"
+
+    def start(self, word: str) -> harness.Node:
+        return self.node().start_as([harness.PROGRAM, "unit", word, "web.service", str(self.group)],
+                                    DUCK_NAME="web", **self.variables)
+
+    def goes_on(self, command: harness.Node) -> None:
+        """The command has acted on the present state of the unit, and asks again."""
+        count = len(self.calls())
+        harness.until("it asks", lambda: len(self.calls()) > count + 2 or not command.runs())
+        self.assertTrue(command.runs(), command.words())
+
+
+class Follow(WithScript):
+    def test_thaws_the_group_before_it_starts_the_unit(self) -> None:
+        (self.group / "cgroup.freeze").write_text("1")
+        (self.group / "pids.max").write_text("0")
+        self.assertEqual(self.start("follow").wait(), 0)
+        self.assertEqual(self.calls()[0], ["0", "max", "start --no-block web.service"])
+
+    def test_waits_for_a_start_that_waits_for_another_unit(self) -> None:
+        self.unit_is("inactive", Job=17)
+        follow = self.start("follow")
+        self.goes_on(follow)
+        self.unit_is("inactive")
+        self.assertEqual(follow.wait(), 0)
+
+    def test_stops_the_unit_once_and_ends_with_it(self) -> None:
+        self.unit_is("active")
+        follow = self.start("follow")
+        self.goes_on(follow)
+        self.unit_is("deactivating")
+        follow.signal(signal.SIGTERM)
+        self.until_job("stop --no-block web.service")
+        self.goes_on(follow)
+        self.assertTrue((RUN / "started").exists())
+        self.unit_is("inactive")
+        self.assertEqual(follow.wait(), 0)
+        self.assertEqual(len(self.jobs()), 2)
+        self.assertFalse((RUN / "started").exists())
+
+    def test_stops_the_unit_also_if_the_signal_hits_its_question(self) -> None:
+        self.unit_is("active")
+        follow = self.start("follow")
+        self.on("show", f"rm on-show; kill {follow.process.pid}; exit 1")
+        self.until_job("stop --no-block web.service")
+
+    def test_fails_with_the_unit(self) -> None:
+        self.unit_is("failed", Result="core-dump")
+        self.assert_ends(self.start("follow"), harness.TRY_AGAIN,
+                         "web.service has ended: core-dump")
+
+    def test_stops_a_start_that_has_lost_its_processes(self) -> None:
+        self.unit_is("activating")
+        self.start("follow")
+        self.until_job("stop --no-block web.service")
+
+    def test_tells_why_systemd_refuses(self) -> None:
+        self.on("start", "echo 'Unit web.socket is masked.' >&2; exit 1")
+        follow = self.start("follow")
+        self.assert_ends(follow, harness.TRY_AGAIN, "has failed: Unit web.socket is masked.")
+        self.assertNotIn("does not answer", follow.words())
+
+    def test_ends_without_an_answer_only_if_the_unit_has_no_process(self) -> None:
+        self.group_has(7)
+        self.on("show", "echo - - show >>calls; exit 1")
+        follow = self.start("follow")
+        harness.until("it asks", lambda: len(self.calls()) > 1)
+        self.assertRaises(subprocess.TimeoutExpired, follow.wait, 0.2)
+        self.group_has()
+        self.assert_ends(follow, harness.TRY_AGAIN, "systemd does not answer")
+
+
+class End(WithScript):
+    def test_is_the_only_word_that_kills(self) -> None:
+        self.group_has(7)
+        self.assertEqual(self.start("status").wait(), harness.USAGE)
+        self.assertFalse(self.is_frozen() or self.is_killed())
+
+    def test_waits_for_the_processes_and_for_systemd(self) -> None:
+        self.group_has(7)
+        end = self.start("end")
+        self.goes_on(end)
+        self.assertTrue(self.is_frozen() and self.is_killed())
+        self.assertEqual((self.group / "pids.max").read_text()[0], "0")
+        self.unit_is("inactive", Job=17)
+        self.group_has()
+        self.goes_on(end)
+        self.unit_is("failed")
+        self.assertEqual(end.wait(), 0)
+        self.assertEqual(self.jobs(), [])
+
+    def test_kills_and_fails_if_systemd_does_not_answer(self) -> None:
+        (self.group / "cgroup.freeze").write_text("1")
+        self.group_has(7)
+        self.on("show", "exit 1")
+        self.assert_ends(self.start("end"), harness.TRY_AGAIN, "systemd does not answer")
+        self.assertTrue(self.is_killed())
+
+    def test_stops_a_start_that_has_lost_its_processes(self) -> None:
+        self.unit_is("activating")
+        self.start("end")
+        self.until_job("stop --no-block web.service")
+
+    def test_does_not_thaw_what_may_belong_to_a_start(self) -> None:
+        (self.group / "cgroup.freeze").write_text("1")
+        self.group_has(7, 8)
+        self.unit_is("deactivating", **CLEANS_UP)
+        end = self.start("end")
+        self.goes_on(end)
+        for state, step in ("activating", "start-pre"), ("deactivating", "stop-sigterm"):
+            self.unit_is(state, **CLEANS_UP | {"SubState": step})
+            self.goes_on(end)
+            self.group_has(7)
+            (self.group / "cgroup.kill").write_text("")
+            self.goes_on(end)
+            self.assertTrue(self.is_killed())
+        self.assertEqual({frozen for frozen, *_ in self.calls()}, {"1"})
+
+    def cleans_up(self) -> harness.Node:
+        """The keeper has frozen the group, and systemd has put ExecStopPost= there."""
+        (RUN / "started").touch()
+        (self.group / "cgroup.freeze").write_text("1")
+        self.group_has(7)
+        self.unit_is("deactivating", **CLEANS_UP)
+        end = self.start("end")
+        harness.until("it thaws the group", lambda: not self.is_frozen())
+        return end
+
+    def test_lets_the_unit_clean_up(self) -> None:
+        end = self.cleans_up()
+        self.assertEqual(harness.call(*GUARD), (1, "", ""), "no start may begin meanwhile")
+        self.group_has()
+        self.goes_on(end)
+        self.unit_is("inactive", ExecStopPost="{ code=(null) }")
+        self.assertEqual(end.wait(), 0)
+        self.assertFalse(self.is_killed())
+        self.assertEqual(self.jobs(), [])
+        self.assertFalse((RUN / "started").exists())
+
+    def test_freezes_again_if_the_unit_starts(self) -> None:
+        self.cleans_up()
+        self.unit_is("activating", SubState="start")
+        harness.until("it kills", lambda: self.is_frozen() and self.is_killed())
+
+    def test_has_the_cleaning_repeated_if_it_was_killed(self) -> None:
+        (RUN / "started").touch()
+        self.unit_is("failed", ExecStopPost="{ code=killed }\nExecStopPost={ code=exited }")
+        self.unit_is("activating", "next", SubState="condition")
+        self.on("start", "mv next unit")
+        end = self.start("end")
+        self.until_job(START_AGAIN)
+        self.goes_on(end)
+        self.assertFalse(self.is_frozen())
+        self.unit_is("inactive")
+        self.assertEqual(end.wait(), 0)
+
+    def test_has_a_cleaning_that_hangs_repeated_only_once(self) -> None:
+        (RUN / "started").touch()
+        self.unit_is("deactivating", "next", **CLEANS_UP)
+        self.unit_is("failed", ExecStopPost="{ code=killed }")
+        self.on("start", "mv next unit")
+        end = self.start("end")
+        self.until_job(START_AGAIN)
+        end.kill()
+        self.unit_is("failed", ExecStopPost="{ code=killed }")
+        self.assertEqual(self.start("end").wait(), 0)
+        self.assertEqual(self.jobs(), [START_AGAIN])
+
+    def test_asks_for_a_start_only_if_that_is_refused_and_needed(self) -> None:
+        for has_started, more, jobs in (
+                (True, {"ExecStopPost": "{ code=(null) }"}, [START_AGAIN]),
+                (False, {"ExecStopPost": "{ code=killed }"}, []),
+                (True, {"ExecStopPost": "{ code=killed }", "ExecCondition": ""}, []),
+                (True, {"ExecStopPost": "{ code=exited }"}, []), (True, {}, [])):
+            (self.home / "calls").write_text("")
+            if has_started:
+                (RUN / "started").touch()
+            self.unit_is("failed", **more)
+            self.assertEqual(self.start("end").wait(), 0)
+            self.assertEqual(self.jobs(), jobs, more)
+
+
+class Generator(WithScript):
+    def generate(self) -> harness.Node:
+        folders = [f"{self.folder}/generator{it}" for it in ("", ".early", ".late")]
+        return self.node().start_as([harness.PROGRAM, *folders])
+
+    def test_guards_the_unit_of_each_name(self) -> None:
+        for name, text in {"web": "UNIT=nginx\noops", "mail": "CMD=x", "db~": "UNIT=db"}.items():
+            (NAMES / name).write_text(text)
+        self.assertEqual(self.generate().wait(), 0)
+        program = os.path.realpath(harness.PROGRAM).replace(" ", r"\s")
+        file, = self.home.glob("generator/*/*")
+        self.assertEqual(file, self.home / "generator/nginx.service.d/zz-duckduckgoose-web.conf")
+        self.assertEqual(file.read_text().splitlines()[1:], [
+            "[Unit]", "StartLimitIntervalSec=0", "[Service]", "Restart=no",
+            f"ExecCondition=+{program} {' '.join(GUARD)}"])
+
+    def test_fails_and_leaves_no_part_of_a_file_that_it_cannot_write(self) -> None:
+        for name in "web", "db":
+            (NAMES / name).write_text(f"UNIT={name}")
+        full = self.home / "generator/web.service.d/zz-duckduckgoose-web.conf"
+        full.parent.mkdir(parents=True)
+        full.symlink_to("/dev/full")
+        self.assert_ends(self.generate(), harness.DISK, full, "No space left")
+        self.assertEqual([it.parent.name for it in self.home.glob("generator/*/*")],
+                         ["db.service.d"])
+
+
+class WithRunner(WithScript):
+    """Most tests share one node, because a new one gives no name for two promises."""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ddg-test-"))
+        cls.goose = harness.Node(folder, harness.free_port()).start(DUCK_PROMISE="3s")
+        cls.addClassCleanup(cls.goose.kill)
+
+    def tearDown(self) -> None:
+        """Lets the runners give the name back."""
+        super().tearDown()
+        self.on("show", ":")
+        self.group_has()
+        self.unit_is("inactive")
+        for it in self.nodes:
+            if isinstance(it, Runner) and it.runs():
+                it.signal(signal.SIGTERM)
+                it.wait()
+
+    def make_group(self) -> pathlib.Path:
+        """A tmpfs hides the control groups, in the mount namespace of this test."""
+        mounts = pathlib.Path("/proc/self/mounts").read_text().splitlines()
+        top = next((it.split()[1] for it in mounts if it.split()[2] == "cgroup2"), None)
+        if top is None:
+            self.skipTest("this system has no control groups of version 2")
+        first = pathlib.Path("/proc/1/cgroup").read_text().split("0::")[1].strip()
+        subprocess.run(["mount", "-t", "tmpfs", "none", top], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", top], check=True)
+        group = pathlib.Path(top + first.rpartition("/")[0], "system.slice/web.service")
+        group.mkdir(parents=True)
+        (group.parent / "cgroup.kill").touch()
+        return group
+
+    def runner(self, port: int, lines: str = "") -> Runner:
+        (NAMES / "web").write_text(f"UNIT=web\nDUCK_PORT={port}\n{lines}")
+        runner = Runner(self.folder, port)
+        runner.log = self.home / f"runner-{len(self.nodes)}.log"
+        self.nodes.append(runner)
+        return runner.start_as([harness.PROGRAM, "run", "--name", "web"], **self.variables)
+
+    def runs(self, node: harness.Node, lines: str = "", **more: object) -> Runner:
+        """Starts a runner whose unit obeys, and waits until that has started."""
+        self.unit_is("inactive", **more)
+        self.on("start", "sed -i s/=inactive/=active/ unit")
+        self.on("stop", "sed -i s/=active/=inactive/ unit")
+        runner = self.runner(node.port, lines)
+        self.until_job("start --no-block web.service")
+        return runner
+
+    def may_start(self) -> bool:
+        """Asks as a unit with PrivateNetwork=yes does."""
+        code = subprocess.run(["unshare", "--net", harness.PROGRAM, *GUARD],
+                              env=harness.environment(),
+                              capture_output=True, timeout=harness.LIMIT, check=False).returncode
+        self.assertIn(code, range(255), "255 and signals would let the unit fail")
+        return code == 0
+
+    def test_lets_the_unit_start_only_in_its_turn(self) -> None:
+        runner = self.runs(self.goose, f"DUCK_ON_DUCK=echo undone >>{self.home}/undone")
+        self.assertEqual(self.jobs()[0], "stop web.service", "it may have run without the name")
+        self.assertTrue(self.may_start())
+        with open(RUN / "started", encoding="utf-8") as started:
+            fcntl.flock(started, fcntl.LOCK_EX)
+            self.assertFalse(self.may_start(), "as during the last hook")
+        self.on("stop", ":")
+        runner.signal(signal.SIGTERM)
+        self.until_job("stop --no-block web.service")
+        self.assertFalse(self.may_start())
+        self.unit_is("inactive")
+        self.assertEqual(runner.wait(), 0)
+        self.assertTrue(self.is_frozen())
+        self.assertEqual((self.home / "undone").read_text(), "undone\n" * 2)
+
+    def test_refuses_a_start_without_the_name(self) -> None:
+        self.assert_says(self.runner(harness.free_port()), "waits for the node")
+        self.assert_refused(harness.call(*GUARD), 1, "starts only on the machine that has web")
+
+    def test_refuses_a_start_while_the_name_is_given_away(self) -> None:
+        first, second = self.goose, self.joined(self.goose)
+        self.runs(first)
+        other = Runner(self.folder, second.port)
+        self.nodes.append(other)
+        other.start_for("web", "--", "sleep", "infinity")
+        self.on("stop", ":")
+        harness.until("the name is to move", lambda: first.command(
+               "handover", "--name", "web", "--timeout", "1s") and len(self.jobs()) > 2)
+        self.assertFalse(self.may_start())
+
+    def test_finds_the_node_of_a_second_cluster(self) -> None:
+        subprocess.run(["mount", "-t", "tmpfs", "none", "/var/lib"], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", "/var/lib"], check=True)
+        port = harness.free_port()
+        for name, number in ("report", f'"{port}"'), ("other", f"{port}0"), ("report~", port):
+            pathlib.Path("/etc/default", name).write_text(f"# ours\nDUCK_PORT={number}\n")
+        for name in "other", "report":
+            pathlib.Path("/var/lib", name).mkdir()
+        self.variables["INVOCATION_ID"] = "1"
+        runner = self.runner(port)
+        self.assert_says(runner, "`systemctl restart report`")
+        pathlib.Path("/var/lib/report/runners.sock").symlink_to(
+            f"/run/duckduckgoose/{self.goose.port}.sock")
+        self.until_job("start --no-block web.service")
+
+    def test_kills_the_unit_when_its_node_is_gone(self) -> None:
+        node = self.first(DUCK_PROMISE="2s")
+        self.runs(node)
+        self.on("stop", ":")
+        self.on("show", "[ ! -e hangs ] || exit 1")
+        self.group_has(7)
+        (self.home / "hangs").touch()
+        node.kill()
+        harness.until("the keeper kills the unit", lambda: self.is_frozen() and self.is_killed())
+        self.assertFalse(self.may_start())
+
+    def test_gives_the_unit_its_own_time_to_stop(self) -> None:
+        runner = self.runs(self.goose)
+        self.on("stop", ":")
+        runner.signal(signal.SIGTERM)
+        self.assertRaises(subprocess.TimeoutExpired, runner.wait, 9)  # A command would have 8 s.
+        self.assertFalse(self.is_frozen())
+        self.unit_is("inactive")
+        self.assertEqual(runner.wait(), 0)
+
+    def test_takes_the_time_to_stop_from_its_file_first(self) -> None:
+        runner = self.runs(self.goose, "DUCK_STOP_TIMEOUT=2s")
+        self.on("stop", ":")
+        runner.signal(signal.SIGTERM)
+        harness.until("the keeper kills the unit", self.is_frozen)
+        self.unit_is("inactive")
+        runner.wait()
+
+    def test_asks_the_node_if_the_runner_has_no_socket(self) -> None:
+        node = self.goose
+        runner = Runner(self.folder, node.port)
+        self.nodes.append(runner)
+        runner.start_for("web", "--", "sleep", "infinity")
+        harness.until("the node says yes", lambda: harness.call(
+               *GUARD, env=harness.environment(DUCK_PORT=node.port))[0] == 0)
+
+    def test_has_a_note_as_long_as_its_cause(self) -> None:
+        node = self.goose
+        runner = self.runs(node, UnitFileState="enabled")
+        advice, survey = "systemctl disable --now web.service", ("status", "--all", "--json")
+        self.assert_says(runner, advice)
+        harness.until("status has the note", lambda: advice in node.command(*survey)[1])
+        self.unit_is("active", UnitFileState="disabled")
+        pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # as a reload does
+        harness.until("the note goes", lambda: advice not in node.command(*survey)[1])
+        self.unit_is("active", MainPID=os.getpid())
+        self.assert_says(runner, "is in another control group")
+
+    def test_refuses_a_unit_that_it_cannot_guard(self) -> None:
+        two = f"/a/zz-duckduckgoose-db.conf {LOADED['DropInPaths']}"
+        for lines, more, why in (("", {"DropInPaths": ""}, "would start web.service also without"),
+                                 ("", {"DropInPaths": two}, "belongs to several names"),
+                                 ("", {"Type": "oneshot"}, "has no process"),
+                                 ("DUCK_ELECTOR=script:/bin/true", {}, "needs a node"),
+                                 ("DUCK_WARM=yes", {}, "--warm does not go with UNIT=")):
+            self.unit_is("inactive", **more)
+            self.assert_ends(self.runner(harness.free_port(), lines), harness.CONFIGURATION, why)
+        self.assertEqual(self.jobs(), ["daemon-reload"], "the file may have been new")
+
+
+if __name__ == "__main__":
+    sandbox.main()

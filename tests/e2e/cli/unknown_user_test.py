@@ -1,0 +1,37 @@
+"""A node in a user namespace, as in a container: there the kernel shows all users of the machine as
+the same one.
+"""
+
+import json
+import os
+import unittest
+
+from tests.support import fake_runner, harness, secret_fixture
+
+
+class Contained(harness.Node):
+    wrapper = ("unshare", "--user", "--map-root-user")
+
+
+class UnknownUser(secret_fixture.SecretTest):
+    @unittest.skipIf(os.geteuid() != 0, "only root can call as another user")
+    def test_gets_no_name_if_there_is_a_secret(self):
+        """There is no file for the name, so its owner is not known either."""
+        node = self.node(Contained).start(DUCK_SECRET_FILE=self.secret)
+        harness.until("it listens", lambda: "event=goose" in node.words() or not node.runs())
+        if not node.runs():
+            self.skipTest(node.words())
+        os.seteuid(12345)
+        try:
+            line = fake_runner.connect_to(node)
+        finally:
+            os.seteuid(0)
+        with line, line.makefile() as answers:
+            fake_runner.FakeRunner.say(line, type="runner", protocol=[1, 1], version="test",
+                                       run="0" * 32, name="mail", priority=100)
+            answer = json.loads(answers.readline())
+        self.assertIn("cannot see which user", answer.get("refused", "it has the name"))
+
+
+if __name__ == "__main__":
+    harness.main()

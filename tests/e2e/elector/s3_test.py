@@ -1,0 +1,110 @@
+"""examples/electors/s3.sh with stores that differ from S3. stores_test.py has a real one."""
+
+import hashlib
+import http.server
+import os
+import subprocess
+import threading
+import unittest
+
+from tests.support import ROOT
+
+SCRIPT = ROOT / "examples/electors/s3.sh"
+
+
+class Bucket(http.server.HTTPServer):
+    """Has one object. A test replaces the functions to make it odd."""
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Request)
+        self.object = b"old"
+        self.error = None  # The status and the code of each answer.
+        self.has_etag = True
+        self.status_of_put = lambda condition: 200 if condition == f'"{self.etag()}"' else 412
+
+    def etag(self):
+        return hashlib.sha1(self.object).hexdigest()
+
+
+class Request(http.server.BaseHTTPRequestHandler):
+    def reply(self, status, body=b""):
+        self.send_response(status)
+        if self.server.has_etag:
+            self.send_header("ETag", f'"{self.server.etag()}"')
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_GET(self):
+        if self.server.error is None:
+            return self.reply(200, self.server.object)
+        status, code = self.server.error
+        return self.reply(status, f"<?xml?>\n<Error><Code>{code}</Code></Error>".encode())
+
+    def do_PUT(self):
+        new = self.rfile.read(int(self.headers["Content-Length"]))
+        condition = self.headers["If-Match"]
+        status = self.server.status_of_put(condition) if condition else 200
+        if status == 200:
+            self.server.object = new
+        self.reply(status)
+
+    def log_message(self, *words):
+        pass
+
+
+class S3Script(unittest.TestCase):
+    def setUp(self):
+        self.bucket = Bucket()
+        threading.Thread(target=self.bucket.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(self.bucket.server_close)
+        self.addCleanup(self.bucket.shutdown)
+
+    def call(self, *words, **variables):
+        env = {"PATH": os.environ["PATH"], "DUCK_NAME": "mail", "DUCK_TIMEOUT_MS": "50000",
+               "S3_FOLDER": f"http://127.0.0.1:{self.bucket.server_port}/bucket",
+               "S3_REGION": "here", "S3_CONFIG": "/dev/null"} | variables
+        return subprocess.run([SCRIPT, *words], env=env, capture_output=True, text=True,
+                              timeout=60, check=False)
+
+    def test_replaces_an_object_whether_the_store_wants_quotes_or_not(self):
+        self.call("swap", "old", "quoted")
+        self.assertEqual(self.bucket.object, b"quoted")
+        for refusal in 412, 400:
+            self.bucket.status_of_put = lambda it, no=refusal: (
+                200 if it == self.bucket.etag() else no)
+            done = self.call("swap", self.bucket.object.decode(), f"bare {refusal}")
+            self.assertEqual((done.returncode, self.bucket.object), (0, b"bare %d" % refusal))
+
+    def test_sends_no_etag_without_quotes_after_a_lost_race(self):
+        """This store ignores a condition that it does not understand."""
+        def another_machine_is_earlier(condition):
+            self.bucket.object = b"other"
+            return 412 if condition.startswith('"') else 200
+        self.bucket.status_of_put = another_machine_is_earlier
+        self.assertEqual(self.call("swap", "old", "new").returncode, 0)
+        self.assertEqual(self.bucket.object, b"other")
+
+    def test_never_writes_without_a_condition(self):
+        self.bucket.has_etag = False
+        self.assertIn("has no ETag", self.call("swap", "old", "new").stderr)
+        self.assertEqual(self.bucket.object, b"old")
+
+    def test_names_the_reason(self):
+        for self.bucket.error in (403, "SignatureDoesNotMatch"), (404, "NoSuchBucket"):
+            done = self.call("read")
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertIn("/bucket/mail: the answer of the store is %d %s" % self.bucket.error,
+                          done.stderr)
+        self.bucket.error = (404, "NoSuchKey")
+        done = self.call("read")
+        self.assertEqual((done.returncode, done.stdout), (0, ""))
+        self.assertIn("S3_REGION", self.call("read", S3_REGION="").stderr)
+
+    def test_gives_up_before_it_is_killed(self):
+        self.bucket.shutdown()
+        self.assertIn("timed out", self.call("read", DUCK_TIMEOUT_MS="300").stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

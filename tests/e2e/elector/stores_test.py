@@ -1,0 +1,283 @@
+"""The scripts of examples/electors/ with real servers: does each of them replace a record only if
+it is still the old one, whatever somebody has written there?
+
+usage: stores_test.py; needs root, and the servers: Debian's packages etcd-server, etcd-client and
+postgresql, and for S3 `weed` of SeaweedFS, for example from conda-forge. A test whose server is
+missing is skipped.
+"""
+
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import threading
+import time
+import unittest
+
+from tests.support import ROOT, harness, postgres
+from tests.support.fake_store import held_record
+
+SCRIPTS = ROOT / "examples" / "electors"
+ODD = ["hello", "", " a 'b' \"c\" \\ \\n $(x) `y` %s ;-- ", "two\nlines", "end\n\n", "grün"]
+ROUNDS = 20
+
+
+def needs(*programs):
+    """Skips the tests of a class if one of these programs is missing."""
+    missing = [it for it in programs if shutil.which(it) is None]
+    return unittest.skipIf(missing, f"there is no {' and no '.join(missing)}")
+
+
+class Store:
+    """The tests for each store."""
+
+    script = ""
+
+    def call(self, *words, **variables):
+        """As the program calls it: killed after DUCK_TIMEOUT_MS, with exit code -9."""
+        env = os.environ | self.environment | {"DUCK_NAME": "mail", "DUCK_TIMEOUT_MS": "40000"}
+        env |= variables
+        limit = str(int(env["DUCK_TIMEOUT_MS"]) / 1000)
+        return subprocess.run(["timeout", "--signal=KILL", limit, SCRIPTS / self.script, *words],
+                              capture_output=True, text=True, env=env, stdin=subprocess.DEVNULL,
+                              timeout=harness.LIMIT, check=False)
+
+    def assert_fails(self, done, reason):
+        self.assertGreater(done.returncode, 0, done)
+        self.assertIn(reason, done.stderr)
+
+    def read(self):
+        """As the program takes it: without the last new line. None: there is no record."""
+        done = self.call("read")
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        if not done.stdout:
+            return None
+        self.assertEqual(done.stdout[-1], "\n")
+        return done.stdout[:-1]
+
+    def test_makes_a_record_only_if_there_is_none(self):
+        self.assertIsNone(self.read())
+        self.call("swap", held_record("a", 1), held_record("a", 2))
+        self.assertIsNone(self.read())
+        self.call("swap", "", held_record("a", 1))
+        self.assertEqual(self.read(), held_record("a", 1))
+        self.call("swap", "", held_record("b", 2))
+        self.assertEqual(self.read(), held_record("a", 1))
+
+    def test_replaces_any_text_but_only_that(self):
+        for number, odd in enumerate(ODD):
+            with self.subTest(odd):
+                self.write(odd)
+                self.assertEqual(self.read(), odd)
+                self.call("swap", odd + "x", held_record("b", number))
+                self.assertEqual(self.read(), odd)
+                self.call("swap", odd, held_record("a", number))
+                self.assertEqual(self.read(), held_record("a", number))
+
+    def test_lets_one_of_two_writers_win(self):
+        old = ""
+        for number in range(ROUNDS):
+            new = [held_record(holder, number) for holder in "ab"]
+            threads = [threading.Thread(target=self.call, args=("swap", old, it)) for it in new]
+            for it in threads:
+                it.start()
+            for it in threads:
+                it.join()
+            now = self.read()
+            self.assertIn(now, new)
+            self.call("swap", old, held_record("late", number))
+            self.assertEqual(self.read(), now)
+            old = now
+
+    def test_gives_no_answer_if_the_server_is_gone(self):
+        self.stop()
+        done = self.call("read", DUCK_TIMEOUT_MS="6000")
+        self.assert_fails(done, "connect")
+        self.assertEqual(done.stdout, "")
+
+
+class Server(harness.ClusterTest):
+    """A server that ends with the test."""
+
+    def start(self, *words, **more):
+        self.server = subprocess.Popen(words, cwd=self.folder, stdin=subprocess.DEVNULL,
+                                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, **more)
+        self.addCleanup(self.stop)
+
+    def stop(self):
+        self.server.kill()
+        self.server.wait()
+
+
+@needs("etcd", "etcdctl")
+class Etcd(Store, Server):
+    script = "etcd.sh"
+
+    def setUp(self):
+        super().setUp()
+        client, peer = (f"http://127.0.0.1:{harness.free_port()}" for _ in range(2))
+        self.environment = {"ETCDCTL_ENDPOINTS": client, "ETCDCTL_API": "3"}
+        self.start("etcd", f"--data-dir={self.folder}/etcd", f"--listen-client-urls={client}",
+                   f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}",
+                   f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}")
+        harness.until("etcd answers", lambda: self.call("read").returncode == 0)
+
+    def write(self, text):
+        subprocess.run(["etcdctl", "put", "--", "/duckduckgoose/mail", text], check=True,
+                       env=os.environ | self.environment, stdout=subprocess.DEVNULL)
+
+    def test_waits_for_a_slow_answer(self):
+        """By default etcdctl gives up after 5 s, also if --lease is long."""
+        self.write("x")
+        self.server.send_signal(signal.SIGSTOP)
+        threading.Timer(6, self.server.send_signal, [signal.SIGCONT]).start()
+        self.assertEqual(self.read(), "x")
+
+    def test_takes_the_variables_that_people_have_for_etcdctl(self):
+        self.environment |= {"ETCDCTL_COMMAND_TIMEOUT": "5s", "ETCDCTL_DIAL_TIMEOUT": "3s",
+                             "ETCDCTL_WRITE_OUT": "table", "ETCDCTL_API": "2"}
+        self.call("swap", "", held_record("a", 1))
+        self.assertEqual(self.read(), held_record("a", 1))
+
+    def test_reports_changes(self):
+        watch = subprocess.Popen([SCRIPTS / self.script, "watch"], stdout=subprocess.PIPE,
+                                 env=os.environ | self.environment | {"DUCK_NAME": "mail"})
+        self.addCleanup(watch.stdout.close)
+        self.addCleanup(watch.wait)
+        self.addCleanup(watch.kill)
+        lines = []
+        reader = threading.Thread(target=lambda: lines.append(watch.stdout.readline()))
+        reader.start()
+
+        def writes():
+            self.write("x")
+            return lines
+        harness.until("a change is reported", writes)
+        reader.join()
+
+
+@needs("psql", "setpriv")
+class Postgresql(Store, postgres.ServerTest):
+    script = "postgresql.sh"
+    settings = "listen_addresses='127.0.0.1'"
+
+    def setUp(self):
+        super().setUp()
+        self.environment |= {"PGUSER": "postgres"}
+        self.port = str(harness.free_port())
+        self.environment |= {"PGPORT": self.port}
+        self.start_as_user("postgres")
+        harness.until("it answers", lambda: self.run_as_user("pg_isready").returncode == 0)
+        lines = (SCRIPTS / self.script).read_text(encoding="utf-8").splitlines()
+        table, = (line.split("'")[1] for line in lines if "CREATE TABLE" in line)
+        self.sql(table)
+
+    def sql(self, commands, **variables):
+        words = [f"--set={name}={value}" for name, value in variables.items()]
+        return subprocess.run(
+            ["psql", "-XqAt", "--set=ON_ERROR_STOP=1", *words], input=commands, text=True,
+            stdout=subprocess.PIPE, check=True, env=os.environ | self.environment).stdout.strip()
+
+    def write(self, text):
+        self.sql("DELETE FROM duckduckgoose; INSERT INTO duckduckgoose VALUES ('mail', :'text')",
+                 text=text)
+
+    def stop(self):
+        self.run_as_user("pg_ctl stop -m immediate")
+
+    def sessions(self, condition="true"):
+        return int(self.sql("SELECT count(*) FROM pg_stat_activity WHERE pid <> pg_backend_pid() "
+                            f"AND backend_type = 'client backend' AND {condition}"))
+
+    def start_standby(self):
+        """Returns its port."""
+        port = str(harness.free_port())
+        self.start_as_user("postgres", "-D", "standby", "-p", port)
+        harness.until("the standby answers",
+                      lambda: self.run_as_user("pg_isready", PGPORT=port).returncode == 0)
+        return port
+
+    def copy_for_standby(self):
+        done = self.run_as_user("pg_basebackup -D standby -R --checkpoint=fast --no-sync")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_leaves_one_write_waiting_while_the_standby_is_away(self):
+        """The settings of the server would confirm the write too early, or cancel it."""
+        self.write(held_record("a", 1))
+        self.copy_for_standby()
+        for setting in ("synchronous_standby_names = '*'", "synchronous_commit = local",
+                        "statement_timeout = '2s'", "client_connection_check_interval = 100"):
+            self.sql(f"ALTER SYSTEM SET {setting}")
+        self.sql("SELECT pg_reload_conf()")
+        harness.until("it has reloaded", lambda: self.sql("SHOW synchronous_commit") == "local")
+        time.sleep(1)  # No query shows when the checkpointer has, and it turns the waiting on.
+        for number in range(2, 7):
+            done = self.call("swap", held_record("a", 1), held_record("a", number),
+                             DUCK_TIMEOUT_MS="3000")
+            self.assertEqual(self.read(), held_record("a", 1))
+        harness.until("only one session is left", lambda: self.sessions() == 1, 10)
+        self.assertEqual(self.sessions("wait_event = 'SyncRep'"), 1)
+        self.assert_fails(done, "is the synchronous standby away?")
+        self.start_standby()
+        harness.until("the write arrives", lambda: self.read() == held_record("a", 2))
+
+    def test_leaves_no_reader_behind_while_the_table_is_locked(self):
+        self.start_as_user("psql", "-c", "BEGIN; LOCK duckduckgoose; SELECT pg_sleep(100)")
+        harness.until("it is locked", lambda: self.sessions("wait_event = 'PgSleep'"))
+        self.assert_fails(self.call("read", DUCK_TIMEOUT_MS="6000"), "locked")
+        harness.until("its session is gone", lambda: self.sessions() == 1, 10)
+
+    def test_finds_the_primary_behind_a_silent_server_and_a_standby(self):
+        self.copy_for_standby()
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            ports = f"{silent.getsockname()[1]},{self.start_standby()},{self.port}"
+            servers = {"PGHOST": "127.0.0.1,localhost,127.0.0.1", "PGPORT": ports}
+            self.call("swap", "", held_record("a", 1), DUCK_TIMEOUT_MS="6000", **servers)
+            self.assertEqual(self.read(), held_record("a", 1))
+            # As with --lease 20s. libpq alone would wait for 2 s.
+            done = self.call("read", DUCK_TIMEOUT_MS="2000", **servers)
+            self.assertEqual(done.stdout, held_record("a", 1) + "\n", done)
+
+    def test_says_how_to_make_the_table(self):
+        self.sql("DROP TABLE duckduckgoose")
+        self.assert_fails(self.call("read"), "does not exist in this database: CREATE TABLE")
+
+
+@needs("weed", "curl")
+class S3(Store, Server):
+    script = "s3.sh"
+
+    def setUp(self):
+        super().setUp()
+        folder = pathlib.Path(self.folder)
+        port = harness.free_port()
+        self.environment = {"S3_FOLDER": f"http://127.0.0.1:{port}/bucket", "S3_REGION": "here",
+                            "S3_CONFIG": f"{folder}/curl"}
+        (folder / "curl").write_text('user = "key:secret"\n', encoding="utf-8")
+        keys = {"accessKey": "key", "secretKey": "secret"}
+        user = {"name": "a", "credentials": [keys], "actions": ["Admin"]}
+        (folder / "users").write_text(json.dumps({"identities": [user]}), encoding="utf-8")
+        ports = [f"-{part}.port{kind}={harness.free_port()}"
+                 for part in ("master", "volume", "filer")
+                 for kind in ("", ".grpc")]
+        self.start("weed", "server", f"-dir={folder}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
+                   "-s3", f"-s3.port={port}", f"-s3.port.grpc={harness.free_port()}",
+                   f"-s3.config={folder}/users", *ports)
+        harness.until("there is a bucket", lambda: self.put("", "") == "200")
+
+    def put(self, name, text):
+        return subprocess.run(
+            ["curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "--aws-sigv4",
+             "aws:amz:here:s3", "-u", "key:secret", "-X", "PUT", "--data-binary", "@-",
+             "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", self.environment["S3_FOLDER"] + name],
+            input=text, text=True, stdout=subprocess.PIPE, check=False).stdout
+
+    def write(self, text):
+        self.assertEqual(self.put("/mail", text), "200")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,169 @@
+#include <gmock/gmock.h>
+
+#include <regex>
+
+#include "api_server.hpp"
+#include "os/exit_code.hpp"
+
+namespace duckduckgoose::elector {
+namespace {
+
+using test::ApiServer;
+using testing::HasSubstr;
+
+const std::string record =
+    "holder=mail-1.4f1e9a20,token=1798030987246611,wait_ms=60000,nonce=9f3c1a7be204d856";
+
+/// What a real API server of version 1.34 has answered.
+std::string recorded(const std::string& name) {
+  const std::string text =
+      test::text_of(DDG_SOURCE_DIR "/tests/e2e/kubernetes/answers/" + name + ".txt");
+  const std::size_t body = text.find("\n\n");
+  return std::regex_replace(text.substr(0, body + 2), std::regex{"\n"}, "\r\n") +
+         text.substr(body + 2);
+}
+
+class Lease : public testing::Test {
+ protected:
+  std::expected<std::string, LeaseError> read(const std::string& answer) {
+    return server_.answering(answer, read_lease);
+  }
+  std::expected<void, LeaseError> swap(const std::string& answer, const std::string& after) {
+    return server_.answering(answer, [&](const LeasePlace& place) {
+      return swap_lease(place, record + ",version=315", after);
+    });
+  }
+  /// The spec of the Lease in the last request.
+  std::string written() {
+    const std::string& sent = server_.request();
+    return std::regex_replace(sent.substr(sent.find("\"spec\"")), std::regex{"\"renewTime.*Z"},
+                              "now");
+  }
+  ApiServer server_;
+};
+
+TEST(LeasePlace, has_names_as_kubernetes_permits_them) {
+  const auto place = parse_lease_place("kubernetes:default/mail-1.a");
+  ASSERT_TRUE(place);
+  EXPECT_EQ(place->space + " " + place->name, "default mail-1.a");
+  for (const char* const it : {"default/mail", "kubernetes:mail", "kubernetes:/mail",
+                               "kubernetes:default/-mail", "kubernetes:a/b/c", "kubernetes:a/B"}) {
+    EXPECT_FALSE(parse_lease_place(it)) << it;
+  }
+}
+
+TEST_F(Lease, has_no_record_when_it_is_new) {
+  EXPECT_THAT(*read(recorded("new")), testing::MatchesRegex("version=[0-9]+"));
+  EXPECT_THAT(server_.request(),
+              testing::StartsWith(
+                  "GET /apis/coordination.k8s.io/v1/namespaces/default/leases/mail HTTP/1.0\r\n"));
+}
+
+TEST_F(Lease, shows_its_record_and_its_version) {
+  EXPECT_THAT(*read(recorded("held")), testing::MatchesRegex(record + ",version=[0-9]+"));
+}
+
+TEST_F(Lease, of_another_elector_has_its_holder_and_the_longer_wait) {
+  const std::string taken = recorded("taken");
+  const std::string shown = "holder=old-elector_3b9a,token=1798030987246611,wait_ms=";
+  EXPECT_THAT(*read(taken), HasSubstr(shown + "60000"));
+  const std::string longer = std::regex_replace(taken, std::regex{"Seconds\":15"}, "Seconds\":90");
+  EXPECT_THAT(*read(longer), HasSubstr(shown + "90000"));
+  const std::string alone = std::regex_replace(taken, std::regex{"goose/record"}, "goose/rec0rd");
+  EXPECT_THAT(*read(alone), HasSubstr("holder=old-elector_3b9a,token=0,wait_ms=15000"));
+}
+
+TEST_F(Lease, is_refused_if_kubernetes_chooses_the_holder) {
+  const auto answer =
+      read(R"(HTTP/1.0 200 OK)"
+           "\r\n\r\n"
+           R"({"metadata":{"resourceVersion":"1"},"spec":{"strategy":"OldestEmulationVersion"}})");
+  EXPECT_EQ(answer.error().exit_code, exit_code::configuration);
+  EXPECT_THAT(answer.error().message, HasSubstr("remove its spec.strategy"));
+}
+
+TEST_F(Lease, is_replaced_by_one_patch_of_one_version) {
+  ASSERT_TRUE(swap(recorded("held"), record));
+  const std::string& sent = server_.request();
+  EXPECT_THAT(sent, testing::StartsWith("PATCH "));
+  EXPECT_THAT(sent, HasSubstr("\r\nAuthorization: Bearer secret-1\r\n"));
+  EXPECT_THAT(sent, HasSubstr("\r\nContent-Type: application/merge-patch+json\r\n"));
+  EXPECT_THAT(sent, HasSubstr(R"({"metadata":{"resourceVersion":"315","annotations":{)"
+                              R"("duckduckgoose/record":")" +
+                              record + "\"}}"));
+  EXPECT_EQ(written(), R"("spec":{"holderIdentity":"mail-1.4f1e9a20","leaseDurationSeconds":60,)"
+                       R"("acquireTime":"2026-12-23T13:03:07.246000Z",now"}})");
+}
+
+TEST_F(Lease, looks_free_to_other_electors_only_if_it_is) {
+  ASSERT_TRUE(swap(recorded("held"), "holder=,token=0,wait_ms=0,nonce=1"));
+  EXPECT_THAT(written(), HasSubstr(R"("holderIdentity":"","leaseDurationSeconds":1,)"));
+  ASSERT_TRUE(swap(recorded("held"), "holder=,token=0,wait_ms=5001,nonce=1"));
+  EXPECT_THAT(written(), HasSubstr(R"("holderIdentity":"nobody","leaseDurationSeconds":6,)"));
+}
+
+TEST_F(Lease, that_another_write_has_changed_is_no_error) {
+  EXPECT_TRUE(swap(recorded("conflict"), record));
+}
+
+TEST_F(Lease, says_what_to_do_if_it_is_refused) {
+  const auto error = [this](const std::string& name) { return read(recorded(name)).error(); };
+  EXPECT_EQ(error("missing").message,
+            "there is no Lease default/mail: apply the manifest that has it");
+  EXPECT_THAT(error("forbidden").message,
+              HasSubstr("this pod may not get the Lease default/mail: its service account needs a "
+                        "Role with the verbs get, watch and patch"));
+  EXPECT_EQ(error("unauthorised").exit_code, exit_code::unauthorised);
+  EXPECT_EQ(error("late").exit_code, exit_code::try_again);
+  EXPECT_THAT(error("late").message, HasSubstr(": Timeout: request did not complete"));
+}
+
+TEST_F(Lease, gives_no_record_if_the_answer_is_cut_wrong_or_too_long) {
+  const std::string held = recorded("held");
+  const std::string head = "HTTP/1.0 200 OK\r\n\r\n";
+  for (const std::string& answer :
+       {std::string{}, held.substr(0, 20), held.substr(0, held.size() - 1), head, head + "{}",
+        head + "[1]", head + held.substr(held.find('{'), 200), std::string{"hello"},
+        head + std::string(5'000'000, ' ') + held.substr(held.find('{'))}) {
+    const auto shown = read(answer);
+    ASSERT_FALSE(shown) << answer.substr(0, 100);
+    EXPECT_EQ(shown.error().exit_code, exit_code::try_again);
+    EXPECT_THAT(shown.error().message, testing::StartsWith("the API server "));
+  }
+}
+
+TEST_F(Lease, reports_changes_until_the_server_stops_it) {
+  int changes = 0;
+  const LeaseError end = server_.answering(recorded("watch"), [&](const LeasePlace& place) {
+    return watch_lease(place, [&] { ++changes; });
+  });
+  EXPECT_GE(changes, 1);
+  EXPECT_EQ(end.exit_code, exit_code::try_again);
+  EXPECT_THAT(server_.request(), HasSubstr("fieldSelector=metadata.name%3Dmail "));
+}
+
+TEST_F(Lease, is_asked_with_the_present_token) {
+  std::ofstream{server_.folder() + "/token"} << "secret-2\n";
+  ASSERT_TRUE(read(recorded("held")));
+  EXPECT_THAT(server_.request(), HasSubstr("Bearer secret-2\r\n"));
+  std::filesystem::remove(server_.folder() + "/token");
+  EXPECT_EQ(read_lease(server_.place()).error().exit_code, exit_code::configuration);
+}
+
+TEST_F(Lease, is_only_read_from_a_server_with_the_right_certificate) {
+  const auto why = [this](const std::string& host) {
+    return server_
+        .answering(recorded("held"),
+                   [&](const LeasePlace&) { return read_lease(server_.place(host)); })
+        .error()
+        .message;
+  };
+  EXPECT_THAT(why("localhost"),
+              HasSubstr("shows a certificate that is refused: hostname mismatch"));
+  std::filesystem::copy_file(ApiServer{}.folder() + "/ca.crt", server_.folder() + "/ca.crt",
+                             std::filesystem::copy_options::overwrite_existing);
+  EXPECT_THAT(why("127.0.0.1"), HasSubstr("shows a certificate that is refused: "));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::elector

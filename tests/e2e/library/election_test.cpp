@@ -1,0 +1,355 @@
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstring>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "duckduckgoose.hpp"
+#include "os/descriptor.hpp"
+#include "rules.h"
+#include "wire/runner_protocol.hpp"
+
+/// The thread sanitizer asks for its options. A child may begin threads of its own.
+// NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming)
+extern "C" const char* __tsan_default_options() { return "die_after_fork=0"; }
+
+namespace duckduckgoose {
+namespace {
+
+using namespace std::literals;
+
+constexpr auto limit = 50s;  ///< Only a failing test waits for so long.
+
+/// The end of the node. It gives the name to each program that waits, and takes it away again when
+/// the program has asked so often. With 0 it never prolongs a turn.
+class FakeNode {
+ public:
+  explicit FakeNode(int asks, Duration lasts = 2s) : asks_{asks}, lasts_{lasts} {
+    sockaddr_un at{};
+    at.sun_family = AF_UNIX;
+    std::strcpy(at.sun_path, path_.c_str());
+    if (bind(listener_.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 ||
+        listen(listener_.get(), 8) != 0) {
+      throw std::system_error{errno, std::generic_category(), path_};
+    }
+    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
+  }
+  ~FakeNode() {
+    thread_.request_stop();
+    thread_.join();
+    std::filesystem::remove(path_);
+  }
+  FakeNode(const FakeNode&) = delete;
+  FakeNode& operator=(const FakeNode&) = delete;
+
+  [[nodiscard]] ddg_options options() const {
+    ddg_options options{};
+    options.where = path_.c_str();
+    options.no_kill = 1;  // a sanitizer may stop this process for long
+    return options;
+  }
+
+ private:
+  struct Line {
+    Descriptor end;
+    std::string text;
+  };
+
+  void run(const std::stop_token& stop) {
+    std::vector<Line> lines;
+    while (!stop.stop_requested()) {
+      std::vector<pollfd> ends{{listener_.get(), POLLIN, 0}};
+      for (const Line& it : lines) ends.push_back({it.end.get(), POLLIN, 0});
+      poll(ends.data(), ends.size(), 10);
+      for (std::size_t i = lines.size(); i > 0; --i) {
+        if (ends[i].revents != 0 && !read(lines[i - 1])) {
+          lines.erase(lines.begin() + static_cast<std::ptrdiff_t>(i) - 1);
+        }
+      }
+      if (ends[0].revents != 0) {
+        lines.push_back({Descriptor{accept(listener_.get(), nullptr, nullptr)}, {}});
+      }
+    }
+  }
+
+  bool read(Line& line) {
+    std::array<char, 4096> bytes{};
+    const ssize_t size = recv(line.end.get(), bytes.data(), bytes.size(), 0);
+    if (size <= 0) return false;
+    line.text.append(bytes.data(), static_cast<std::size_t>(size));
+    for (std::size_t at = line.text.find('\n'); at != std::string::npos;
+         at = line.text.find('\n')) {
+      const std::string answer = answer_to(line.text.substr(0, at));
+      line.text.erase(0, at + 1);
+      send(line.end.get(), answer.data(), answer.size(), MSG_NOSIGNAL);
+    }
+    return true;
+  }
+
+  std::string answer_to(const std::string& text) {
+    const auto said = wire::decode_runner_message(text).value();
+    const auto* const ask = std::get_if<names::RunnerRequest>(&said);
+    if (ask == nullptr) return wire::encode_line(names::NodeHello{.id = NodeId{1}});
+    if (asks_ == 0 && token_ > 1000) return {};
+    names::RunnerResponse told{.number = ask->number,
+                               .lasts = lasts_,
+                               .promise = 100ms,
+                               .cluster_id = ClusterId{9},
+                               .end = ask->is == names::ClaimState::runs && ++count_ % asks_ == 0};
+    told.token = ask->is == names::ClaimState::runs ? ask->token : Token{++token_};
+    return wire::encode_line(told) + (asks_ == 0 ? "" : wire::encode_line(names::RunnerWakeup{}));
+  }
+
+  int asks_;
+  Duration lasts_;
+  int count_ = 0;
+  std::uint64_t token_ = 1000;
+  std::string path_ = "/tmp/ddg-library-" + std::to_string(getpid()) + ".sock";
+  Descriptor listener_{socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  std::jthread thread_;
+};
+
+ddg_options in_memory() {
+  ddg_options options{};
+  options.where = "memory";
+  return options;
+}
+
+TEST(Options, keep_their_size) {
+  EXPECT_EQ(sizeof(ddg_options), 56) << "programs that were compiled before would break";
+}
+
+TEST(Election, refuses_wrong_names_and_options) {
+  const auto error_of = [](const char* name, const ddg_options& options) {
+    errno = 0;
+    EXPECT_EQ(ddg_join(name, &options), nullptr);
+    return errno;
+  };
+  for (const char* name : {"", "a b", ".a", "a/b"}) EXPECT_EQ(error_of(name, in_memory()), EINVAL);
+  EXPECT_EQ(error_of(std::string(65, 'a').c_str(), in_memory()), EINVAL);
+  for (const char* where : {"", "0", "65536", "a", "-1", " 1"}) {
+    ddg_options options{};
+    options.where = where;
+    EXPECT_EQ(error_of("mail", options), EINVAL) << where;
+  }
+  ddg_options options = in_memory();
+  options.reserved[3] = 1;
+  EXPECT_EQ(error_of("mail", options), EINVAL);
+  EXPECT_THROW(Election{"a b"}, std::system_error);
+}
+
+TEST(Election, says_why_there_is_no_turn) {
+  ddg_options options{};
+  options.where = "/nowhere.sock";
+  Election mail{"mail", options};
+  EXPECT_EQ(mail.why(), "no node answers at /nowhere.sock: start it with `duckduckgoose`");
+  EXPECT_FALSE(mail.wait_for(1ms));
+}
+
+TEST(Election, has_a_reason_before_the_node_has_answered) {
+  FakeNode node{1000};
+  Election mail{"mail", node.options()};
+  EXPECT_TRUE(mail.why().contains("give a timeout")) << mail.why();
+}
+
+TEST(Election, names_the_rule_that_a_name_or_an_option_breaks) {
+  const auto error_of = [](const std::string& name, const ddg_options& options) {
+    try {
+      return Election{name, options}.why();
+    } catch (const std::system_error& error) {
+      return std::string{error.what()};
+    }
+  };
+  for (const std::string& name : {"jobs:mail"s, "mail\0two"s}) {
+    EXPECT_TRUE(error_of(name, in_memory()).contains("1 to 64 letters")) << name;
+  }
+  ddg_options options{};
+  for (const char* where : {"localhost:4001", "4294971297"}) {
+    options.where = where;
+    EXPECT_TRUE(error_of("mail", options).contains("without a host")) << where;
+  }
+  options = in_memory();
+  options.priority = 256;
+  EXPECT_TRUE(error_of("mail", options).contains("priority"));
+}
+
+// A runner that keeps a program as a standby speaks to it as a node does.
+TEST(Election, finds_the_name_and_the_line_that_a_runner_has_set) {
+  FakeNode node{1000};
+  ddg_options options = node.options();
+  setenv("DUCK_LINE", options.where, 1);
+  setenv("DUCK_NAME", "mail", 1);
+  options.where = nullptr;
+  {
+    Election mail{"mail", options};
+    EXPECT_TRUE(mail.wait_for(limit));
+  }
+  ddg_election* const its = ddg_join(nullptr, &options);
+  std::uint64_t token = 0;
+  EXPECT_EQ(ddg_wait(its, -1, &token), 1);
+  ddg_leave(its);
+  unsetenv("DUCK_LINE");
+  unsetenv("DUCK_NAME");
+}
+
+TEST(Election, gives_each_turn_once) {
+  Election mail{"mail", in_memory()};
+  const auto turn = mail.wait_for(limit);
+  ASSERT_TRUE(turn);
+  EXPECT_TRUE(turn->goes_on());
+  EXPECT_FALSE(mail.wait()) << "it has one already";
+}
+
+TEST(Election, is_woken_before_or_while_it_waits) {
+  Election mail{"mail", in_memory()};
+  Election other{"mail", in_memory()};
+  other.wake();
+  EXPECT_FALSE(other.wait());
+  std::jthread waker{[&other] { other.wake(); }};
+  EXPECT_FALSE(other.wait());
+}
+
+TEST(Election, loses_its_time_at_once) {
+  Election a{"mail", in_memory()};
+  Election b{"mail", in_memory()};
+  auto turn = a.wait_for(limit);
+  ddg_memory_lose("mail");
+  EXPECT_FALSE(turn->goes_on());
+  EXPECT_EQ(turn->left(), 0ms);
+  const auto next = b.wait_for(limit);
+  ASSERT_TRUE(next) << "although the work of a goes on";
+  EXPECT_GT(next->token(), turn->token());
+}
+
+TEST(Election, tells_event_loops_of_each_change) {
+  Election a{"mail", in_memory()};
+  pollfd change{.fd = a.fd(), .events = POLLIN, .revents = 0};
+  EXPECT_EQ(poll(&change, 1, -1), 1);
+  const auto turn = a.wait_for(0ms);
+  ASSERT_TRUE(turn);
+  EXPECT_EQ(poll(&change, 1, 0), 0);
+  ddg_memory_move("mail");
+  EXPECT_EQ(poll(&change, 1, -1), 1);
+  EXPECT_FALSE(turn->goes_on());
+}
+
+TEST(Election, leaves_the_name_to_a_turn_that_outlives_it) {
+  auto mail = std::make_unique<Election>("mail", in_memory());
+  Election other{"mail", in_memory()};
+  auto turn = mail->wait_for(limit);
+  mail.reset();
+  ASSERT_FALSE(other.wait_for(0ms));
+  EXPECT_TRUE(turn->goes_on());
+  turn.reset();
+  EXPECT_TRUE(other.wait_for(0ms));
+}
+
+TEST(Election, waits_for_its_timeout_in_a_child_and_says_why_no_turn_comes) {
+  Election mail{"mail", in_memory()};  // its turn is ready, and stays that of the parent
+  const pid_t child = fork();
+  if (child == 0) {
+    const auto begin = std::chrono::steady_clock::now();
+    pollfd change{.fd = mail.fd(), .events = POLLIN, .revents = 0};
+    const bool is_quiet = poll(&change, 1, 0) == 0 && !mail.wait_for(20ms);
+    const bool has_waited = std::chrono::steady_clock::now() - begin >= 15ms;
+    _exit(is_quiet && has_waited && mail.why().contains("after the fork") ? 0 : 1);
+  }
+  int status = -1;
+  waitpid(child, &status, 0);
+  EXPECT_EQ(status, 0);
+  pollfd change{.fd = mail.fd(), .events = POLLIN, .revents = 0};
+  EXPECT_EQ(poll(&change, 1, 0), 1) << "the child has taken the news of its parent";
+}
+
+/// A turn of 9901 s, which nothing prolongs. So the time of the test itself does not count.
+struct LongTurn : testing::Test {
+  static ddg_options killing(ddg_options options) {
+    options.no_kill = 0;
+    return options;
+  }
+  FakeNode node{0, 10'101s};
+  Election mail{"mail", killing(node.options())};
+  std::optional<Turn> turn = mail.wait_for(limit);
+};
+
+TEST_F(LongTurn, ends_by_the_hardware_if_chrony_slows_the_other_clocks_down) {
+  EXPECT_LE(timer_left(), 9'901 * 92 / 100) << "the kill would come late";
+  clocks_pass(9'000, 9'000 * 92 / 100, 0);
+  EXPECT_TRUE(turn->goes_on());
+  clocks_pass(902, 902 * 92 / 100, 0);
+  EXPECT_FALSE(turn->goes_on());
+}
+
+TEST_F(LongTurn, goes_on_if_chrony_speeds_the_other_clocks_up) {
+  clocks_pass(9'500, 9'500 * 108 / 100, 0);
+  EXPECT_TRUE(turn->goes_on());
+}
+
+TEST_F(LongTurn, ends_while_the_machine_is_suspended) {
+  clocks_pass(0, 0, 9'902);
+  EXPECT_FALSE(turn->goes_on());
+}
+
+// Threads wait, wake, join, look and fork at the same time, and the name comes and goes.
+TEST(Election, is_safe_among_threads_and_forks) {
+  constexpr int turns = 50;
+  FakeNode node{3};
+  Election mail{"mail", node.options()};
+  std::atomic<int> working = 0;
+  std::atomic<int> done = 0;
+  std::atomic<std::uint64_t> last = 0;
+  std::vector<std::jthread> threads;
+  for (int i = 0; i < 3; ++i) {
+    threads.emplace_back([&] {
+      while (done < turns) {
+        const auto turn = mail.wait_for(100ms);
+        if (!turn) continue;
+        EXPECT_EQ(++working, 1);
+        EXPECT_GT(turn->token(), last.exchange(turn->token()));
+        while (turn->goes_on()) std::this_thread::yield();
+        EXPECT_FALSE(turn->goes_on());
+        --working;
+        ++done;
+      }
+    });
+  }
+  const auto await_next = [&done](int turn) {
+    while (done <= turn) std::this_thread::yield();
+  };
+  threads.emplace_back([&] {
+    for (int turn = 0; turn < turns; ++turn) {
+      await_next(turn);
+      mail.wake();
+      EXPECT_LT(mail.why().size(), 100U);
+      Election other{"other", node.options()};
+      Election test{"test", in_memory()};
+    }
+  });
+  for (int turn = 0; turn < turns; ++turn) {
+    await_next(turn);
+    const pid_t child = fork();
+    if (child == 0) {
+      const bool has_turn = mail.wait().has_value();
+      Election own{"test", in_memory()};
+      _exit(!has_turn && own.wait_for(limit) ? 0 : 1);
+    }
+    int status = -1;
+    waitpid(child, &status, 0);
+    EXPECT_EQ(status, 0);
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose

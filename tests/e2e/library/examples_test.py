@@ -1,0 +1,96 @@
+"""The examples of the library are compiled, and run beside a node."""
+
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import unittest
+
+from tests.support import ROOT, harness
+from tests.support.library_fixture import FOLDER, WorkersTest
+
+EXAMPLES = ROOT / "examples/library"
+PAGE = (ROOT / "docs/library.md").read_text(encoding="utf-8")
+
+
+class Examples(WorkersTest):
+    def compiled(self, name):
+        program = pathlib.Path(self.folder, name)
+        subprocess.run(["g++", "-std=c++17", "-Wall", "-Wextra", "-Werror", f"-I{ROOT / 'library'}",
+                        EXAMPLES / f"{name}.cpp", "-o", program, f"-L{FOLDER}", "-lduckduckgoose"],
+                       check=True)
+        return [program]
+
+    @staticmethod
+    def script(name):
+        return [sys.executable, "-B", EXAMPLES / name]
+
+    def check_turns(self, command, start):
+        """Two programs at one node: the second one begins when the first one is told to stop."""
+        node = self.first()
+        first = self.worker(node, *command)
+        first.until_line(start)
+        second = self.worker(node, *command)
+        first.signal(signal.SIGTERM)
+        second.until_line(start)
+        return first.wait()
+
+    def test_worker(self):
+        """It is compiled with the command that the page names."""
+        command = re.search(r"^g\+\+ .*(?= -o worker$)", PAGE, re.MULTILINE)[0]
+        program = pathlib.Path(self.folder, "worker")
+        subprocess.run(f"{command} -o {program}", shell=True, check=True, cwd=ROOT)
+        self.assertEqual(self.check_turns([program], "sends a mail"), 0)
+
+    def test_event_loop(self):
+        self.check_turns(self.compiled("event_loop"), "leads with token")
+
+    def test_worker_in_python(self):
+        self.check_turns(self.script("worker.py"), "sends a mail")
+
+    def test_test(self):
+        program = self.worker(self.node(), *self.compiled("lost_name"))
+        self.assertEqual(program.wait(), 0, program.words())
+
+    def test_report(self):
+        program = self.worker(self.first(), *self.script("report.py"))
+        self.assertEqual(program.wait(), 0, program.words())
+        program.until_line("writes the report with token")
+
+    def check_client(self, *command):
+        """One without the library. It gives the name to another machine, and gets it back."""
+        nodes = self.cluster(3)
+        client = self.worker(nodes[1], *command, "mail")
+        client.until_line("begins with token")
+        other = self.worker(nodes[2], *self.script("worker.py"))
+        for to, start, times in (other, "sends a mail", 1), (client, "begins with token", 2):
+            harness.until("another one waits",
+                          lambda: self.ask(nodes[0], "/names")["names"][0]["waiting"])
+            self.assertEqual(nodes[0].command("handover", "--name", "mail")[0], 0)
+            to.until_line(start, times)
+
+    @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
+    def test_client_in_javascript(self):
+        self.check_client("node", EXAMPLES / "wait.js")
+
+    @unittest.skipUnless(shutil.which("go"), "there is no Go")
+    def test_client_in_go(self):
+        program = pathlib.Path(self.folder, "wait")
+        environment = harness.environment(GOCACHE=self.folder, HOME=self.folder, GO111MODULE="off",
+                                          CGO_ENABLED=0)
+        subprocess.run(["go", "build", "-o", program, EXAMPLES / "wait.go"], check=True,
+                       env=environment)
+        self.check_client(program)
+
+    def test_are_those_of_the_page(self):
+        files = "\n".join(it.read_text() for it in EXAMPLES.iterdir() if it.is_file())
+        blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
+        self.assertEqual(len(blocks), 5)
+        for block in blocks:
+            self.assertIn(block, files)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,220 @@
+"""When the module for Python gives a name away, and when its waits end. It needs no node.
+
+usage: python_test.py LIBRARY
+"""
+
+import ctypes
+import gc
+import importlib.util
+import itertools
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import textwrap
+import threading
+import time
+import unittest
+
+from tests.support import ROOT
+
+LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
+MODULES = ROOT / "library"
+LIMIT = 50  # Only a failing test waits for so many seconds.
+ctypes.CDLL(str(LIBRARY))  # Now the module finds the library by its name.
+from library import duckduckgoose  # noqa: E402
+
+
+class MemoryTest(unittest.TestCase):
+    def join(self):
+        """Each test has a name of its own, because some turns never end."""
+        return duckduckgoose.join(self.id()[-64:].lstrip("._"), "memory")
+
+    def is_free(self):
+        gc.collect()
+        with self.join() as other:
+            return bool(other.wait(0))
+
+    def output_of(self, program):
+        variables = {"LD_LIBRARY_PATH": str(LIBRARY.parent), "PYTHONPATH": str(MODULES)}
+        done = subprocess.run([sys.executable, "-B", "-c", textwrap.dedent(program)], text=True,
+                              env=os.environ | variables, timeout=LIMIT, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        return done.stdout.strip()
+
+
+class NameStays(MemoryTest):
+    def test_if_the_program_keeps_no_variable(self):
+        self.join().wait()
+        self.assertFalse(self.is_free())
+
+    def test_if_the_program_takes_one_turn_by_next(self):
+        turn = next(iter(self.join()))
+        self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
+
+    def test_if_a_generator_has_passed_the_turn_on(self):
+        turn = next(it for it in self.join())
+        self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
+
+    def test_only_until_a_generator_leaves_its_loop(self):
+        def work(mail):
+            for turn in mail:
+                break
+            yield turn
+        self.assertFalse(next(work(self.join())).goes_on())
+
+    def test_if_the_program_takes_one_turn_by_unpacking(self):
+        turn, = itertools.islice(self.join(), 1)
+        self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
+
+    def test_if_an_old_turn_is_stopped_again(self):
+        mail = self.join()
+        with mail.wait() as old:
+            pass
+        turn = mail.wait()
+        old.stopped()
+        self.assertIs(mail.turn, turn)
+        del mail, old, turn
+        self.assertFalse(self.is_free())
+
+    def test_while_exit_handlers_and_the_last_destructors_run(self):
+        self.assertEqual(self.output_of("""
+            import atexit, ctypes, os, duckduckgoose
+            class Last:
+                def __del__(self, write=os.write, token=ctypes.c_uint64()):
+                    write(1, b"%d" % self.wait(self.other, 0, ctypes.byref(token)))
+            atexit.register(lambda: print(turn.goes_on(), end=" ", flush=True))
+            turns = iter(duckduckgoose.join("mail", "memory"))
+            for turn in turns:
+                break
+            last, library = Last(), ctypes.CDLL("libduckduckgoose.so.0")
+            last.wait, library.ddg_join.restype = library.ddg_wait, ctypes.c_void_p
+            options = (ctypes.c_char_p * 7)(b"memory")
+            last.other = ctypes.c_void_p(library.ddg_join(b"mail", options))
+            """), "True 0")
+
+
+class NameGoes(MemoryTest):
+    def test_when_break_or_an_exception_ends_a_pass_of_for(self):
+        mail = self.join()
+        for _, turn in enumerate(mail):
+            break
+        self.assertFalse(turn.goes_on())
+        with self.assertRaises(KeyError):
+            for turn in mail:
+                raise KeyError
+        self.assertFalse(turn.goes_on())
+
+    def test_when_break_ends_a_long_pass_of_for(self):
+        """Python writes the jump over so long a body in two instructions."""
+        variables = {"mail": self.join()}
+        exec("for turn in mail:\n" + " x = 1\n" * 300 + " break", variables)
+        self.assertFalse(variables["turn"].goes_on())
+
+    def test_when_the_next_pass_of_for_begins(self):
+        first, second = itertools.islice(self.join(), 2)
+        self.assertEqual((first.goes_on(), second.goes_on()), (False, True))
+
+    def test_by_close_in_a_turn(self):
+        mail = self.join()
+        for turn in mail:
+            mail.close()
+            self.assertTrue(self.is_free())
+            self.assertEqual((turn.goes_on(), turn.left()), (False, 0))
+        mail.wake()
+        self.assertRaises(ValueError, mail.wait)
+
+    def test_with_an_election_that_is_dropped_without_a_turn(self):
+        self.join()
+        self.assertTrue(self.is_free())
+
+    def test_and_close_leaves_no_descriptor(self):
+        gc.collect()
+        before = os.listdir("/proc/self/fd")
+        with self.join() as mail, mail.wait(), self.join() as other:
+            other.wait(0.01)
+        self.assertEqual(os.listdir("/proc/self/fd"), before)
+
+
+class Waits(MemoryTest):
+    def setUp(self):
+        self.holder, self.mail = self.join(), self.join()
+        self.addCleanup(self.holder.close)
+        self.addCleanup(self.mail.close)
+        self.holder.wait()
+
+    def until_asleep(self, thread):
+        end = time.monotonic() + LIMIT
+        while "poll" not in pathlib.Path(f"/proc/self/task/{thread.native_id}/wchan").read_text():
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.001)
+
+    def test_of_all_threads_end_by_close(self):
+        results = []
+        threads = [threading.Thread(target=lambda: results.append(list(self.mail)), daemon=True)
+                   for _ in range(3)]
+        for thread in threads:
+            thread.start()
+            self.until_asleep(thread)
+        self.mail.close()
+        threads[0].join(LIMIT)
+        for thread in threads if results else []:
+            thread.join(LIMIT)
+        self.assertEqual(results, [[], [], []])
+
+    def test_end_by_close_in_a_signal_handler(self):
+        def signal_main_thread():
+            self.until_asleep(threading.main_thread())
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+        signal.signal(signal.SIGUSR1, lambda *_: self.mail.close())
+        threading.Thread(target=signal_main_thread).start()
+        self.assertIsNone(self.mail.wait(float("inf")))
+
+    def test_sleep_in_a_child_and_have_a_reason(self):
+        self.assertRegex(self.output_of("""
+            import duckduckgoose, os, sys
+            mail = duckduckgoose.join("mail", "memory")
+            if os.fork():
+                sys.exit(os.waitstatus_to_exitcode(os.wait()[1]))
+            calls = []
+            sys.setprofile(lambda *_: calls.append(None))
+            assert not mail.wait(0.1) and len(calls) < 500, len(calls)
+            try:
+                mail.wait()
+            except RuntimeError as error:
+                print(error)
+            """), "join only after the fork$")
+
+    @unittest.skipUnless(importlib.util.find_spec("eventlet"), "there is no eventlet")
+    def test_let_other_green_threads_run(self):
+        self.assertEqual(self.output_of("""
+            import duckduckgoose, eventlet
+            eventlet.monkey_patch()
+            holder, mail = (duckduckgoose.join("mail", "memory") for _ in range(2))
+            holder.wait()
+            results = eventlet.Queue()
+            for _ in range(2):
+                eventlet.spawn(lambda: results.put(bool(mail.wait())))
+            eventlet.sleep(0)
+            holder.close()
+            print(results.get())
+            mail.close()
+            print(results.get())
+            """).split(), ["True", "False"])
+
+
+class Errors(unittest.TestCase):
+    def test_name_the_rule(self):
+        for rule, name, options in (("1 to 64 letters", "jobs/mail", {}),
+                                    ("1 to 64 letters", "mail\0two", {}),
+                                    ("without a host", "mail", {"where": "a:4001"}),
+                                    ("priority", "mail", {"priority": 2**32 + 1}),
+                                    ("time to stop", "mail", {"stop_time": -1})):
+            with self.subTest(rule), self.assertRaisesRegex(OSError, rule):
+                duckduckgoose.join(name, **{"where": "memory"} | options)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

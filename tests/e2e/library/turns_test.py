@@ -1,0 +1,139 @@
+"""What happens to a program that has a name: the table in docs/library.md, with three nodes."""
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import unittest
+
+from tests.support import harness
+from tests.support.library_fixture import SOURCES, WorkersTest
+from tests.support.processes import alive, kill
+
+
+def token_of(worker):
+    return int(worker.until_line("begin").split()[1])
+
+
+class Turns(WorkersTest):
+    def setUp(self):
+        super().setUp()
+        self.machines = self.cluster(3)
+
+    def start(self, node, *words, stop_time=60, **options):
+        worker = self.worker(node, sys.executable, "-B", SOURCES / "worker.py", "mail",
+                             stop_time, *words, **options)
+        worker.until_line("waits")
+        return worker
+
+    def two(self, *words, **options):
+        """The first one has the name, and the second one waits for it."""
+        first = self.start(self.machines[1], *words, **options)
+        first.until_line("begin")
+        second = self.start(self.machines[2])
+        harness.until("the goose knows both", lambda: any(
+               it["runners"] == 2 for it in self.ask(self.machines[0], "/names")["names"]))
+        return first, second
+
+    def move(self):
+        code, out, err = self.machines[0].command("handover", "--name", "mail")
+        self.assertEqual(code, 0, out + err)
+
+    def test_end_when_an_operator_moves_the_name(self):
+        first, second = self.two()
+        self.move()
+        self.assertGreater(token_of(second), token_of(first))
+        self.assertEqual(first.until_line("end"), "end True another machine gets the name")
+        self.move()
+        first.until_line("begin", 2)
+
+    def test_end_by_the_kernel_if_the_program_does_not_stop_in_its_time(self):
+        first, second = self.two("stubborn", stop_time=6.5)
+        answer = self.ask(self.machines[0], "/names/mail/handover", b"{}")
+        self.assertIn("which may take 6.5 s", answer["detail"])
+        self.assertEqual(first.wait(), -signal.SIGKILL)
+        self.assertGreater(token_of(second), token_of(first))
+
+    def test_go_on_when_the_node_restarts_or_crashes(self):
+        first, second = self.two()
+        node, times = self.machines[1], 0
+        for number in (signal.SIGTERM, signal.SIGKILL):
+            os.kill(node.pid(), number)
+            node.wait()
+            node.start()
+            times += 1
+            self.assert_says(node, "mail is still on this machine", times)
+        self.assertEqual(len(first.lines("begin")), 1)
+        self.assertEqual(first.lines("end") + second.lines("begin"), [])
+
+    def test_end_in_time_when_the_node_stays_away(self):
+        first, second = self.two()
+        self.machines[1].kill()
+        self.assertEqual(first.until_line("end"), "end True no node answers in time")
+        second.until_line("begin")
+        self.assertTrue(first.runs())
+
+    def test_end_by_the_kernel_if_the_program_is_stopped(self):
+        first, second = self.two("alone")
+        first.signal(signal.SIGSTOP)
+        self.assertEqual(first.wait(), -signal.SIGKILL)
+        second.until_line("begin")
+
+    def test_end_at_once_with_a_program_that_never_starts_others(self):
+        first, second = self.two("alone")
+        first.kill()
+        second.until_line("begin")
+        self.assert_says(self.machines[1], "mail is not on this machine any more: its command has")
+
+    def test_end_in_time_with_a_program_that_may_have_started_others(self):
+        first, second = self.two()
+        first.kill()
+        second.until_line("begin")
+        self.assert_says(self.machines[1], "mail is not on this machine any more: its runner did")
+
+    def test_are_not_inherited(self):
+        first, _ = self.two("forks")
+        self.assertEqual(first.until_line("child"), "child False 0.0 None")
+
+    def test_go_to_the_next_start_of_a_program_whose_child_is_left(self):
+        first = self.start(self.machines[1], "pools", "alone")
+        self.addCleanup(kill, int(first.until_line("child").split()[1]))
+        first.until_line("begin")
+        first.kill()
+        self.start(self.machines[1]).until_line("begin")
+
+    def test_come_to_a_program_that_begins_to_wait_later_than_its_stop_time(self):
+        node = self.machines[1]
+        late = self.start(node, "blocks", "sleeps", stop_time=1)
+        self.assert_says(node, "mail is not on this machine any more")
+        late.signal(signal.SIGUSR1)
+        late.until_line("begin")
+
+    def test_do_not_end_a_program_that_has_replaced_this_one(self):
+        first, second = self.two("execs")
+        second.until_line("begin")
+        self.assertTrue(alive(first.process.pid))
+
+    @unittest.skipIf(os.geteuid() or not shutil.which("unshare"), "needs root and namespaces")
+    def test_end_the_first_process_of_a_container(self):
+        wrapper = ("unshare", "--pid", "--fork", "--kill-child")
+        if subprocess.run([*wrapper, "true"], check=False).returncode:
+            self.skipTest("there are no PID namespaces here")
+        first, second = self.two("stubborn", "blocks", stop_time=1, wrapper=wrapper)
+        self.move()
+        self.assertEqual(first.wait(), 128 + signal.SIGKILL)
+        second.until_line("begin")
+
+    def test_tell_the_others_where_the_name_is(self):
+        first = self.start(self.machines[1])
+        first.until_line("begin")
+        place = self.machines[1].address
+        other = self.start(self.machines[2], "follows")
+        self.assertIn(f"goose {place} {place} has had mail for ", other.until_line("goose"))
+        beside = self.start(self.machines[1], "follows")
+        self.assertIn("another program of this machine", beside.until_line("goose"))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,103 @@
+"""The worker of examples/library under `run --warm`, on three machines. Whatever happens to the one
+that has the name, it never works again after the next one has begun.
+"""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+
+from tests.support import ROOT, harness, processes
+from tests.support.processes import alive, kill
+from tests.support.runner_fixture import RunnersTest
+
+
+class Warm(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.name = "mail"  # that of the example
+        self.program = pathlib.Path(self.folder, "worker")
+        subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
+                        "c", ROOT / "library/duckduckgoose.c", "-o", self.program], check=True)
+        self.machines = self.cluster(3)
+        self.runners = [self.start_runner(it.port) for it in self.machines]
+        self.until_all_wait()
+
+    def tearDown(self):
+        super().tearDown()
+        self.assertEqual(self.tokens(), sorted(self.tokens()))
+
+    def remove_notes(self):
+        """Other tests may run a command of the same name."""
+        notes = pathlib.Path("/run/duckduckgoose-names/mail")
+        for it in self.nodes:
+            shutil.rmtree(notes / str(it.port), ignore_errors=True)
+        with contextlib.suppress(OSError):
+            notes.rmdir()
+
+    def start_runner(self, port):
+        return self.run_at(port, "--warm", cmd=["sh", "-c", f"exec {self.program} >>{self.book}"])
+
+    def mail(self):
+        names = self.ask(self.machines[0], "/names")["names"]
+        return next((it for it in names if it["name"] == "mail"), {})
+
+    def until_all_wait(self):
+        harness.until("all machines want the name", lambda: self.mail().get("runners") == 3)
+
+    def tokens(self):
+        return [int(it.split()[-1]) for it in self.lines()]
+
+    def turn(self, after=0):
+        """Waits for a turn with a higher token. Returns it, its runner, and its worker."""
+        harness.until("a turn begins", lambda: max(self.tokens(), default=0) > after)
+        port = int(self.mail()["goose"]["address"].split(":")[-1])
+        runner = next(it for it in self.runners if it.port == port)
+        return max(self.tokens()), runner, processes.child_named(runner.process.pid, "worker")
+
+    def test_moves_by_an_operator_and_the_program_stays(self):
+        token, first, worker = self.turn()
+        for _ in range(2):
+            self.assertEqual(self.machines[0].command("handover", "--name", "mail")[0], 0)
+            token, runner, _ = self.turn(token)
+        self.assertEqual(processes.child_named(first.process.pid, "worker"), worker)
+        self.until_all_wait()
+
+    def test_takes_no_token_from_beyond_the_line_of_a_hook(self):
+        _, _, worker = self.turn()
+        variables = pathlib.Path(f"/proc/{worker}/environ").read_text().split("\0")
+        with socket.socket(socket.AF_UNIX) as hook:
+            hook.settimeout(harness.LIMIT)
+            hook.connect(dict(it.partition("=")[::2] for it in variables)["DUCK_LINE"])
+            hook.sendall(b"begin \n77")
+            self.assertEqual(hook.recv(100), b"")
+
+    def test_moves_when_the_program_is_killed_or_stopped(self):
+        token, runner, worker = self.turn()
+        for number in signal.SIGKILL, signal.SIGSTOP:
+            os.kill(worker, number)
+            self.until_dead(worker)
+            token, next_runner, worker = self.turn(token)
+            self.assertIsNot(next_runner, runner)
+            runner = next_runner
+            self.until_all_wait()  # the command runs again
+
+    def test_moves_when_the_runner_stops_or_dies(self):
+        token, runner, worker = self.turn()
+        runner.signal(signal.SIGTERM)
+        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertFalse(alive(worker))
+        token, runner, worker = self.turn(token)
+        kill(runner.pid())
+        runner.wait()
+        self.assertFalse(alive(worker))
+        token, runner, worker = self.turn(token)
+        os.kill(runner.pid(), signal.SIGSTOP)
+        self.until_dead(worker)
+
+
+if __name__ == "__main__":
+    harness.main()

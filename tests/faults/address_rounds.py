@@ -1,0 +1,175 @@
+"""Do two machines ever answer at the address of the goose, and how long does none?
+
+usage: address_rounds.py PROGRAM [--rounds N] [--seed N] [--busy N] [--late SECONDS]
+                         [--earlier PROGRAM] [--faults NAME,...]; needs root
+
+Three hosts have an address for IPv4 and one for IPv6. In each round a fault hits the host with the
+addresses, mostly. --busy starts so many processes that never rest. With --earlier one or two hosts
+run that program. The last lines are a table. Exit code 1: two hosts answered at one moment, or none
+did for longer than the promise and --late.
+"""
+
+from __future__ import annotations
+
+import argparse
+import collections
+import os
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from tests.faults import name_rounds
+from tests.support import faults, harness, namespaces, vip_probe
+
+ADDRESSES = ("10.0.0.100", "fd00::100")
+ROUNDS_OF_ONE = 20  # Then a new cluster with another promise.
+ALONE_S = 3  # So long a host may stay without its node.
+
+
+class Host(name_rounds.Process):
+    program = harness.PROGRAM
+
+    def start_as(self, command: list[str], *how: object, **variables: object) -> Host:
+        return super().start_as([self.program, *command[1:]], *how, **variables)
+
+
+class AddressFaults(faults.Faults):
+    def parted(self, victim: Host) -> None:
+        """The host keeps its clients, but does not reach the other hosts."""
+        namespaces.do(f"ip link set duck{victim.host} master away")
+        self._wait(4)
+        namespaces.do(f"ip link set duck{victim.host} master net0")
+
+    def cable_cut(self, victim: Host) -> None:
+        namespaces.do(f"ip link set duck{victim.host} down")
+        self._wait(4)
+        namespaces.do(f"ip link set duck{victim.host} up")
+
+    def power_cut(self, victim: Host) -> None:
+        namespaces.do(f"ip link set duck{victim.host} down")
+        victim.kill()
+        self._wait(4)
+        # The kernel of a machine without power forgets its addresses.
+        for it in ADDRESSES:
+            namespaces.do(f"ip -n duck{victim.host} address flush dev net0 to {it}")
+        namespaces.do(f"ip link set duck{victim.host} up")
+
+    def rules_flushed(self, victim: Host) -> None:
+        """As when somebody loads a firewall. The next fault mostly hits the same host."""
+        namespaces.do(f"nsenter --net=/run/netns/duck{victim.host} nft flush ruleset")
+
+
+class Cluster:
+    def __init__(self, folder: str, chance: random.Random, promise_ms: int,
+                 earlier: str | None) -> None:
+        self.promise_ms = promise_ms
+        self.faults = AddressFaults(chance, self.promise_ms / 1000)
+        self.hosts = [Host(folder, number, "node", []) for number in (1, 2, 3)]
+        self.earlier = set(chance.sample((1, 2, 3), chance.choice((1, 2)))) if earlier else set()
+        for host in self.hosts:
+            if host.host in self.earlier:
+                host.program = earlier
+            host.start(DUCK_JOIN=",".join(it.address for it in self.hosts), DUCK_EXPECT=3,
+                       DUCK_PROMISE=f"{self.promise_ms}ms",
+                       DUCK_VIP=",".join(f"{it}@net0" for it in ADDRESSES))
+        self.watch = vip_probe.Watch(ADDRESSES)
+
+    def holder(self) -> Host | None:
+        """The only host that answers. None: two do, or none does."""
+        return next((it for it in self.hosts if self.watch.now() == {frozenset([it.host])}), None)
+
+    def is_settled(self) -> bool:
+        for host in self.hosts:
+            if not host.runs():
+                host.start()  # as its service manager would
+        statuses = [host.status() for host in self.hosts]
+        holder = self.holder()
+        return (all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses)
+                and holder is not None and holder.is_goose())
+
+    def until_settled(self) -> None:
+        harness.until("three voters, and the goose alone answers", self.is_settled,
+                      faults.PATIENCE_S)
+
+    def play(self, fault: str, chance: random.Random) -> tuple[float, list[str]]:
+        """Returns for how many seconds no host answered, and when two did."""
+        begin = time.monotonic()
+        victim = self.holder() if chance.random() < 0.9 else chance.choice(self.hosts)
+        getattr(self.faults, fault)(victim)
+        if chance.random() < 0.7:  # Nobody restarts it soon.
+            harness.until("a host answers", self.holder, faults.PATIENCE_S)
+            time.sleep(chance.random() * ALONE_S)
+        self.until_settled()
+        silent_s = max((seconds for _, seconds, machines in self.watch.spans(begin)
+                        if not machines), default=0)
+        return silent_s, self.watch.doubles(begin)
+
+    def end(self) -> None:
+        self.watch.end()
+        for host in self.hosts:
+            host.kill()
+            self.faults.rules_flushed(host)  # An earlier program does not know them.
+
+
+def play(options: argparse.Namespace) -> int:
+    """Plays all rounds and prints the table. Returns how many rounds were wrong."""
+    chance = random.Random(options.seed)
+    deck = faults.deck(chance, options.faults.split(",") if options.faults
+                       else faults.names(AddressFaults))
+    rows = collections.defaultdict(list)
+    wrong = 0
+    for first in range(0, options.rounds, ROUNDS_OF_ONE):
+        with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+            promise_ms = chance.choice([int(it) for it in options.promises.split(",")])
+            cluster = Cluster(folder, chance, promise_ms, options.earlier)
+            try:
+                cluster.until_settled()
+                for number, fault in zip(range(first, min(first + ROUNDS_OF_ONE, options.rounds)),
+                                         deck):
+                    silent_s, doubles = cluster.play(fault, chance)
+                    is_late = silent_s > cluster.promise_ms / 1000 + options.late
+                    rows[fault, cluster.promise_ms].append((silent_s, bool(doubles)))
+                    wrong += bool(doubles) or is_late
+                    for it in doubles + [f"no answer for {silent_s:.2f} s"] * is_late:
+                        print(f"round {number}, {fault}, promise {cluster.promise_ms} ms, earlier "
+                              f"{sorted(cluster.earlier)}: {it}", flush=True)
+            except AssertionError:
+                for host in cluster.hosts:
+                    print(f"--- {host.address}: {host.status()}\n{host.words()[-4000:]}")
+                raise
+            finally:
+                cluster.end()
+    print("| fault | promise | rounds | no answer for at most | rounds with two answers |\n"
+          "|---|---|---|---|---|")
+    for (fault, promise_ms), found in sorted(rows.items()):
+        print(f"| {fault.replace('_', ' ')} | {promise_ms} ms | {len(found)} | "
+              f"{max(it for it, _ in found):.2f} s | {sum(it for _, it in found)} |")
+    print(f"addresses: {options.rounds} rounds from seed {options.seed}, {wrong} wrong")
+    return wrong
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--rounds", type=int, default=50)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--promises", default="250,1000", help="milliseconds")
+    parser.add_argument("--busy", type=int, default=0)
+    parser.add_argument("--late", type=float, default=0.35)
+    parser.add_argument("--earlier", type=os.path.abspath)
+    parser.add_argument("--faults", help="methods of AddressFaults, with commas between; else all")
+    options = parser.parse_args()
+    namespaces.enter()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its processes
+    busy = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _ in range(options.busy)]
+    try:
+        return 1 if play(options) else 0
+    finally:
+        for it in busy:
+            it.kill()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,242 @@
+"""Tests of --vip on three hosts: clients, settings, other programs and refusals. The faults are in
+address_rounds.py.
+
+usage: addresses.py PROGRAM; needs root
+"""
+
+import contextlib
+import pathlib
+import selectors
+import signal
+import socket
+import subprocess
+import threading
+
+from tests.faults import hosts
+from tests.faults.neighbours import (PORT, PORT_OF_BOTH, SHARED, AddressTest, metrics_of,
+                                     text_of)
+from tests.faults.neighbours import Neighbours  # noqa: F401  # Its tests run with these.
+from tests.support import harness, namespaces, vip_probe
+
+
+def first_packets_lost():
+    """How often TCP here had to send the first packet of a connection again, which takes 1 s."""
+    names, values = (line.split() for line in pathlib.Path("/proc/net/netstat").read_text()
+                     .splitlines() if line.startswith("TcpExt:"))
+    return int(values[names.index("TCPSynRetrans")])
+
+
+class Client(threading.Thread):
+    """A client that asks at the address all the time. If its connection ends, it dials again at
+    once.
+    """
+
+    def __init__(self):
+        super().__init__()
+        self.answers, self.is_over, self.trouble = 0, False, None
+        self.start()
+
+    def run(self):
+        while not self.is_over and self.trouble is None:
+            with contextlib.suppress(OSError), \
+                    socket.create_connection((SHARED[0], PORT), harness.LIMIT) as server:
+                self.ask(server)
+
+    def ask(self, server):
+        server.settimeout(harness.LIMIT / 2)
+        try:
+            while not self.is_over:
+                server.sendall(b"?")
+                if not server.recv(1):
+                    return
+                self.answers += 1
+        except TimeoutError:
+            self.trouble = f"no answer after {self.answers} others, and no end"
+
+    def end(self):
+        self.is_over = True
+        self.join()
+
+
+class Addresses(AddressTest):
+    def setUp(self):
+        super().setUp()
+        self.watch = vip_probe.Watch(SHARED)
+        self.addCleanup(self.watch.end)
+        for host in self.nodes:
+            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
+                       DUCK_PROMISE="1s", DUCK_VIP=f"{SHARED[0]}@net0,{SHARED[1]}/64@net0")
+        self.until_voters(self.nodes, 3)
+
+    def until_held_by_goose(self, other_than=None):
+        """Waits until the goose alone answers at the addresses, and returns it."""
+        return harness.until("the goose alone answers", lambda: next((
+            it for it in self.nodes if it is not other_than
+            and self.watch.now() == {frozenset([it.number])} and it.is_goose()), None))
+
+    def test_leave_no_client_waiting(self):
+        """A client that is connected when the address moves is told that its connection has ended.
+        """
+        for host in self.nodes:
+            self.serve(host)
+        clients = [Client() for _ in range(16)]
+        for it in clients:
+            self.addCleanup(it.end)
+        lost = []
+        for _ in range(8):
+            goose = self.until_held_by_goose()
+            lost.append(first_packets_lost())
+            self.assertEqual(goose.command("handover")[0], 0)
+            self.until_held_by_goose(other_than=goose)
+            before = [it.answers for it in clients]
+            harness.until("each client has an answer", lambda before=before: all(
+                   it.trouble or it.answers > count
+                   for it, count in zip(clients, before, strict=True)))
+            self.assertEqual([it.trouble for it in clients], [None] * len(clients))
+        lost.append(first_packets_lost())
+        # On a busy machine an election may take longer than the connections wait for it.
+        slow = [first for first, then in zip(lost, lost[1:], strict=False) if then > first]
+        self.assertLess(len(slow), 4, f"clients dialled before the next goose was there: {lost}")
+
+    def test_leave_none_of_a_thousand_clients_waiting(self):
+        """They all wait for a word of the server, which never comes."""
+        for host in self.nodes:
+            self.serve(host)
+        goose = self.until_held_by_goose()
+        for ip in SHARED:
+            self.until_reached(ip)
+        with contextlib.ExitStack() as all_of_them, selectors.DefaultSelector() as waiting:
+            for number in range(1000):
+                address = SHARED[number % len(SHARED)]
+                port = (PORT, PORT_OF_BOTH)[number // len(SHARED) % 2]
+                client = all_of_them.enter_context(
+                    socket.create_connection((address, port), harness.LIMIT))
+                waiting.register(client, selectors.EVENT_READ)
+            self.assertEqual(goose.command("handover")[0], 0)
+
+            def are_told():
+                for key, _ in waiting.select(0):
+                    waiting.unregister(key.fileobj)
+                return not waiting.get_map()
+            harness.until("each client is told that its connection has ended", are_told)
+
+
+class Settings(hosts.HostsTest):
+    def test_that_one_host_has_from_yesterday_are_named_by_all_hosts(self):
+        def start(host, address):
+            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
+                       DUCK_VIP=f"{address}@net0")
+        old, *others = self.nodes
+        start(old, "10.0.0.99")
+        for host in others:
+            start(host, SHARED[0])
+        self.until_voters(self.nodes, 3)
+        for host in self.nodes:
+            for part in f"{old.address} has --vip 10.0.0.99", f"has --vip {SHARED[0]}":
+                harness.until(f"{host.address} says {part}",
+                              lambda it=host, part=part: part in it.command("status")[1])
+            self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
+        old.signal(signal.SIGTERM)
+        self.assertEqual(old.wait(), 0)
+        start(old, SHARED[0])
+        self.until_voters(self.nodes, 3)
+        for host in self.nodes:
+            harness.until(f"{host.address} is content", lambda it=host:
+                          "vip_trouble" not in it.status())
+
+
+class OtherPrograms(hosts.HostsTest):
+    """An address without a lifetime was set by another program, such as keepalived."""
+
+    def set_address(self, host):
+        namespaces.do(f"ip -n {host.link} address replace 10.0.0.100/32 dev net0")
+        self.addCleanup(
+            subprocess.run, f"ip -n {host.link} address del 10.0.0.100/32 dev net0".split(),
+            check=False, stderr=subprocess.DEVNULL)
+
+    def check(self, host):
+        lines = text_of(f"ip -n {host.link} address show dev net0")
+        self.assertRegex(lines, r"inet 10\.0\.0\.100/32 scope global net0\n *valid_lft forever")
+
+    def duck_that_cannot_have_it(self):
+        """A duck that was to become the goose, although another program has set the address there.
+        Also returns the goose before it.
+        """
+        for host in self.nodes:
+            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
+                       DUCK_VIP="10.0.0.100@net0")
+        self.until_voters(self.nodes, 3)
+        goose = self.until_one_goose(self.nodes)
+        duck = next(it for it in self.nodes if it is not goose)
+        self.set_address(duck)
+        self.hand_over_to(duck, goose)
+        return duck, goose
+
+    def test_keep_their_address_when_a_node_starts(self):
+        host = self.nodes[0]
+        self.set_address(host)
+        host.start(DUCK_VIP="10.0.0.100@net0")
+        self.assert_ends(host, harness.CONFIGURATION, "this machine has 10.0.0.100/32 for good",
+                         "stop keepalived first")
+        self.check(host)
+
+    def test_keep_their_address_when_the_node_becomes_the_goose_and_when_it_ends(self):
+        duck, _ = self.duck_that_cannot_have_it()
+        self.assert_says(duck, "this machine has 10.0.0.100/32 for good")
+        harness.until("another node is the goose", lambda: not duck.is_goose())
+        self.check(duck)
+        duck.signal(signal.SIGTERM)
+        self.assertEqual(duck.wait(), 0)
+        self.check(duck)
+
+    def test_that_give_an_address_back_leave_a_healthy_node(self):
+        duck, goose = self.duck_that_cannot_have_it()
+        harness.until("another node is the goose", lambda: not duck.is_goose())
+        status = duck.status()
+        self.assertFalse(status["healthy"])
+        self.assertIn("this machine has 10.0.0.100/32 for good", status["vip_trouble"])
+        namespaces.do(f"ip -n {duck.link} address del 10.0.0.100/32 dev net0")
+        harness.until("the duck is healthy", lambda: duck.status()["healthy"])
+        self.assertNotIn("vip_trouble", duck.status())
+        self.hand_over_to(duck, goose)
+        harness.until("the duck has the address", lambda: duck.status()["has_vip"])
+
+
+class Refusals(hosts.HostsTest):
+    def test_name_the_setting_and_the_rule(self):
+        for value, code, rule in (
+                ("10.0.0.100", harness.USAGE, "is not ADDRESS@INTERFACE, like 10.0.0.5@eth0"),
+                ("a/24@net0", harness.USAGE, "has no address before the @"),
+                ("10.0.0.100/33@net0", harness.USAGE, "has no prefix behind the /"),
+                ("10.0.0.100@", harness.USAGE, "has no interface behind the @"),
+                ("0.0.0.0@net0", harness.USAGE, "has no address of a machine before the @"),
+                ("224.0.0.5@net0", harness.USAGE, "has no address of a machine before the @"),
+                ("ff02::5@net0", harness.USAGE, "has no address of a machine before the @"),
+                ("10.0.0.255@net0", harness.CONFIGURATION,
+                 "first or the last address of its network"),
+                ("10.9.0.0/24@net0", harness.CONFIGURATION, "the last address of its network"),
+                ("10.0.0.100@eth7", harness.TRY_AGAIN, "this machine has no interface eth7"),
+                ("10.0.0.1@net0", harness.CONFIGURATION, "this machine has 10.0.0.1/24 for good")):
+            host = self.nodes[0].start(DUCK_VIP=value)
+            self.assert_ends(host, code, "DUCK_VIP", value, rule)
+
+    def test_of_the_kernel_do_not_keep_the_node_from_ending(self):
+        """The node is root in a user namespace. But its network belongs to another one."""
+        host = self.nodes[0]
+        host.wrapper = (*host.wrapper[:2], "unshare", "--user", "--map-root-user")
+        self.first_alone(DUCK_VIP="10.0.0.100@net0")
+        harness.until("it says why", lambda: "10.0.0.100 cannot be set on net0" in host.words())
+        host.signal(signal.SIGTERM)
+        self.assertEqual(host.wait(), 0)
+
+    def test_name_the_missing_rights(self):
+        host = self.nodes[0]
+        host.wrapper = (*host.wrapper[:2], "setpriv", "--bounding-set", "-net_admin",
+                        "--inh-caps", "-net_admin")
+        host.start(DUCK_VIP="10.0.0.100@net0")
+        self.assert_ends(host, harness.CONFIGURATION, "DUCK_VIP", "CAP_NET_ADMIN")
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    harness.main()

@@ -1,0 +1,391 @@
+"""Does the worker run whenever a host that can run it reaches a majority of the voters?
+
+usage: afternoon.py PROGRAM WORKER [--events N] [--seed N] [--logs FOLDER]; needs root
+
+This is an operator's afternoon. The hosts a, b and c run the worker and have an address of --vip. d
+and e only watch, and so do 25 more. Hosts lose their power, or are cut off, alone or as a half of
+the network. Nodes freeze. The operator patches one host after the other, hands over, and removes
+nodes. All this may happen at the same time.
+
+The checker knows which hosts run and reach each other. It asks the nodes only which of them vote.
+Exit code 1: the worker or the address was on two hosts at the same time, or the worker did not run
+although it could.
+"""
+
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from tests.faults import commands, hosts
+from tests.support import faults, harness, namespaces, processes, vip_probe
+
+WORK, WATCH, MORE = "abc", "de", 25
+ADDRESS = "10.0.0.100"
+PROMISE_S, REPLACE_AFTER_S = 1, 3
+# How long the worker may be silent after the last event: for the promise and a random wait, and for
+# a busy machine.
+SOON_S = 1.25 * PROMISE_S + 2
+# Longer if the host must first get the vote of a dead voter.
+VOTE_S = REPLACE_AFTER_S + 2 * PROMISE_S
+BEAT_S = 0.3     # The worker writes a beat every 2 ms. After this time without one it does not run.
+PAUSE_S = 0.05   # Between two looks.
+DEPTH_MAX = 3    # So many events at the same time.
+RESTART_S = 1    # Of a service that has ended, as in the unit of the package.
+
+
+class FleetHost(hosts.Host):
+    def __init__(self, folder, number, name, words, **variables):
+        super().__init__(folder, number)
+        self.name, self.words_of_run, self.variables = name, words, variables
+        self.log = pathlib.Path(folder, f"{name}.log")
+        self.is_on = self.is_frozen = self.is_away = False
+        self.is_barred = False  # An operator does not want the worker here.
+        self.is_in_use = False  # By an event.
+        self.ended_at = None
+
+    def begin(self):
+        self.is_on, self.ended_at = True, None
+        self.start(*self.words_of_run, **self.variables)
+
+    def type(self, *words):
+        """Starts a command on this machine."""
+        env = harness.environment(DUCK_SECRET_FILE=self.secret, DUCK_DATA=self.data)
+        return subprocess.Popen([*self.wrapper, harness.PROGRAM, *words], env=env, text=True,
+                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT)
+
+    def has_set(self, setting, value):
+        """False: the operator has to try again."""
+        command = self.type("set", setting, value)
+        words = command.communicate()[0]
+        assert command.returncode in (0, harness.TRY_AGAIN), words
+        return command.returncode == 0
+
+    def lose_power(self):
+        self.is_on = False
+        namespaces.do(f"ip link set {self.link} down")
+        pids = subprocess.run(["ip", "netns", "pids", self.link], capture_output=True, check=True)
+        # The node is younger than its keeper. If the keeper died first, that would wake the node.
+        mine = sorted(map(int, pids.stdout.split()), reverse=True)
+        processes.kill_at_once(mine)
+        self.process.wait()
+        # The address would stay until its lifetime ends, but a machine without power has none.
+        subprocess.run(f"ip -n {self.link} address del {ADDRESS}/32 dev net0".split(),
+                       stderr=subprocess.DEVNULL, check=False)
+
+
+class Checker:
+    """Knows the truth about the machines, and looks for the worker."""
+
+    def __init__(self, folder, machines, run):
+        self.machines, self.commands = machines, run
+        self.watch = vip_probe.Watch([ADDRESS])
+        self.diary = pathlib.Path(folder, "diary").open("w", encoding="utf-8", buffering=1)
+        self.begun_at = self.looked_at = self.event_at = self.beat_at = self.now()
+        self.longest_s = self.silent_s = self.restarts = 0
+        self.wrong = []
+
+    @staticmethod
+    def now():
+        return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+    def lasted_s(self):
+        return self.looked_at - self.begun_at
+
+    def note(self, text):
+        self.diary.write(f"{time.strftime('%H:%M:%S', time.gmtime())} {text}\n")
+
+    def event(self, text):
+        self.event_at = self.now()
+        self.note(text)
+
+    def is_silent(self):
+        return self.now() > self.beat_at + BEAT_S
+
+    def look(self):
+        """Notes when the worker runs, and restarts services that have ended by themselves."""
+        now = self.looked_at = self.now()
+        for it in self.machines:
+            if it.is_on and not it.runs():
+                it.ended_at = it.ended_at or now
+                if now > it.ended_at + RESTART_S:
+                    self.restarts += 1
+                    self.event(f"{it.name} had ended by itself ({it.process.returncode})")
+                    it.begin()
+        self.commands.read()
+        beat_at = max((it.at for it in self.commands.kept), default=0) / 1e9
+        if beat_at > self.beat_at + BEAT_S:
+            silent_s = beat_at - self.beat_at
+            self.note(f"the worker runs again after {silent_s:.2f} s")
+            self.silent_s += silent_s
+            self.longest_s = max(self.longest_s, silent_s)
+        self.beat_at = max(self.beat_at, beat_at)
+        self.wrong += map(str, self.commands.contradictions())
+        late_s = now - max(self.beat_at, self.event_at) - SOON_S
+        if late_s > 0:
+            self.wrong += [
+                f"{name} reaches a majority{'' if has_vote else ' and has no vote'}, but the "
+                f"worker has not run for {now - self.beat_at:.1f} s"
+                for name, has_vote in self.able() if late_s > (0 if has_vote else VOTE_S)]
+        if self.wrong:
+            raise AssertionError("\n".join(self.wrong))
+
+    def able(self):
+        """The hosts that can run the worker and reach a majority, each with whether it votes."""
+        running = [it for it in self.machines if it.is_on and it.runs() and not it.is_frozen]
+        told = [it.type("status", "--json").communicate()[0] for it in running if it.name in WORK]
+        known = [json.loads(it) for it in told if '"config"' in it]
+        if not known:
+            return []
+        newest = max(known, key=lambda it: (it["config"]["term"], it["config"]["version"]))
+        voters = {it["address"].split(":")[0] for it in newest["members"] if it["voter"]}
+        voting = [it for it in running if voters & {it.name, it.ip}]
+        return [(it.name, it in voting) for it in running
+                if it.name in WORK and not it.is_barred
+                and 2 * sum(other.is_away == it.is_away for other in voting) > len(voters)]
+
+
+class Events:
+    """Each public method is one event. Others may begin before it is over."""
+
+    def __init__(self, checker, chance):
+        self._checker, self._chance = checker, chance
+        self._machines = checker.machines
+        self._five = self._machines[:len(WORK + WATCH)]
+        self._depth = 0
+        self._refused = []  # What an operator has to repeat when the others are back.
+        self.count = 0
+
+    def _play(self):
+        self.count += 1
+        self._depth += 1
+        getattr(self, self._chance.choice(EVENTS))()
+        self._depth -= 1
+
+    def play(self, count):
+        while self.count < count:
+            self._play()
+            while self._refused:
+                self._do(self._refused.pop(0))
+                self._wait(PROMISE_S)
+            while self._checker.is_silent():
+                self._wait(PAUSE_S)
+            self._wait(self._chance.random() * PROMISE_S)
+
+    def _wait(self, seconds):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            self._checker.look()
+            time.sleep(PAUSE_S)
+
+    def _meanwhile(self):
+        if self._depth < DEPTH_MAX and self._chance.random() < 0.4:
+            self._play()
+        self._wait(self._chance.random() * self._chance.choice((PROMISE_S, 3 * REPLACE_AFTER_S)))
+
+    def _type(self, host, *words):
+        typed = host.type(*words)
+        while typed.poll() is None:
+            self._wait(PAUSE_S)
+        said = typed.stdout.read().strip()
+        self._checker.event(f"{host.name}$ {' '.join(words)}\n{said}\n[{typed.returncode}]")
+        return typed.returncode
+
+    def _do(self, what):
+        if not what():
+            self._refused.append(what)
+
+    @contextlib.contextmanager
+    def _using(self, hosts):
+        """No other event uses these hosts until this one is over."""
+        for it in hosts:
+            it.is_in_use = True
+        yield hosts
+        for it in hosts:
+            it.is_in_use = False
+
+    def _free(self):
+        return [it for it in self._machines if not it.is_in_use]
+
+    def _one(self):
+        """Most often one of the five, if one is free."""
+        five = [it for it in self._five if not it.is_in_use]
+        few = five if five and self._chance.random() < 0.9 else self._free()
+        return self._using([self._chance.choice(few)])
+
+    def _stop(self, host):
+        host.is_on = False
+        host.signal(signal.SIGTERM)
+        while host.runs():
+            self._wait(PAUSE_S)
+        self._checker.event(f"{host.name} has stopped")
+
+    def _start(self, host):
+        host.begin()
+        self._checker.event(f"{host.name} starts")
+
+    def _part(self, hosts):
+        names = " ".join(it.name for it in hosts)
+        for it in hosts:
+            namespaces.do(f"ip link set {it.link} master away")
+            it.is_away = True
+        self._checker.event(f"cut off: {names}")
+        self._meanwhile()
+        for it in hosts:
+            namespaces.do(f"ip link set {it.link} master net0")
+            it.is_away = False
+        self._checker.event(f"connected again: {names}")
+
+    def power_lost(self):
+        with self._one() as (host,):
+            host.lose_power()
+            self._checker.event(f"{host.name} has no power")
+            self._meanwhile()
+            namespaces.do(f"ip link set {host.link} up")
+            self._start(host)
+
+    def host_cut_off(self):
+        with self._one() as hosts_:
+            self._part(hosts_)
+
+    def halves(self):
+        free = self._free()
+        with self._using(self._chance.sample(free, len(free) // 2)) as half:
+            self._part(half)
+
+    def node_frozen(self):
+        with self._one() as (host,):
+            while not (node := host.pid()):
+                self._wait(PAUSE_S)
+            host.is_frozen = True
+            os.kill(node, signal.SIGSTOP)
+            self._checker.event(f"{host.name} is frozen")
+            self._meanwhile()
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(node, signal.SIGCONT)
+            host.is_frozen = False
+            self._checker.event(f"{host.name} is not frozen any more")
+
+    def handed_over(self):
+        with self._one() as (host,):
+            self._type(host, "handover", *self._chance.choice(([], [self._chance.choice(WORK)])))
+
+    def patched(self):
+        """All five, one after the other."""
+        for host in self._five:
+            if host.is_in_use:
+                continue
+            with self._using([host]):
+                host.is_barred = True
+                self._type(host, "cordon")
+                self._stop(host)
+                self._meanwhile()
+                self._start(host)
+                self._type(host, "wait")
+                self._do(lambda it=host: self._uncordon(it))
+
+    def _uncordon(self, host):
+        host.is_barred = self._type(host, "uncordon") != 0
+        return not host.is_barred
+
+    def removed(self):
+        with self._one() as (gone,):
+            gone.is_barred = True
+            self._do(lambda: self._remove(gone))
+
+    def _remove(self, gone):
+        with self._one() as (host,):
+            code = self._type(host, "remove", gone.name, "--confirm", "default")
+        if code == harness.TRY_AGAIN:
+            return False
+        self._stop(gone)
+        self._type(gone, "reset")
+        self._start(gone)
+        gone.is_barred = False
+        return True
+
+
+EVENTS = [it for it in faults.names(Events) if it != "play"]
+
+
+def machines_in(folder, words):
+    """All machines. `words` are the command of the worker."""
+    names = [*WORK, *WATCH, *(f"w{i}" for i in range(1, MORE + 1))]
+    common = {"DUCK_JOIN": ",".join(f"{it}:{namespaces.PORT}" for it in WORK),
+              "DUCK_PROMISE": f"{PROMISE_S}s"}
+    able = {"DUCK_EXPECT": len(WORK), "DUCK_VIP": f"{ADDRESS}@net0",
+            "DUCK_ON_GOOSE": f"ip address show dev net0 | grep -q {ADDRESS}"}
+    machines = [
+        FleetHost(folder, i, name, ["run", "--", *words], **common, **able) if name in WORK else
+        FleetHost(folder, i, name, [], **common, DUCK_OBSERVER="no" if i % 3 else "yes")
+        for i, name in enumerate(names, 1)]
+    book = "127.0.0.1 localhost\n" + "".join(f"{it.ip} {it.name}\n" for it in machines)
+    for it in machines:
+        it.hosts.write_text(book)
+    return machines
+
+
+def play(options, folder):
+    """Plays one afternoon. Returns the checker and the number of events."""
+    run = commands.Commands(folder, options.worker)
+    machines = machines_in(folder, run.words)
+    first = machines[0]
+    harness.call("secret", first.secret)
+    for it in machines[:len(WORK)]:
+        it.begin()
+    harness.until("there is a goose", lambda: first.type("wait", "--quiet").wait() == 0)
+    for it in machines[len(WORK):]:
+        it.begin()
+    for setting in "replace-after", "shrink-after":
+        harness.until(f"{setting} is set", lambda setting=setting: first.has_set(
+               setting, f"{REPLACE_AFTER_S}s"))
+    checker = Checker(folder, machines, run)
+    events = Events(checker, random.Random(options.seed))
+    try:
+        events.play(options.events)
+        checker.wrong += checker.watch.doubles()
+    except AssertionError as why:
+        checker.wrong = checker.wrong or [str(why)]
+    finally:
+        checker.watch.end()
+    return checker, events
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("worker", type=os.path.abspath)
+    parser.add_argument("--events", type=int, default=150)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+        if options.logs:
+            options.logs.mkdir(exist_ok=True)
+        place = str(options.logs or folder)
+        try:
+            checker, events = play(options, place)
+        finally:
+            processes.kill_all(lambda: processes.marked(place))
+        if checker.wrong:
+            print(pathlib.Path(checker.diary.name).read_text()[-8000:])
+    for it in checker.wrong:
+        print(it)
+    print(f"afternoon: {events.count} events from seed {options.seed} in {checker.lasted_s():.0f} "
+          f"s; the worker ran for {100 - 100 * checker.silent_s / checker.lasted_s():.1f} % of "
+          f"them, the longest pause took {checker.longest_s:.1f} s; {checker.restarts} nodes ended "
+          f"by themselves; {len(checker.wrong)} wrong")
+    return 1 if checker.wrong else 0
+
+
+if __name__ == "__main__":
+    namespaces.enter(len(WORK + WATCH) + MORE)
+    sys.exit(main())

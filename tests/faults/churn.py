@@ -1,0 +1,212 @@
+"""Is there a goose all the time if nodes come and go, as in an autoscaling group?
+
+usage: churn.py PROGRAM [--seconds N] [--share PERCENT] [--seed N] [--logs FOLDER]
+
+There are three to seven nodes. Each runs for some seconds and never comes back: the next one has an
+empty directory and joins through two running nodes. Half of the nodes end by SIGTERM with
+--leave-on-stop, the others by kill -9. Most often that kills the node, and its keeper proves the
+death; sometimes it kills both at once, and then there is no proof.
+
+One client asks all nodes in turn, as fast as it can. The last line has the numbers. Exit code 1:
+there was a goose for less than PERCENT (99) of the time, or the answers contradict each other.
+
+No cluster survives if it loses a majority of its voters before the first of them is replaced. So
+there are CALM_S between two crashes. SIGTERM may come at any moment, also to several nodes at once.
+After a death without proof the others wait for the promise. In a short run that alone can be more
+than 1 % of the time, and it is allowed.
+"""
+
+import argparse
+import dataclasses
+import pathlib
+import random
+import shutil
+import signal
+import sys
+import tempfile
+import time
+
+from tests.support import faults, harness, watch
+
+PROMISE_S = 0.4
+UNPROVEN_S = 1.5 * PROMISE_S  # Until the client hears the next goose.
+REPLACE_AFTER_S = 1     # The shortest possible: dead nodes never come back.
+SHRINK_AFTER_S = 2
+CALM_S = 2.5            # After this time a new node has replaced a dead voter.
+SIZES = (3, 7)
+LIFE_S = (6, 24)        # How long a node runs.
+RESIZE_S = (5, 12)      # Between two changes of the wanted size.
+PAUSE_S = 0.02          # Between two looks at the members.
+STOP_S = harness.LIMIT     # For a node to leave.
+CRASHES = (*["node_killed"] * 11, "both_killed_at_once")
+ENDS = (*CRASHES, *["leave"] * len(CRASHES))
+HUNG = "did not answer and was killed"  # The keeper logs this if the machine was too busy.
+
+
+@dataclasses.dataclass(eq=False)
+class Member:
+    node: faults.Kept
+    ends_at: float
+    asked_at: float | None = None  # When it was told to leave.
+
+
+class Group:
+    """Keeps the wanted number of nodes, and ends those whose time is over."""
+
+    def __init__(self, folder, seed):
+        self.folder, self.random = folder, random.Random(seed)
+        self.faults = faults.Faults(self.random, PROMISE_S)
+        self.ends = faults.deck(self.random, ENDS)
+        self.members = []
+        self.came = self.size = self.refused = 0
+        self.went = dict.fromkeys((*ENDS, "hung"), 0)
+        self.resizes_at = self.calm_at = 0
+        self.postponed = []  # Crashes.
+
+    def begin(self):
+        first = self.come(DUCK_PROMISE=f"{1000 * PROMISE_S:.0f}ms")
+        harness.until("the first node is the goose", first.is_goose)
+        for setting, seconds in (("replace-after", REPLACE_AFTER_S),
+                                 ("shrink-after", SHRINK_AFTER_S)):
+            code, out, err = first.command("set", setting, f"{seconds}s")
+            assert code == 0, out + err
+        self.size = SIZES[0]
+        while len(self.members) < self.size:
+            self.come(DUCK_JOIN=first.address)
+        harness.until("all vote", lambda: (first.status() or {}).get("voters") == self.size)
+        self.resizes_at = self.calm_at = time.monotonic()
+
+    def come(self, **variables):
+        self.came += 1
+        node = faults.Kept(self.folder, harness.free_port())
+        node.data = pathlib.Path(self.folder, f"data-{self.came}")
+        node.log = pathlib.Path(self.folder, f"{self.came}-{node.port}.log")
+        ends_at = time.monotonic() + self.random.uniform(*LIFE_S)
+        self.members.append(Member(node, ends_at))
+        return node.start(DUCK_LEAVE_ON_STOP=1, **variables)
+
+    def living(self):
+        """The running nodes, also those that are leaving."""
+        return [it.node for it in list(self.members) if it.node.runs()]
+
+    def staying(self):
+        return [it for it in self.members if it.asked_at is None]
+
+    def look(self):
+        now = time.monotonic()
+        self.bury(now)
+        if now >= self.resizes_at:
+            self.size = self.random.randint(*SIZES)
+            self.resizes_at = now + self.random.uniform(*RESIZE_S)
+        for it in self.staying():
+            if now >= it.ends_at and len(self.staying()) >= SIZES[0]:
+                self.end(it, now)
+        staying = self.staying()
+        if len(staying) < self.size:
+            through = self.random.sample(staying, 2)
+            self.come(DUCK_JOIN=",".join(it.node.address for it in through))
+        elif len(staying) > self.size:
+            self.end(self.random.choice(staying), now)
+
+    def end(self, member, now):
+        how = self.how(now)
+        if how == "leave":
+            member.asked_at = now
+            member.node.signal(signal.SIGTERM)
+        else:
+            self.calm_at = now + CALM_S
+            getattr(self.faults, how)(member.node)
+            self.forget(member, how)
+
+    def how(self, now):
+        """The next way to end a node. A crash that comes too early is postponed, and another way is
+        used.
+        """
+        if self.postponed and now >= self.calm_at:
+            return self.postponed.pop(0)
+        how = next(self.ends)
+        while how != "leave" and now < self.calm_at:
+            self.postponed.append(how)
+            how = next(self.ends)
+        return how
+
+    def bury(self, now):
+        for it in list(self.members):
+            if it.node.runs():
+                assert it.asked_at is None or now < it.asked_at + STOP_S, it.node.words()
+                continue
+            words = it.node.words()
+            if HUNG in words:
+                self.forget(it, "hung")
+                continue
+            assert it.asked_at is not None, f"a node has ended by itself:\n{words}"
+            assert it.node.wait() == 0, words
+            self.refused += "has left its cluster" not in words
+            self.forget(it, "leave")
+
+    def __str__(self):
+        ends = ", ".join(f"{count} {how.replace('_', ' ')}" for how, count in self.went.items())
+        return (f"{self.came} nodes came, {sum(self.went.values())} went ({ends}; {self.refused} "
+                "could not leave)")
+
+    def forget(self, member, how):
+        self.members.remove(member)
+        self.went[how] += 1
+        shutil.rmtree(member.node.data)
+
+
+def is_too_little(client, percent):
+    """Too much time was without a goose. One death without proof in a short run is allowed."""
+    missing_s = (1 - client.share()) * client.watched_s()
+    return missing_s > max((1 - percent / 100) * client.watched_s(), UNPROVEN_S)
+
+
+def play(options, folder):
+    """Runs one group. Returns the group and the client that watched it."""
+    group = Group(folder, options.seed)
+    try:
+        group.begin()
+        client = watch.Watch(group.living, options.seed)
+        client.start()
+        end = time.monotonic() + options.seconds
+        try:
+            while time.monotonic() < end:
+                group.look()
+                time.sleep(PAUSE_S)
+        except AssertionError as why:
+            client.wrong.append(str(why))
+        client.end()
+        if is_too_little(client, options.share) or client.contradictions():
+            for node in group.living():
+                print(f"--- {node.address}: {node.status()}\n{node.words()[-4000:]}")
+    finally:
+        for node in group.living():
+            node.kill()
+    return group, client
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--seconds", type=int, default=60)
+    parser.add_argument("--share", type=float, default=99, metavar="PERCENT")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+        if options.logs:
+            options.logs.mkdir(exist_ok=True)
+        group, client = play(options, str(options.logs or folder))
+    for since, to in client.gaps:
+        at = time.gmtime(time.time() - time.monotonic() + since)
+        print(f"no goose for {1000 * (to - since):.0f} ms, from {time.strftime('%H:%M:%S', at)}",
+              file=sys.stderr)
+    wrong = client.contradictions()
+    for it in wrong[:20]:
+        print(it)
+    print(f"churn: from seed {options.seed}, {client}; {group}; {len(wrong)} contradictions")
+    return 1 if wrong or is_too_little(client, options.share) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

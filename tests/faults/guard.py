@@ -1,0 +1,179 @@
+"""The rules of nftables that close an address of --vip when nobody opens it any more.
+
+usage: guard.py PROGRAM; needs root
+"""
+
+import contextlib
+import os
+import re
+import signal
+import socket
+import subprocess
+
+from tests.faults.neighbours import PORT, SHARED, AddressTest, start_in, text_of
+from tests.support import harness, namespaces
+
+NFT = "nsenter --net=/run/netns/duck1 nft"
+BOTH = ",".join(f"{it}@net0" for it in SHARED)
+
+
+def nft(text, program=NFT):
+    subprocess.run([*program.split(), "--file", "-"], input=text, text=True, check=True)
+
+
+def connects(ip, interface="net0"):
+    with contextlib.suppress(OSError), socket.socket(socket.getaddrinfo(ip, PORT)[0][0]) as line:
+        line.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, interface.encode())
+        line.settimeout(0.3)
+        line.connect((ip, PORT))
+        return True
+    return False
+
+
+class Guard(AddressTest):
+    def setUp(self):
+        super().setUp()
+        for host in self.nodes[:2]:
+            own = f"fd00::{host.number}/64 dev net0"
+            namespaces.do(f"ip -n {host.link} address add {own} nodad")
+            self.addCleanup(namespaces.do, f"ip -n {host.link} address del {own}")
+            namespaces.do(f"nsenter --net=/run/netns/{host.link} nft flush ruleset")
+
+    def holder(self, addresses=BOTH):
+        host = self.first_alone(DUCK_VIP=addresses)
+        harness.until("it has the addresses", lambda: host.status()["has_vip"])
+        self.assertTrue(host.status()["frees_vip"])
+        self.serve(host)
+        return host
+
+    def freeze(self, host):
+        """Node and keeper stand still, and the kernel is late: it keeps the addresses."""
+        for pid in host.pid(), host.process.pid:
+            os.kill(pid, signal.SIGSTOP)
+        for it in SHARED:
+            namespaces.do(f"ip -n duck1 address replace {it} dev net0" + " nodad" * (":" in it))
+            self.addCleanup(subprocess.run, f"ip -n duck1 address del {it} dev net0".split(),
+                            check=False, stderr=subprocess.DEVNULL)
+
+    def assert_closes(self, host, ways):
+        """`ways`: each an address, and the interface of this namespace that leads to it."""
+        for way in ways:
+            harness.until(f"{way} is open", lambda it=way: connects(*it))
+        self.freeze(host)
+        for way in ways:
+            harness.until(f"{way} is closed", lambda it=way: not connects(*it))
+        for ip, interface in ways:
+            namespaces.do(f"ip neighbour flush {ip} dev {interface}")
+            self.assertFalse(connects(ip, interface))
+            self.assertNotIn("lladdr", text_of(f"ip neighbour show {ip} dev {interface}"))
+
+    def test_closes_the_address_on_an_interface_that_came_later_and_then_lets_go(self):
+        host = self.holder()
+        namespaces.do("ip link add side type veth peer name side netns duck1")
+        self.addCleanup(namespaces.do, "ip link del side")
+        for where, own in ("", 9), ("-n duck1", 1):
+            namespaces.do(f"ip {where} address add 10.9.0.{own}/24 dev side")
+            namespaces.do(f"ip {where} link set side up")
+        self.assert_closes(host, [(SHARED[0], "net0"), (SHARED[1], "net0"), (SHARED[0], "side")])
+        for it in SHARED:
+            harness.until("another program may have it", lambda ip=it: connects(ip))
+
+    def test_works_beside_300_interfaces(self):
+        subprocess.run("ip -n duck1 -batch -".split(), text=True, check=True, input="".join(
+            f"link add v{i} group 7 type veth peer name w{i}\n" for i in range(150)))
+        self.addCleanup(namespaces.do, "ip -n duck1 link del group 7")
+        self.assert_closes(self.holder(), [(SHARED[0], "net0")])
+
+    def test_closes_a_port_that_leads_into_a_container(self):
+        nft(f"""table ip docker {{ chain in {{ type nat hook prerouting priority -100
+                ip daddr {SHARED[0]} dnat to 10.0.0.1; }}; }}""")
+        self.assert_closes(self.holder(), [(SHARED[0], "net0")])
+
+    def own_table(self, name):
+        """A table that belongs to another process can be neither replaced nor removed. The rules
+        for ARP are the second half of their batch.
+        """
+        owner = subprocess.Popen([*NFT.split(), "--interactive"], stdin=subprocess.PIPE,
+                                 stdout=subprocess.DEVNULL, text=True)
+        self.addCleanup(owner.communicate)
+        print(f"add table arp duckduckgoose_{name} {{ flags owner; }}", file=owner.stdin,
+              flush=True)
+        harness.until("it is there", lambda: name in text_of(f"{NFT} list tables"))
+
+    def test_that_the_kernel_refuses_is_not_believed_in(self):
+        self.own_table("trial")
+        host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
+        self.assertFalse(host.status()["frees_vip"])
+        self.assert_says(host, "its kernel does not take rules of nftables")
+
+    def test_that_the_kernel_refuses_only_later_keeps_the_address_away(self):
+        self.own_table(SHARED[0])
+        host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
+        self.assert_says(host, f"the kernel refuses the rules of nftables for {SHARED[0]}")
+        self.assertNotIn(SHARED[0], text_of("ip -n duck1 address"))
+
+    def test_of_a_duck_lets_it_reach_the_address_on_another_machine(self):
+        first = self.holder()
+        duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
+        harness.until("its rules are there", lambda: text_of(
+               "nsenter --net=/run/netns/duck2 nft list tables").count("duckduckgoose_") >= 2
+               and duck.status())
+        places = [f"{it} dev net0" for it in SHARED]
+        for place in places:
+            namespaces.do(f"ip -n duck2 neighbour replace {place} lladdr 02:00:00:00:00:09 "
+                          "nud reachable")
+        self.addCleanup(namespaces.do, "ip -n duck2 neighbour flush dev net0")
+        first.signal(signal.SIGTERM)
+        first.wait()
+        first.start(DUCK_LISTEN="0.0.0.0", DUCK_VIP=BOTH)
+        harness.until("it has the addresses again", lambda: (first.status() or {}).get("has_vip"))
+        for place, ip in zip(places, SHARED, strict=True):
+            harness.until("the duck has heard the announcement", lambda it=place: "0a:00:00:01" in
+                          text_of(f"ip -n duck2 neighbour show {it}"))
+            dial = f"import socket; socket.create_connection(('{ip}', {PORT}), {harness.LIMIT})"
+            self.assertEqual(start_in(duck, dial).wait(), 0)
+
+    def test_of_a_duck_closes_nothing(self):
+        """The duck may answer by proxy ARP, or have the address on another link."""
+        first = self.holder()
+        duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
+        rules = "nsenter --net=/run/netns/duck2 nft list ruleset"
+        harness.until("its rules are there",
+                      lambda: "table ip6" in text_of(rules) and duck.status())
+        self.assertNotIn("elements", text_of(rules), "nothing is guarded there")
+
+    def test_is_not_believed_in_if_lo_has_no_ipv6(self):
+        switch = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.lo.disable_ipv6="
+        namespaces.do(f"{switch}1")
+        self.addCleanup(namespaces.do, f"{switch}0")
+        host = self.first_alone(DUCK_VIP=f"{SHARED[1]}@net0")
+        self.assertFalse(host.status()["frees_vip"])
+
+    def test_saved_under_another_promise_opens_nothing(self):
+        host = self.holder()
+        saved = text_of(f"{NFT} list ruleset")
+        self.assertEqual(host.command("set", "promise", "4s")[0], 0)
+        harness.until("the rules are new", lambda: "in_500ms" not in text_of(f"{NFT} list ruleset"))
+        first = re.sub(r"(?s)(chain in_.*?priority) -500", r"\1 -501", saved)
+        nft(first.replace("timeout 500ms", "timeout 1h") + """table ip watch { chain in {
+            type filter hook prerouting priority -502; ip protocol 254 counter; }; }""")
+        harness.until("the keeper has opened the address twice since", lambda: not re.search(
+               "counter packets [01] ", text_of(f"{NFT} list table ip watch")))
+        self.assert_closes(host, [(it, "net0") for it in SHARED])
+
+    def test_in_a_saved_firewall_loads_at_boot_and_is_replaced(self):
+        host = self.holder()
+        saved = text_of(f"{NFT} list ruleset")
+        self.assertNotIn('"net0"', saved)
+        nft(saved, "unshare --net nft")
+        old = f"""table netdev duckduckgoose_{SHARED[0]} {{ chain in {{
+                  type filter hook ingress device net0 priority 10
+                  ip daddr {SHARED[0]} drop; }}; }}"""
+        nft("flush ruleset\n" + saved.replace("in_", "in_9") + old)
+        harness.until("the rules are new", lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
+        self.assert_closes(host, [(it, "net0") for it in SHARED])
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    harness.main()

@@ -1,0 +1,281 @@
+"""Three hosts that only share a network. They found a cluster, join it, change their addresses, and
+lose their disks and names.
+
+usage: hosts.py PROGRAM; needs root
+"""
+
+import os
+import pathlib
+import shutil
+import signal
+import socket
+
+from tests.support import harness, namespaces
+
+
+class Host(harness.Node):
+    def __init__(self, folder, number):
+        super().__init__(folder, namespaces.PORT)
+        self.number, self.link = number, f"duck{number}"
+        self.hosts = pathlib.Path(folder, f"hosts-{number}")
+        self.hosts.write_text("127.0.0.1 localhost\n", encoding="ascii")
+        self.wrapper = ("nsenter", f"--net=/run/netns/{self.link}", "unshare", "--mount", "sh",
+                        "-c", f"mount --bind '{self.hosts}' /etc/hosts && exec \"$0\" \"$@\"")
+        self.be_at(f"10.0.0.{number}")
+        self.secret = pathlib.Path(folder, "secret")
+        self.data = pathlib.Path(folder, f"data-{number}")
+        self.log = pathlib.Path(folder, f"{number}.log")
+
+    def start(self, *words, **variables):
+        return super().start(*words, **{"DUCK_SECRET_FILE": self.secret} | variables)
+
+    def command(self, *words):
+        return super().command(*words, "--secret-file", self.secret)
+
+    def be_at(self, ip):
+        self.ip, self.address = ip, f"{ip}:{namespaces.PORT}"
+
+    def lose_disk(self):
+        self.kill()
+        shutil.rmtree(self.data)
+
+
+class HostsTest(harness.ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.nodes = [Host(self.folder, number) for number in (1, 2, 3)]
+        self.assertEqual(harness.call("secret", self.nodes[0].secret)[0], 0)
+
+    def first_alone(self, **variables):
+        """Starts the first host alone. It founds a cluster and is the goose."""
+        first = self.nodes[0]
+        env = harness.environment(DUCK_DATA=first.data)
+        code, _, err = harness.call("init", "--listen", "0.0.0.0", "--secret-file", first.secret,
+                                    "--advertise", variables.get("DUCK_ADVERTISE", first.address),
+                                    env=env)
+        self.assertEqual(code, 0, err)
+        first.start(DUCK_LISTEN="0.0.0.0", **variables)
+        harness.until("the first host is the goose", first.is_goose)
+        return first
+
+    def addresses(self):
+        """The addresses of the nodes, as the goose knows them."""
+        goose = self.until_one_goose(self.nodes)
+        return {it["address"] for it in goose.status()["members"]}
+
+    def until_waits(self, host, *parts):
+        harness.until(f"host {host.number} says {parts}", lambda: all(
+               part in host.words() for part in parts))
+
+
+class Hosts(HostsTest):
+    def test_found_one_cluster_with_one_environment(self):
+        hosts = self.nodes
+        environment = {"DUCK_JOIN": ",".join(it.address for it in hosts), "DUCK_EXPECT": 3}
+        for host in hosts:
+            host.start(**environment)
+        self.until_voters(hosts, 3)
+        self.assertEqual([it.status()["address"] for it in hosts], [it.address for it in hosts])
+        cluster = hosts[0].status()["cluster_id"]
+        for lost in hosts:
+            lost.lose_disk()
+            lost.start(**environment)
+            self.until_voters(hosts, 3)
+        self.assertEqual({it.status()["cluster_id"] for it in hosts}, {cluster})
+
+    def test_found_one_cluster_if_each_name_leads_its_own_host_to_loopback(self):
+        """The installer of Debian writes such an /etc/hosts."""
+        for host in self.nodes:
+            host.hosts.write_text("127.0.0.1 localhost\n" + "".join(
+                f"{'127.0.1.1' if it is host else it.ip} {it.link}\n" for it in self.nodes))
+        join = ",".join(f"{it.link}:{it.port}" for it in self.nodes)
+        for host in self.nodes:
+            host.start(DUCK_JOIN=join, DUCK_EXPECT=3)
+        self.until_voters(self.nodes, 3)
+        self.assertEqual(self.addresses(), set(join.split(",")))
+
+    def test_found_one_cluster_by_names_that_only_have_ipv6_addresses(self):
+        names = "".join(f"fd00::{it.number} {it.link}\n" for it in self.nodes)
+        for host in self.nodes:
+            address = f"fd00::{host.number}/64 dev net0"
+            namespaces.do(f"ip -n {host.link} address add {address} nodad")
+            self.addCleanup(namespaces.do, f"ip -n {host.link} address del {address}")
+            host.hosts.write_text("127.0.0.1 localhost\n" + names)
+        join = ",".join(f"{it.link}:{it.port}" for it in self.nodes)
+        for host in self.nodes:
+            host.start(DUCK_JOIN=join, DUCK_EXPECT=3)
+        self.until_voters(self.nodes, 3)
+
+    def test_exchange_only_packets_that_fit_through_every_tunnel(self):
+        """Some tunnels lose larger packets without a word."""
+        host, fits = self.nodes[0], 1280
+        with socket.create_server(("10.0.0.254", 0)) as listener:
+            listener.settimeout(harness.LIMIT)
+            host.start(DUCK_JOIN=f"10.0.0.254:{listener.getsockname()[1]}")
+            dialled, _ = listener.accept()
+        with dialled, socket.create_connection((host.ip, host.port), harness.LIMIT) as taken:
+            for connection in dialled, taken:
+                self.assertLess(connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG), fits)
+
+
+class Joining(HostsTest):
+    def test_with_join_alone_gives_an_address_that_others_reach(self):
+        first = self.first_alone()
+        for host in self.nodes[1:]:
+            host.start(DUCK_JOIN=first.address)
+        self.until_voters(self.nodes, 3)
+        self.assertEqual(self.addresses(), {it.address for it in self.nodes})
+        for host in self.nodes[1:]:  # It finds its cluster without DUCK_JOIN.
+            host.kill()
+            host.start()
+            self.until_voters(self.nodes, 3)
+        self.assertEqual(self.addresses(), {it.address for it in self.nodes})
+
+    def test_without_a_secret_is_refused(self):
+        host = self.nodes[1].start(DUCK_JOIN=self.nodes[0].address, DUCK_SECRET_FILE="")
+        self.assert_ends(host, harness.CONFIGURATION, self.nodes[0].address,
+                         "duckduckgoose secret ")
+
+    def test_under_a_loopback_address_is_refused(self):
+        first, second, third = self.nodes
+        self.first_alone()
+        second.start(DUCK_JOIN=first.address, DUCK_LISTEN="localhost")
+        self.until_waits(second, "this node listens on localhost", "add --listen ::")
+        third.start(DUCK_JOIN=first.address, DUCK_ADVERTISE="localhost:4001")
+        self.until_waits(third, "this node's address is localhost:4001", "add --advertise")
+        self.assertEqual(first.status()["members"][1:], [])
+
+    def test_of_a_goose_with_a_loopback_address_is_refused(self):
+        first = self.first_alone(DUCK_ADVERTISE="localhost:4001")
+        second = self.nodes[1].start(DUCK_JOIN=first.address)
+        self.until_waits(second, "its address is localhost:4001", "add --advertise")
+        self.assertEqual(first.status()["members"][1:], [])
+
+    def test_if_all_listen_on_loopback_says_why_there_is_no_cluster(self):
+        join = ",".join(it.address for it in self.nodes)
+        for host in self.nodes:
+            host.start(DUCK_JOIN=join, DUCK_EXPECT=3, DUCK_LISTEN="localhost")
+        for host in self.nodes:
+            self.until_waits(host, "waits to found", "this node listens on localhost, where other "
+                             "machines cannot reach it: add --listen ::")
+
+
+class Asking(HostsTest):
+    def test_all_names_the_machine_with_another_secret(self):
+        for host in self.nodes:
+            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
+        self.until_voters(self.nodes, 3)
+        first, _, odd = self.nodes
+        odd.signal(signal.SIGTERM)
+        odd.wait()
+        odd.secret = pathlib.Path(self.folder, "other")
+        self.assertEqual(harness.call("secret", odd.secret)[0], 0)
+        odd.start()
+        for asked, words in ((first, f"{odd.address} has another secret than this machine: copy "),
+                             (odd, "has another secret than this machine. So copy theirs")):
+            harness.until(words, lambda: words in " ".join(  # noqa: B023
+                   asked.command("status", "--all")[1].split()))  # noqa: B023
+
+
+class Pages(HostsTest):
+    def test_whose_name_was_rebound_to_a_host_only_read(self):
+        first = self.first_alone()
+        name = {"Host": f"elsewhere.example:{namespaces.PORT}", "Content_Type": "application/json"}
+        page = name | {"Origin": f"http://elsewhere.example:{namespaces.PORT}"}
+        self.assertEqual(harness.code_of(first, "GET", "/status", **name), 200)
+        for target in "/status?hold=400", "/status?confirm=quorum":
+            self.assertEqual(harness.code_of(first, "GET", target, **name), 421, target)
+        self.assertEqual(harness.code_of(first, "POST", "/hold", '{"ms":400}', **page), 421)
+        self.assertEqual(harness.code_of(first, "POST", "/hold", '{"ms":400}', **name), 403,
+                         "a program may use a name that the host does not know: it lacks a secret")
+
+
+class CutOff(HostsTest):
+    def part(self, host, other):
+        """Cuts the connection between two hosts: each gets a wrong hardware address for the other.
+        No device goes down."""
+        for one, another in (host, other), (other, host):
+            namespaces.do(f"ip -n {one.link} neighbour replace {another.ip} dev net0 "
+                          "lladdr 02:00:00:00:00:01 nud permanent")
+            self.addCleanup(namespaces.do, f"ip -n {one.link} neighbour del {another.ip} dev net0")
+
+    def test_a_link_is_found_by_the_command_that_asks_all_nodes(self):
+        for host in self.nodes:
+            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
+        self.until_voters(self.nodes, 3)
+        goose = self.until_one_goose(self.nodes)
+        duck, other = (it for it in self.nodes if it is not goose)
+
+        def until_found(code):
+            harness.until(f"{code} is found", lambda: (
+                   f'"code":"{code}"' in other.command("status", "--all", "--json")[1]))
+
+        self.part(duck, other)
+        until_found("cut_off")
+        self.part(duck, goose)
+        until_found("disagrees")
+
+    def test_from_the_goose_only_a_duck_reports_no_missing_goose(self):
+        book = pathlib.Path(self.folder, "book")
+        for host in self.nodes:
+            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
+                       DUCK_ON_CHANGE=f'echo "${{DUCK_GOOSE:-none}}" >>{book}')
+        self.until_voters(self.nodes, 3)
+        goose = self.until_one_goose(self.nodes)
+        duck, other = (it for it in self.nodes if it is not goose)
+        self.part(duck, goose)
+        self.until_waits(duck, "no goose for", f"{other.address} has contact with a goose")
+        other.signal(signal.SIGSTOP)
+        os.kill(other.pid(), signal.SIGSTOP)  # So the goose loses its majority.
+        harness.until("the duck tells it", lambda: "none" in book.read_text().splitlines())
+        for pid in other.pid(), other.process.pid:
+            os.kill(pid, signal.SIGCONT)
+
+
+class Removed(HostsTest):
+    def test_says_so_when_it_is_started_again(self):
+        first = self.first_alone()
+        gone = self.nodes[1].start(DUCK_JOIN=first.address)
+        harness.until("it has joined", lambda: (gone.status() or {}).get("goose"))
+        self.assertEqual(first.command("remove", gone.address)[0], 0)
+        gone.kill()
+        gone.log.unlink()
+        gone.start(DUCK_LISTEN="0.0.0.0")
+        self.until_waits(gone, "this node was removed", "duckduckgoose reset")
+
+
+class Addresses(HostsTest):
+    def test_that_change_are_updated(self):
+        first = self.first_alone()
+        for host in self.nodes[1:]:
+            host.start(DUCK_JOIN=first.address)
+        self.until_voters(self.nodes, 3)
+        moved = self.nodes[2]
+        moved.kill()
+        for what, ip in (("del", moved.ip), ("add", "10.0.0.33")):
+            namespaces.do(f"ip -n {moved.link} address {what} {ip}/24 dev net0")
+        self.addCleanup(namespaces.do, f"ip -n {moved.link} address add {moved.ip}/24 dev net0")
+        self.addCleanup(namespaces.do, f"ip -n {moved.link} address del 10.0.0.33/24 dev net0")
+        moved.be_at("10.0.0.33")
+        moved.start()
+        self.until_voters(self.nodes, 3)
+        harness.until("the others know it", lambda: moved.address in self.addresses())
+
+    def test_reach_a_host_that_knows_no_names(self):
+        """The host joins through a duck that knows the goose's address."""
+        goose, duck, newcomer = self.nodes
+        for host in (goose, duck):
+            host.hosts.write_text("".join(f"{it.ip} {it.link}\n" for it in (goose, duck)))
+        self.first_alone(DUCK_ADVERTISE=f"{goose.link}:4001")
+        duck.start(DUCK_JOIN=f"{goose.link}:4001")
+        harness.until("the duck has joined", lambda: (duck.status() or {}).get("goose"))
+        newcomer.start(DUCK_JOIN=duck.address)
+        harness.until("the newcomer knows the goose",
+                      lambda: (newcomer.status() or {}).get("goose"))
+        code, out, err = newcomer.command("set", "promise", "900ms")
+        self.assertEqual(code, 0, out + err)
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    harness.main()

@@ -1,0 +1,197 @@
+"""Tests of --vip as the neighbours of one host see it. addresses.py runs them."""
+
+import contextlib
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import urllib.request
+
+from tests.faults import hosts
+from tests.support import harness, namespaces
+
+SHARED = ("10.0.0.100", "fd00::100")
+PORT, PORT_OF_BOTH = 7000, 7001
+# Runs in each host. Answers each byte a moment later. On the second port one socket serves IPv4 and
+# IPv6.
+SERVE = f"""
+import asyncio, contextlib, resource, socket
+resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
+async def serve(reader, writer):
+    with contextlib.suppress(ConnectionError):
+        while byte := await reader.read(1):
+            await asyncio.sleep(0.002)
+            writer.write(byte)
+async def main():
+    both = socket.create_server(("", {PORT_OF_BOTH}), family=socket.AF_INET6, dualstack_ipv6=True)
+    await asyncio.start_server(serve, sock=both, backlog=1000)
+    await (await asyncio.start_server(serve, port={PORT}, backlog=1000)).serve_forever()
+asyncio.run(main())
+"""
+
+
+def start_in(host, code, *words, **options):
+    return subprocess.Popen(
+        ["nsenter", f"--net=/run/netns/{host.link}", sys.executable, "-c", code, *words],
+        **options)
+
+
+def text_of(line):
+    return subprocess.run(line.split(), check=True, capture_output=True, text=True).stdout
+
+
+def metrics_of(host):
+    with urllib.request.urlopen(f"http://{host.address}/metrics", timeout=harness.LIMIT) as answer:
+        return answer.read().decode()
+
+
+class AddressTest(hosts.HostsTest):
+    def serve(self, host):
+        server = start_in(host, SERVE)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+
+    @staticmethod
+    def until_reached(ip):
+        def is_reached():
+            with contextlib.suppress(OSError), \
+                    socket.create_connection((ip, PORT), harness.LIMIT / 10):
+                return True
+        harness.until(f"{ip} is reached", is_reached)
+
+
+class Neighbours(AddressTest):
+    """Machines beside one host, whose node is the goose."""
+
+    def add_side(self, *addresses):
+        """A second network of the first host, which has no address there."""
+        namespaces.do("ip link add side type veth peer name side netns duck1")
+        self.addCleanup(namespaces.do, "ip link del side")
+        namespaces.do("ip link set side up")
+        namespaces.do("ip -n duck1 link set side up")
+        for it in addresses:
+            namespaces.do(f"ip address add {it} dev side" + " nodad" * (":" in it))
+
+    def test_reach_the_only_address_of_an_interface(self):
+        self.add_side("10.9.0.9/24", "fd09::9/64")
+        host = self.first_alone(DUCK_VIP="10.9.0.5/24@side,fd09::5/64@side")
+        self.serve(host)
+        for ip in "10.9.0.5", "fd09::5":
+            self.until_reached(ip)
+        self.assertNotIn("no route", host.words())
+        nft = "nsenter --net=/run/netns/duck1 nft"
+        rules = text_of(f"{nft} list ruleset")
+        self.assertIn("fd09::5", rules)
+        # Somebody may save them and load them again.
+        subprocess.run(f"{nft} --check --file -".split(), input=rules, text=True, check=True)
+        # If node and keeper are killed, only the kernel can remove it.
+        self.assertRegex(text_of("ip -n duck1 -6 route show dev side"), r"fd09::/64 .*expires \d")
+        host.signal(signal.SIGTERM)
+        self.assertEqual(host.wait(), 0)
+        self.assertNotIn("fd09::5", text_of(f"{nft} list ruleset"))
+        self.assertEqual(text_of("ip -n duck1 route show dev side"), "")
+        self.assertNotIn("fd09::", text_of("ip -n duck1 -6 route show dev side"))
+
+    def test_reach_no_only_address_without_a_prefix_and_the_log_says_what_to_write(self):
+        self.add_side("10.9.0.9/24")
+        self.first_alone(DUCK_VIP="10.9.0.5@side,10.0.0.100@net0")
+        self.assert_says(self.nodes[0], "10.0.0.100")
+        self.assert_says(self.nodes[0], "write the prefix of that network, as in --vip "
+                                        "10.9.0.5/24@side", times=1)
+        self.assertNotIn("reaches 10.0.0.100", self.nodes[0].words())
+        self.assertIn("write the prefix", self.nodes[0].status()["vip_trouble"])
+        namespaces.do("ip -n duck1 address add 10.9.0.8/24 dev side")
+        harness.until("it is content", lambda: "vip_trouble" not in self.nodes[0].status())
+
+    def test_reach_no_address_on_lo_or_of_another_network_and_the_log_says_what_to_write(self):
+        namespaces.do("ip -n duck1 route add default via 10.0.0.254")  # It reaches 10.9.0.5, too.
+        self.addCleanup(namespaces.do, "ip -n duck1 route del default")
+        host = self.first_alone(DUCK_VIP="10.0.0.100@lo,10.9.0.5@net0,10.0.0.101/32@lo")
+        self.assert_says(host, "as in --vip 10.0.0.100@eth0. If a router leads here, write "
+                               "10.0.0.100/32@lo", times=1)
+        self.assert_says(host, "choose one of the network of net0, or write the prefix of its own, "
+                               "as in --vip 10.9.0.5/24@net0", times=1)
+        self.assertNotIn("reaches 10.0.0.101", host.words())
+        self.assertIn("lo leads to this machine only", host.status()["vip_trouble"])
+
+    def test_hear_that_a_link_local_address_has_moved_and_if_it_is_a_router(self):
+        """If a gateway said that it is none, its hosts would drop their default route."""
+        self.add_side()
+        forwarding = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.net0.forwarding="
+        namespaces.do(f"{forwarding}1")
+        self.addCleanup(namespaces.do, f"{forwarding}0")
+        places = "fe80::100 dev net0", "fe80::101 dev side"
+        for place in places:
+            namespaces.do(f"ip neighbour replace {place} lladdr 02:00:00:00:00:01 nud reachable")
+            self.addCleanup(subprocess.run, f"ip neighbour del {place}".split(), check=False,
+                            stderr=subprocess.DEVNULL)
+        self.first_alone(DUCK_VIP="fe80::100@net0,fe80::101@side")
+        for place, is_router in zip(places, (True, False), strict=True):
+            def heard(place=place):
+                seen = text_of(f"ip neighbour show {place}")
+                return "02:00:00:00:00:01" not in seen and seen
+            seen = harness.until("the neighbour has heard it", heard)
+            self.assertEqual("router" in seen, is_router, seen)
+
+    def test_find_each_address_in_the_certificate(self):
+        host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
+        harness.until("the host has the address", lambda: host.status()["has_vip"])
+        code, certificates, err = harness.call("secret", "--for", "operator", "--secret-file",
+                                               host.secret)
+        self.assertEqual(code, 0, err)
+        trust = ssl.create_default_context(cadata=certificates)
+        with urllib.request.urlopen(f"https://{SHARED[0]}:{host.port}/status", context=trust,
+                                    timeout=harness.LIMIT) as answer:
+            self.assertEqual(answer.status, 200)
+
+    def test_see_connections_from_the_own_address_of_the_machine_also_if_it_came_later(self):
+        self.add_side()
+        host = self.first_alone(DUCK_VIP="10.9.0.5/24@side")
+        harness.until("the host has the address", lambda: host.status()["has_vip"])
+        namespaces.do("ip -n duck1 route add 10.8.0.0/16 dev side")
+
+        def way():
+            return text_of("ip -n duck1 route get 10.8.0.1")
+        self.assertIn("src 10.9.0.5", way(), "there is no other one")
+        namespaces.do("ip -n duck1 address add 10.9.0.8/24 dev side")
+        harness.until("it is that of the machine", lambda: "src 10.9.0.8" in way())
+        self.assertTrue(host.status()["has_vip"])
+
+    def test_that_have_an_address_too_are_named_as_long_as_they_have_it(self):
+        for address in "10.0.0.100/24", "fd00::100/64":
+            namespaces.do(f"ip address add {address} dev net0" + " nodad" * (":" in address))
+            self.addCleanup(subprocess.run, f"ip address del {address} dev net0".split(),
+                            check=False, stderr=subprocess.DEVNULL)
+        # On its second interface in the same network, the host answers for the address too.
+        namespaces.do("ip link add twin type veth peer name twin netns duck1")
+        self.addCleanup(namespaces.do, "ip link del twin")
+        namespaces.do("ip link set twin master net0 up")
+        namespaces.do("ip -n duck1 link set twin up")
+        same = {"DUCK_VIP": f"{SHARED[0]}@net0,{SHARED[1]}/64@net0"}
+        host = self.first_alone(**same)
+
+        def hardware(where):
+            return text_of(f"ip {where}").partition("link/ether ")[2].split()[0]
+        warning = f"hardware address {hardware('-o link show dev net0')}, has {SHARED[0]} too"
+        self.assert_says(host, warning)
+        self.assertNotIn(hardware("-n duck1 -o link show dev twin"), host.words())
+
+        def trouble():
+            return host.status().get("vip_trouble", "")
+        self.assertIn(warning, trouble())
+        self.assertIn(warning, host.command("status")[1])
+        self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
+        duck = self.nodes[1].start(DUCK_JOIN=host.address, **same)
+        harness.until("a duck asks the goose", lambda: f"{host.address}: another machine" in
+                      duck.command("status")[1])
+        watcher = self.nodes[2].start(DUCK_JOIN=host.address)
+        harness.until("a duck without --vip asks it, too",
+                      lambda: f"{host.address}: another machine"
+                      in watcher.command("status")[1])
+        for address in SHARED:
+            harness.until(f"{address} is in trouble", lambda it=address: it in trouble())
+            namespaces.do(f"ip address del {address}/{64 if ':' in address else 24} dev net0")
+        harness.until("the trouble is over", lambda: not trouble())
+        self.assertNotIn("another machine", host.command("status")[1])
+        self.assertIn("\nduckduckgoose_vip_trouble 0\n", metrics_of(host))

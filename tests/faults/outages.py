@@ -1,0 +1,185 @@
+"""How soon is there a goose after a switch has silently lost all packets for a while?
+
+usage: outages.py PROGRAM [--promises MS,...] [--seconds N,...] [--cut WHO,...] [--rounds N]
+                  [--late SECONDS]; needs root
+
+Three hosts are connected by one switch. For a while its ports drop all packets, although each cable
+stays up: all three ports, or only that of one host. The last lines are a table. Exit code 1: a host
+knew no goose within a promise and --late after the outage, or a host did not notice within two
+promises and --late that it was cut off.
+"""
+
+import argparse
+import dataclasses
+import itertools
+import pathlib
+import signal
+import sys
+import tempfile
+import time
+
+from tests.support import harness, namespaces
+
+NUMBERS = (1, 2, 3)
+BLOCKED, FORWARDING = 0, 3  # bridge(8): the state of a port.
+
+
+def open_doors():
+    """Adds a second cable to each host. The nodes do not use it, so the test can always ask them.
+    """
+    for i in NUMBERS:
+        namespaces.do(f"ip link add door{i} type veth peer name door netns duck{i}")
+        namespaces.do(f"ip address add 10.0.{i}.1/24 dev door{i}")
+        namespaces.do(f"ip link set door{i} up")
+        namespaces.do(f"ip -n duck{i} address add 10.0.{i}.2/24 dev door")
+        namespaces.do(f"ip -n duck{i} link set door up")
+
+
+class Host(harness.Node):
+    def __init__(self, folder, number):
+        super().__init__(folder, namespaces.PORT)
+        self.wrapper = ("nsenter", f"--net=/run/netns/duck{number}")
+        self.port_of_switch = f"duck{number}"
+        self.place = f"10.0.0.{number}:{namespaces.PORT}"
+        self.address = f"10.0.{number}.2:{namespaces.PORT}"  # The address at its second cable.
+        self.data = pathlib.Path(folder, f"data-{number}")
+        self.log = pathlib.Path(folder, f"{number}.log")
+
+    def start(self, **variables):
+        # Without keepers, because on a busy machine they would kill nodes that are late.
+        return super().start(DUCK_LISTEN="0.0.0.0", DUCK_ADVERTISE=self.place, DUCK_INSECURE="yes",
+                             DUCK_NO_KEEPER="yes", **variables)
+
+    def connect(self, state):
+        namespaces.do(f"bridge link set dev {self.port_of_switch} state {state}")
+
+
+@dataclasses.dataclass
+class Outage:
+    """All times are in seconds. None: not before the end of the outage."""
+    known_s: float | None = None  # Until the hosts that were cut off noticed it.
+    goose_s: float | None = None  # From the end of the outage until there was a goose.
+    all_follow_s: float = 0
+
+
+class Cluster:
+    def __init__(self, folder, promise_ms):
+        self.hosts = [Host(folder, number) for number in NUMBERS]
+        self.promise_ms = promise_ms
+        self.patience_s = 60 + 3 * promise_ms / 1000
+
+    def begin(self):
+        places = ",".join(host.place for host in self.hosts)
+        for host in self.hosts:
+            host.start(DUCK_JOIN=places, DUCK_EXPECT=3, DUCK_PROMISE=f"{self.promise_ms}ms")
+        self.until_whole()
+
+    def end(self):
+        for host in self.hosts:
+            host.kill()
+
+    def until_whole(self):
+        def is_whole():
+            statuses = [host.status() for host in self.hosts]
+            return all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses)
+        harness.until("three voters, linked, that know a goose", is_whole, self.patience_s)
+
+    def lose(self, who, seconds):
+        """Cuts off all hosts, the goose or a duck for a while."""
+        self.until_whole()
+        hosts = self.hosts if who == "all" else [
+            next(it for it in self.hosts if it.is_goose() == (who == "goose"))]
+        cut_at = time.monotonic()
+        for host in hosts:
+            host.connect(BLOCKED)
+        unaware = list(hosts)
+        outage = Outage()
+        while time.monotonic() < cut_at + seconds:
+            unaware = [it for it in unaware if not self.knows_that_it_is_alone(it)]
+            if not unaware and outage.known_s is None:
+                outage.known_s = time.monotonic() - cut_at
+            time.sleep(harness.PAUSE)
+        for host in hosts:
+            host.connect(FORWARDING)
+        back_at = time.monotonic()
+
+        def follow():
+            statuses = [host.status() for host in self.hosts]
+            since_s = time.monotonic() - back_at
+            geese = {it["id"] for it in statuses if it and it["mode"] == "goose"}
+            if geese and outage.goose_s is None:
+                outage.goose_s = since_s
+            return len(geese) == 1 and all(
+                it and it["goose"] and it["goose"]["id"] in geese and
+                it["goose"]["heard_ms"] < 1000 * since_s for it in statuses)
+        harness.until("all hosts hear one goose", follow, self.patience_s)
+        outage.all_follow_s = time.monotonic() - back_at
+        return outage
+
+    @staticmethod
+    def knows_that_it_is_alone(host):
+        status = host.status()
+        return bool(status) and status["voters_connected"] == 1 and status["tolerates"] == 0
+
+
+def text(seconds):
+    return "never" if seconds is None else f"{seconds:.2f} s"
+
+
+def is_late(outage, seconds, promise_ms, late_s):
+    known_by_s = 2 * promise_ms / 1000 + late_s
+    is_unaware = (outage.known_s or seconds) > known_by_s
+    return is_unaware or outage.all_follow_s > promise_ms / 1000 + late_s
+
+
+def play(folder, promise_ms, options):
+    """Plays all outages with one cluster. Returns how many took too long."""
+    cluster = Cluster(folder, promise_ms)
+    late = 0
+    try:
+        cluster.begin()
+        for seconds, who, _ in itertools.product(options.seconds, options.cut,
+                                                 range(options.rounds)):
+            outage = cluster.lose(who, seconds)
+            was_late = is_late(outage, seconds, promise_ms, options.late)
+            late += was_late
+            print(f"| {promise_ms} ms | {who} | {seconds} s | {text(outage.known_s)} | "
+                  f"{text(outage.goose_s)} | {text(outage.all_follow_s)} |"
+                  f"{' late' if was_late else ''}", flush=True)
+    except AssertionError:
+        for host in cluster.hosts:
+            print(f"--- {host.place}: {host.status()}\n{host.words()[-4000:]}")
+        raise
+    finally:
+        cluster.end()
+    return late
+
+
+def numbers(words):
+    return [int(it) for it in words.split(",")]
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--promises", type=numbers, default=[1000], help="milliseconds")
+    parser.add_argument("--seconds", type=numbers, default=[8], help="of the outages")
+    parser.add_argument("--cut", type=lambda it: it.split(","), default=["all"],
+                        help="of all, goose, duck")
+    parser.add_argument("--rounds", type=int, default=1, help="of each")
+    parser.add_argument("--late", type=float, default=0.2, help="seconds beyond each promise")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    open_doors()
+    late = 0
+    print("| promise | cut off | for | known there after | a goose after | all follow it after |")
+    print("|---|---|---|---|---|---|")
+    for promise_ms in options.promises:
+        with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+            late += play(folder, promise_ms, options)
+    print(f"outages: {late} too late")
+    return 1 if late else 0
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    sys.exit(main())

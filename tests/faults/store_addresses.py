@@ -1,0 +1,69 @@
+"""`run --elector` with --vip, as the neighbours of its host see it.
+
+usage: store_addresses.py PROGRAM; needs root
+"""
+
+import pathlib
+import signal
+import socket
+import time
+
+from tests.faults.neighbours import PORT, SHARED, AddressTest, text_of
+from tests.support import harness, namespaces
+
+ADDRESS = SHARED[0]
+# For one runner. Without the file the store does not answer.
+SCRIPT = """#!/bin/sh
+record=$(cat "$STORE") || exit
+case $1 in
+read) echo "$record" ;;
+swap) [ "$record" != "$2" ] || echo "$3" >"$STORE" ;;
+esac
+"""
+
+
+class StoreAddresses(AddressTest):
+    def run_with(self, record, lease, command):
+        script = pathlib.Path(self.folder, "store.sh")
+        script.write_text(SCRIPT)
+        script.chmod(0o755)
+        self.store = pathlib.Path(self.folder, "store", "record")
+        self.store.parent.mkdir()
+        self.store.write_text(f"{record},token=7,nonce=0000000000000001\n")
+        host = self.nodes[0]
+        self.serve(host)
+        self.addCleanup(host.wait)
+        self.addCleanup(host.signal, signal.SIGTERM)
+        return host.start_as(
+            [harness.PROGRAM, "run", "--elector", f"script:{script}", "--name", "mail", "--lease",
+             lease, "--vip", f"{ADDRESS}@net0", "--", "sh", "-c", command],
+            DUCK_DATA=host.data, STORE=self.store)
+
+    @staticmethod
+    def has_address():
+        return ADDRESS in text_of("ip -n duck1 address")
+
+    def test_keeps_the_address_as_long_as_the_command_while_the_store_is_away(self):
+        host = self.run_with("holder=,wait_ms=0", "15s",
+                             "trap 'echo told to end' TERM; echo begun; while :; do sleep 1; done")
+        self.assert_says(host, "begun")
+        self.until_reached(ADDRESS)
+        away = self.store.parent.rename(self.store.parent.with_name("away"))
+        self.assert_says(host, "told to end")  # It is killed 3.7 s later.
+        socket.create_connection((ADDRESS, PORT), 2).close()
+        harness.until("the address is gone", lambda: not self.has_address())
+        away.rename(self.store.parent)
+        self.until_reached(ADDRESS)
+
+    def test_waits_while_the_machine_that_fell_silent_answers_at_the_address(self):
+        namespaces.do(f"ip -n duck2 address add {ADDRESS}/32 dev net0")
+        self.addCleanup(namespaces.do, f"ip -n duck2 address del {ADDRESS}/32 dev net0")
+        began = time.monotonic()
+        self.run_with("holder=duck2.1,wait_ms=100", "60s", "exec sleep 1000")
+        harness.until("it takes the address", self.has_address)
+        self.assertGreater(time.monotonic() - began, 5.5)  # guard::address_outlives_lease_max
+
+
+if __name__ == "__main__":
+    namespaces.enter(2)
+    harness.main()

@@ -1,0 +1,129 @@
+"""Checks how bench/all finds and replaces the blocks of its pages, and how aims are told.
+
+Needs bench/ in PYTHONPATH.
+"""
+
+import contextlib
+import importlib.machinery
+import importlib.util
+import io
+import pathlib
+import shlex
+import tempfile
+import unittest
+import xml.etree.ElementTree
+from unittest import mock
+
+import picture
+from table import Row, is_missed, short
+
+from tests.support import ROOT
+
+
+def program(name):
+    """A program without the suffix .py, as a module."""
+    loader = importlib.machinery.SourceFileLoader(name, str(ROOT / "bench" / name))
+    module = importlib.util.module_from_spec(importlib.util.spec_from_loader(name, loader))
+    loader.exec_module(module)
+    return module
+
+
+ALL = program("all")
+PAGE = """# Measured
+<!-- measured by echo one --rounds 9 -->
+old
+<!-- end -->
+between
+<!-- measured by false two -->
+kept
+<!-- end -->
+<!-- measured by echo three is not measured -->
+kept, too
+<!-- end -->
+"""
+TABLE = """
+| who | nodes | kill -9 of the node | kill -9 of both | SIGSTOP of the node | SIGTERM |
+|---|---|---|---|---|---|
+| duckduckgoose | 3 | 3.2 ms (4.0 ms) | 1.00 s (1 s) | 233 ms (252 ms) | 3.3 ms (3.8 ms), **aim** |
+| etcd | 3 | 1.10 s (1.30 s) |  | never (never) | 5.5 ms (6.9 ms) |
+<!-- end -->
+| etcd | 1.12 % |
+"""
+
+
+class Page(unittest.TestCase):
+    def write(self, *words):
+        """What bench/all makes of PAGE."""
+        with tempfile.TemporaryDirectory() as folder:
+            page = pathlib.Path(folder, "page.md")
+            page.write_text(PAGE)
+            with mock.patch.object(ALL, "PAGES", [page]), mock.patch("sys.argv", ["all", *words]), \
+                    mock.patch.object(ALL, "draw"), \
+                    contextlib.redirect_stdout(io.StringIO()), \
+                    contextlib.redirect_stderr(io.StringIO()):
+                self.failed = ALL.main()
+            return page.read_text()
+
+    def test_has_the_output_of_each_command(self):
+        written = self.write()
+        self.assertRegex(written, r"(?s)--rounds 9 -->\n[^\n]*commit .*`echo one --rounds 9`\n\n"
+                                  r"one --rounds 9\n<!-- end -->\nbetween\n")
+        self.assertNotIn("old", written)
+
+    def test_keeps_a_block_whose_command_says_nothing_or_not_all(self):
+        self.assertIn(PAGE[PAGE.index("<!-- measured by false two -->"):], self.write())
+        self.assertEqual(self.failed, "failed: false two; echo three is not measured")
+
+    def test_changes_only_what_was_asked_for(self):
+        self.assertEqual(self.write("--only", "four"), PAGE)
+
+    def test_gives_programs_of_this_folder_fewer_rounds(self):
+        self.assertEqual(ALL.with_rounds("bench/run --rounds 20", 2), "bench/run --rounds 2")
+        self.assertEqual(ALL.with_rounds("bench/run --rounds 20", None), "bench/run --rounds 20")
+        self.assertEqual(ALL.with_rounds("tests/a.py --rounds 99", 2), "tests/a.py --rounds 99")
+
+    def test_names_programs_that_exist(self):
+        blocks = [it for page in ALL.PAGES
+                  for it in ALL.BLOCK.findall(page.read_text(encoding="utf-8"))]
+        self.assertGreater(len(blocks), 5)
+        for _, command, _, _ in blocks:
+            words = shlex.split(command)
+            if "-m" in words:
+                path = words[words.index("-m") + 1].replace(".", "/") + ".py"
+            else:
+                path = next(it for it in words if "/" in it and not it.startswith("build"))
+            self.assertTrue((ROOT / path).exists(), command)
+
+
+class Picture(unittest.TestCase):
+    def test_has_all_names_and_times(self):
+        found = picture.figures(TABLE)
+        texts = [*xml.etree.ElementTree.fromstring(picture.drawn(found)).itertext()]
+        for fault, ours, theirs in (
+                ("a planned stop", "3.3 ms", "5.5 ms"), ("the program crashes", "3.2 ms", "1.10 s"),
+                ("the program hangs", "233 ms", "never"),
+                ("all its processes are killed", "1.00 s", "1.10 s")):
+            with self.subTest(fault):
+                texts = texts[texts.index(fault):]
+                self.assertEqual([it for it in texts if it.strip()][:5],
+                                 [fault, "duckduckgoose", ours, "etcd", theirs])
+                self.assertIn(f"duckduckgoose {ours}, etcd {theirs}.", picture.told(found))
+
+
+class Table(unittest.TestCase):
+    def test_says_which_aim_is_missed(self):
+        for aim, value, missed in (
+                ("<= 4 ms", 4.0, False), ("<= 4 ms", 4.1, True), (">= 90,000", 89_999, True),
+                (">= 90,000", 90_000, False), ("> 0 ms", 0, True), ("", 9, False)):
+            with self.subTest(aim=aim, value=value):
+                self.assertEqual(is_missed(aim, value), missed)
+        self.assertEqual(Row("stop", "<= 4 ms", [5.0], "ms").markdown(),
+                         "| stop | <= 4 ms, **missed** | 5.0 ms |  |  |")
+
+    def test_shows_two_or_three_digits(self):
+        self.assertEqual([short(it) for it in (2.84, 222.4, 1234, 31071, float("inf"))],
+                         ["2.8 ms", "222 ms", "1.23 s", "31.1 s", "never"])
+
+
+if __name__ == "__main__":
+    unittest.main()

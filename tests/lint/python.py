@@ -1,0 +1,62 @@
+"""Checks the Python of this repository: all of it with flake8, and the tools also with mypy.
+
+    python.py ROOT
+
+The files that python_unchecked.txt names are older than this check. That list only shrinks.
+"""
+
+import collections
+import pathlib
+import subprocess
+import sys
+
+FOLDERS = ["bench", "examples", "library", "packaging", "scripts", "tests"]
+# Tests need no types.
+WITH_TYPES = {"bench", "examples", "library", "scripts"}
+LIST = pathlib.Path("tests/lint/python_unchecked.txt")
+
+
+def is_python(path: pathlib.Path) -> bool:
+    if path.suffix or not path.is_file():
+        return path.suffix == ".py"
+    with path.open("rb") as file:
+        return b"python3" in file.readline()
+
+
+def python_files(root: pathlib.Path) -> list[pathlib.Path]:
+    found = [path.relative_to(root) for folder in FOLDERS for path in (root / folder).rglob("*")
+             if is_python(path)]
+    return sorted(found)
+
+
+def is_clean(root: pathlib.Path, folder: pathlib.Path, tool: list[str],
+             files: list[pathlib.Path]) -> bool:
+    """Runs the tool in a folder, because scripts import their neighbours from there."""
+    names = [str(it.relative_to(folder)) for it in files]
+    return subprocess.run([*tool, *names], cwd=root / folder, check=False).returncode == 0
+
+
+def main(root: pathlib.Path) -> int:
+    files = python_files(root)
+    unchecked = {pathlib.Path(line) for line in (root / LIST).read_text().splitlines()}
+    gone = sorted(unchecked - set(files))
+    for path in gone:
+        print(f"{LIST}: {path} does not exist any more: take it out")
+    new = [path for path in files if path not in unchecked]
+    results = [not gone]
+    if new:
+        flake8 = ["flake8", "--isolated", "--max-line-length=100"]
+        results.append(is_clean(root, pathlib.Path("."), flake8, new))
+    typed = collections.defaultdict(list)
+    for path in new:
+        if path.parts[0] in WITH_TYPES:
+            typed[path.parent].append(path)
+    mypy = ["mypy", "--disallow-untyped-defs", "--ignore-missing-imports",
+            "--follow-imports=silent", "--scripts-are-modules", "--cache-dir=/dev/null"]
+    results += [is_clean(root, folder, mypy, paths) for folder, paths in typed.items()]
+    print(f"{len(new)} files are checked, {len(unchecked)} are not")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(pathlib.Path(sys.argv[1])))

@@ -1,0 +1,80 @@
+"""A real API server of Kubernetes with its etcd, in namespaces of this process. The process
+is like a pod there: it has the service account of packaging/kubernetes-lease.yml.
+
+It needs root, and the programs PROGRAMS. Debian has only etcd. micromamba installs the others.
+"""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from . import ROOT, harness
+
+PROGRAMS = "etcd", "kube-apiserver", "kubectl"
+MANIFEST = ROOT / "packaging/kubernetes-lease.yml"
+INSTALLED = ROOT / "build/kubernetes"
+ACCOUNT = pathlib.Path("/run/secrets/kubernetes.io/serviceaccount")
+ADDRESS, PORT = "10.0.0.1", "6443"  # The API server refuses a loopback address.
+
+
+def missing():
+    return [it for it in PROGRAMS if shutil.which(it) is None]
+
+
+def enter():
+    """Starts this program again in namespaces of its own."""
+    os.environ["PATH"] += f":{INSTALLED}/bin"
+    if missing() and shutil.which("micromamba"):
+        subprocess.run(["micromamba", "create", "--yes", "--quiet", f"--prefix={INSTALLED}",
+                        "--channel=conda-forge", "kubernetes-server=1.34",
+                        "kubernetes-client=1.34"], check=True)
+    if missing():
+        print(f"skipped: there is no {' and no '.join(missing())}")
+        sys.exit()
+    if os.environ.get("KUBERNETES_SERVICE_HOST") != ADDRESS:
+        os.environ |= {"KUBERNETES_SERVICE_HOST": ADDRESS, "KUBERNETES_SERVICE_PORT": PORT}
+        os.execvp("unshare", ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child",
+                              "--mount-proc", *sys.orig_argv])
+    subprocess.run(["mount", "-t", "tmpfs", "none", "/run"], check=True)
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run(["ip", "address", "add", ADDRESS, "dev", "lo"], check=True)
+
+
+class ApiServer:
+    """Its processes end with this process, because that is the first one of its namespace."""
+
+    def __init__(self):
+        self.home = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
+        self.folder = pathlib.Path(self.home.name)
+        keys = self.folder / "keys"
+        keys.mkdir()
+        subprocess.run(["openssl", "genrsa", "-out", keys / "accounts.key", "2048"], check=True,
+                       stderr=subprocess.DEVNULL)
+        (keys / "tokens").write_text("admin,admin,admin,system:masters\n", encoding="utf-8")
+        self.start("etcd", f"--data-dir={self.folder}/etcd")
+        self.start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--cert-dir={keys}",
+                   f"--bind-address={ADDRESS}", "--service-cluster-ip-range=10.96.0.0/16",
+                   "--authorization-mode=RBAC", f"--token-auth-file={keys}/tokens",
+                   "--service-account-issuer=https://kubernetes.default.svc",
+                   f"--service-account-key-file={keys}/accounts.key",
+                   f"--service-account-signing-key-file={keys}/accounts.key")
+        harness.until("the API server is ready",
+                      lambda: self.kubectl("get", "--raw", "/readyz", check=False) == "ok", 200)
+        ACCOUNT.mkdir(parents=True)
+        shutil.copy(keys / "apiserver.crt", ACCOUNT / "ca.crt")
+        self.kubectl("apply", f"--filename={MANIFEST}")
+        (ACCOUNT / "token").write_text(self.kubectl("create", "token", "mail"), encoding="utf-8")
+
+    def start(self, name, *words):
+        with open(self.folder / f"{name}.log", "wb") as log:
+            subprocess.Popen([name, *words], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def kubectl(self, *words, check=True):
+        """As an administrator."""
+        return subprocess.run(
+            ["kubectl", f"--server=https://{ADDRESS}:{PORT}", "--token=admin",
+             f"--certificate-authority={self.folder}/keys/apiserver.crt", *words], check=check,
+            stdout=subprocess.PIPE, stderr=None if check else subprocess.DEVNULL, text=True).stdout

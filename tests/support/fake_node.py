@@ -1,0 +1,58 @@
+"""A fake node over HTTP, for tests of commands: it answers what the test says."""
+
+import contextlib
+import http.server
+import json
+import threading
+
+STATUS = {"mode": "duck", "peers": [], "id": "0" * 15 + "1", "cluster": "default",
+          "address": "localhost:1", "goose": None, "members": [], "cause": "", "cause_code": "",
+          "sequence": 0, "healthy": True, "draining": False, "guarded": True, "insecure": False,
+          "protocol": {"min": 1, "max": 1}, "version": "0.1.0", "starts": 1}
+
+
+def status_of(name, token, place):
+    """GET /status, or that of a name, while the goose is at `place`."""
+    goose = {"token": token, "goose": {"id": f"{place:016x}", "address": f"localhost:{place}"}}
+    if not name:
+        return STATUS | goose
+    return goose | {"mode": "duck", "name": name, "id": STATUS["id"], "address": "",
+                    "cluster": "default", "cause": "", "insecure": False, "promise_ms": 1000,
+                    "version": "0.1.0"}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        length = int(self.headers.get("Content-Length") or 0)
+        said = json.loads(self.rfile.read(length)) if length else None
+        self.server.asked.append((self.command, self.path))
+        answer = self.server.answer(self.command, self.path, said)
+        status, answer = answer if isinstance(answer, tuple) else (200, answer)
+        body = json.dumps(answer).encode()
+        with contextlib.suppress(OSError):  # the command may have given up
+            self.send_response(status)
+            self.send_header("Content-Type", "application/json")
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+    do_POST = do_DELETE = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+def start(test, answer):
+    """Starts a node that lives as long as the test. `answer(method, path, said)` returns what it
+    says, or its HTTP status and that. `asked` has all questions so far, and `address` is where it
+    listens.
+    """
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    server.answer, server.asked = answer, []
+    server.address = f"127.0.0.1:{server.server_port}"
+    thread = threading.Thread(target=server.serve_forever, args=[0.01])
+    thread.start()
+    test.addCleanup(server.server_close)
+    test.addCleanup(thread.join)
+    test.addCleanup(server.shutdown)
+    return server

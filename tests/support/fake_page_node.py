@@ -1,0 +1,106 @@
+"""A fake node: it serves the real page, and says what the test wants."""
+
+import contextlib
+import http.server
+import json
+import queue
+import threading
+
+EVERY = 1  # second, as a real node
+
+
+class FakePageNode:
+    """`page` is the text of the page, and `headers` are those of its answer. `status`, `history`,
+    `members` and `names` are what the node answers to GET requests for these paths. With a `prefix`
+    it stands behind a web server, which shows it below that path. `wants_login`: that server sends
+    each reader to its own page first.
+    """
+
+    def __init__(self, page, headers, port=0):
+        self.page, self.headers = page, headers
+        self.status, self.history, self.members = {}, {"tenures": []}, None
+        self.names = {"names": []}
+        self.asked = []     # The paths of all requests.
+        self.readers = []   # A queue for each reader of /events.
+        self.has_room = True  # For one more reader.
+        self.prefix, self.wants_login = "", False
+        self.is_closed = False
+        node = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def log_message(self, *_):
+                pass
+
+            def do_GET(self):  # noqa: N802
+                if node.is_closed:  # A connection that was kept is not answered any more.
+                    self.close_connection = True
+                    return
+                node.asked.append(self.path)
+                with contextlib.suppress(OSError):
+                    node.answer(self)
+
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
+        self.server.daemon_threads = True
+        self.address = f"localhost:{self.server.server_port}"
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def answer(self, request):
+        path = request.path.split("?")[0]
+        if path == "/login":
+            return self.send(request, 200, b"Who are you?", {"Content-Type": "text/html"})
+        if self.wants_login:
+            return self.send(request, 302, b"", {"Location": "/login"})
+        is_inside = f"{path}/".startswith(f"{self.prefix}/")
+        path = path.removeprefix(self.prefix) or "/" if is_inside else ""
+        bodies = {"/status": self.status, "/history": self.history, "/members": self.members,
+                  "/names": self.names}
+        if path == "/":
+            self.send(request, 200, self.page.encode(), self.headers)
+        elif path == "/events" and self.has_room:
+            self.stream(request)
+        elif bodies.get(path) is not None:
+            self.send(request, 200, json.dumps(bodies[path]).encode(), {})
+        else:
+            self.send(request, 503 if path == "/events" else 404, b"", {})
+        return None
+
+    @staticmethod
+    def send(request, code, body, headers):
+        request.send_response(code)
+        for name, value in {"Content-Length": len(body), **headers}.items():
+            request.send_header(name, value)
+        request.end_headers()
+        request.wfile.write(body)
+
+    def stream(self, request):
+        request.send_response(200)
+        request.send_header("Content-Type", "text/event-stream")
+        request.end_headers()
+        changes = queue.Queue()
+        self.readers.append(changes)
+        request.close_connection = True
+        status = self.status
+        while status is not None:
+            request.wfile.write(f"event: state\ndata: {json.dumps(status)}\n\n".encode())
+            try:
+                status = changes.get(timeout=EVERY)
+            except queue.Empty:
+                status = self.status
+
+    def say(self, **changes):
+        """The state changes, and all readers hear of it at once."""
+        self.status = self.status | changes
+        for reader in self.readers:
+            reader.put(self.status)
+
+    def end_streams(self):
+        for reader in self.readers:
+            reader.put(None)
+
+    def close(self):
+        self.is_closed = True
+        self.end_streams()
+        self.server.shutdown()
+        self.server.server_close()

@@ -1,0 +1,173 @@
+"""The faults that a test can do to a node with a keeper, and to the command that it runs."""
+
+import resource
+import signal
+import time
+
+from . import harness, processes
+from .processes import send
+
+PATIENCE_S = 60  # How long a test waits for an event.
+A_TURN_S = 0.0002  # Time on a core that is enough to notice another process's death.
+
+
+class Kept(harness.Node):
+    """A node with a keeper and commands. Finds each of these processes."""
+
+    child_name = "ddg-node"  # The name of the keeper's child in /proc.
+
+    def keeper(self):
+        """The keeper: the started process, or its child if the wrapper keeps running."""
+        if not self.runs():
+            return None
+        started = self.process.pid
+        if "--fork" not in self.wrapper:
+            return started
+        return next(iter(processes.children(started)), None)
+
+    def pid(self):
+        keeper = self.keeper()
+        return keeper and processes.child_named(keeper, self.child_name)
+
+    def kill(self):
+        # First the node, because the death of its keeper would wake it if it were stopped.
+        both = [pid for pid in (self.pid(), self.keeper()) if pid]
+        processes.kill_at_once(both)
+        if self.process is not None:
+            self.process.wait()
+        for pid in both:
+            harness.until(f"{pid} is gone", lambda pid=pid: not processes.exists(pid), PATIENCE_S)
+
+
+class Faults:
+    """Each public method is one fault. It returns when the harm is done."""
+
+    def __init__(self, chance, promise_s):
+        self._chance, self._promise_s = chance, promise_s
+        self.waited_s = 0  # How long the last _wait() took.
+
+    def _wait(self, promises):
+        """Sleeps a random time of up to `promises` promises. It waits for no event: the fault
+        should come at a random moment.
+        """
+        self.waited_s = self._chance.random() * promises * self._promise_s
+        time.sleep(self.waited_s)
+
+    def _wait_beside(self, survivor):
+        """The same for up to one promise, without the time in which `survivor` waited for a core.
+        """
+        before = processes.core_times_s(survivor)
+        self._wait(1)
+        after = processes.core_times_s(survivor)
+        if before is None or after is None:
+            return
+        ran, waited = (late - early for early, late in zip(before, after))
+        self.waited_s = max(0, self.waited_s - waited) if ran >= A_TURN_S else 0
+
+    @staticmethod
+    def _gone(victim, *pids):
+        victim.wait(PATIENCE_S)
+        for pid in pids:
+            harness.until(f"{pid} is gone", lambda pid=pid: not processes.exists(pid), PATIENCE_S)
+
+    def node_killed(self, victim):
+        send(victim.pid(), signal.SIGKILL)
+        self._gone(victim)
+
+    def keeper_killed(self, victim):
+        node = victim.pid()
+        send(victim.keeper(), signal.SIGKILL)
+        self._gone(victim, node)
+
+    def node_killed_then_keeper(self, victim):
+        node, keeper = victim.pid(), victim.keeper()
+        send(node, signal.SIGKILL)
+        self._wait_beside(keeper)
+        send(keeper, signal.SIGKILL)
+        self._gone(victim)
+
+    def keeper_killed_then_node(self, victim):
+        node, keeper = victim.pid(), victim.keeper()
+        send(keeper, signal.SIGKILL)
+        self._wait_beside(node)
+        send(node, signal.SIGKILL)
+        self._gone(victim, node)
+
+    def both_killed_at_once(self, victim):
+        victim.kill()
+
+    def node_stopped(self, victim):
+        node = victim.pid()
+        send(node, signal.SIGSTOP)
+        self._wait(2)
+        send(node, signal.SIGCONT)
+
+    def keeper_stopped(self, victim):
+        keeper = victim.keeper()
+        send(keeper, signal.SIGSTOP)
+        self._wait(2)
+        send(keeper, signal.SIGCONT)
+
+    def both_stopped(self, victim):
+        both = [victim.pid(), victim.keeper()]
+        self._chance.shuffle(both)
+        for pid in both:
+            send(pid, signal.SIGSTOP)
+        self._wait(2)
+        self._chance.shuffle(both)
+        for pid in both:
+            send(pid, signal.SIGCONT)
+
+    def terminated(self, victim):
+        send(victim.keeper(), signal.SIGTERM)
+        self._gone(victim)
+
+    def interrupted_twice(self, victim):
+        keeper = victim.keeper()
+        send(keeper, signal.SIGINT)
+        self._wait(0.1)
+        send(keeper, signal.SIGINT)
+        self._gone(victim)
+
+    def handed_over(self, victim):
+        harness.call("handover", "--node", victim.address)
+
+    def disk_refuses(self, victim):
+        """The node cannot save any more. A handover makes a new term, which must be saved. It is
+        refused as long as the other nodes have just started.
+        """
+        resource.prlimit(victim.pid(), resource.RLIMIT_FSIZE, (0, 0))
+
+        def has_ended():
+            harness.call("handover", "--node", victim.address)
+            return not victim.runs()
+        harness.until(f"{victim.address} ends", has_ended, PATIENCE_S)
+
+
+class CommandFaults(Faults):
+    """Adds the faults of the command that the node runs."""
+
+    def __init__(self, chance, promise_s, commands):
+        super().__init__(chance, promise_s)
+        self._commands = commands
+
+    def command_killed(self, _victim):
+        for pid in self._commands.pids()[:1]:
+            send(pid, signal.SIGKILL)
+            harness.until(f"{pid} is gone", lambda: not processes.exists(pid), PATIENCE_S)
+
+    def command_stopped(self, victim):
+        """Stops all processes of the command. So it cannot react to SIGTERM."""
+        for pid in self._commands.pids():
+            send(pid, signal.SIGSTOP)
+        self.handed_over(victim)
+
+
+def names(faults):
+    return [it for it in dir(faults) if not it.startswith("_") and callable(getattr(faults, it))]
+
+
+def deck(chance, cards):
+    """Gives all cards in random order, then all again in another order, and so on."""
+    while True:
+        yield from chance.sample(cards, len(cards))

@@ -1,0 +1,40 @@
+"""Common parts of the tests that use the library. Their arguments are PROGRAM LIBRARY."""
+
+import pathlib
+import sys
+
+from . import ROOT, harness
+
+FOLDER = pathlib.Path(sys.argv.pop(1)).resolve().parent  # The folder of the shared library.
+SOURCES = ROOT / "tests/e2e/library"
+
+
+class Worker(harness.Node):
+    """A program that uses the library, beside a node. `process` is the program itself."""
+
+    def start_at(self, node, *command, wrapper=()):
+        self.wrapper = wrapper
+        return self.start_as([str(it) for it in command], DUCK_PORT=node.port, DUCK_DATA=node.data,
+                             LD_LIBRARY_PATH=FOLDER, PYTHONPATH=ROOT / "library")
+
+    def lines(self, start):
+        return [it for it in self.words().splitlines() if it.startswith(start)]
+
+    def until_line(self, start, times=1):
+        """Waits for so many lines that begin with `start`, and returns the last one."""
+        return harness.until(f"{times} lines {start!r}", lambda: (
+            len(self.lines(start)) >= times and self.lines(start)))[-1]
+
+    def kill(self):
+        if self.runs():
+            self.process.kill()
+            self.process.wait()
+
+
+class WorkersTest(harness.ClusterTest):
+    def worker(self, node, *command, **options):
+        """Starts this program beside the node."""
+        worker = Worker(self.folder, node.port)
+        worker.log = pathlib.Path(self.folder, f"worker-{len(self.nodes)}.log")
+        self.nodes.append(worker)
+        return worker.start_at(node, *command, **options)

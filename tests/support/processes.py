@@ -1,0 +1,150 @@
+"""The processes of this machine, from /proc, and the output of commands."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+import time
+
+PAUSE_S = 0.001  # Between two polls.
+
+
+def output_of(*words):
+    """Runs a command that must succeed, and returns its stdout."""
+    return subprocess.run(words, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def send(pid, number):
+    """Sends a signal, if the process still exists."""
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, number)
+
+
+def kill(pid):
+    """Kills the process, if it still exists."""
+    send(pid, signal.SIGKILL)
+
+
+def words_of(path):
+    """The words of a file in /proc with a zero after each. Empty: the process has ended."""
+    try:
+        return pathlib.Path(path).read_bytes().decode(errors="replace").split("\0")[:-1]
+    except OSError:
+        return []
+
+
+def stat(pid):
+    """The fields of proc(5) after the name. Empty: the process is gone."""
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    except OSError:
+        return []
+
+
+def exists(pid):
+    """A process whose first thread has ended still has its files while other threads end."""
+    fields = stat(pid)
+    return bool(fields) and (fields[0] not in "ZX" or int(fields[17]) > 1)
+
+
+def alive(pid):
+    """False also for a process that was killed and has lost its memory already: it runs nothing any
+    more, although the kernel still closes its files.
+    """
+    with contextlib.suppress(OSError):
+        memory = pathlib.Path(f"/proc/{int(pid)}/statm").read_text()
+        return exists(int(pid)) and not memory.startswith("0 ")
+    return False
+
+
+def children(pid):
+    """The children of all threads of the process."""
+    found = []
+    with contextlib.suppress(OSError):
+        for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+            found += (int(it) for it in (thread / "children").read_text().split())
+    return found
+
+
+def child_named(pid, name):
+    """The child with that name. None: there is none."""
+    for child in children(pid):
+        with contextlib.suppress(OSError):
+            if pathlib.Path(f"/proc/{child}/comm").read_text().strip() == name:
+                return child
+    return None
+
+
+def stands_still(pid):
+    """The process is stopped or gone."""
+    return (stat(pid) or "X")[0] in "TtZX"
+
+
+def started(pid):
+    """When the process started, in ticks since the boot. 0: it is gone."""
+    return int((stat(pid) or [0] * 20)[19])
+
+
+def everyone():
+    """All processes, the youngest first. Processes that fork and end all the time are young; seen
+    first, they still exist.
+    """
+    return sorted((int(it) for it in os.listdir("/proc") if it.isdigit()), reverse=True)
+
+
+def marked(mark):
+    """The processes with `mark` in their arguments or environment, except this one."""
+    for pid in everyone():
+        about = words_of(f"/proc/{pid}/cmdline") + words_of(f"/proc/{pid}/environ")
+        if pid != os.getpid() and any(mark in word for word in about):
+            yield pid
+
+
+def inside(kind, space):
+    """The processes in the same namespace as the file `space`, for example /run/netns/duck1."""
+    number = os.stat(space).st_ino
+    for pid in everyone():
+        with contextlib.suppress(OSError):
+            if os.stat(f"/proc/{pid}/ns/{kind}").st_ino == number:
+                yield pid
+
+
+def kill_all(find):
+    """Kills the processes that `find` returns, with their groups, until it returns none for a
+    while.
+
+    Some of them fork and end all the time. Only a signal to the group hits those.
+    """
+    empty = 0
+    while empty < 5:
+        found = list(find())
+        empty = 0 if found else empty + 1
+        for pid in found:
+            with contextlib.suppress(ProcessLookupError):
+                group = os.getpgid(pid)
+                if group != os.getpgrp():
+                    os.killpg(group, signal.SIGKILL)
+            kill(pid)
+        time.sleep(PAUSE_S)
+
+
+def kill_at_once(pids):
+    """Stops all of them before it kills them. So none sees another one die."""
+    for pid in pids:
+        send(pid, signal.SIGSTOP)
+    while not all(map(stands_still, pids)):
+        time.sleep(PAUSE_S)
+    for pid in pids:
+        kill(pid)
+
+
+def core_times_s(pid):
+    """How long the first thread has run on a core, and how long it has waited for one, without a
+    wait that still lasts. None: the process has ended.
+    """
+    try:
+        ran, waited, _ = pathlib.Path(f"/proc/{pid}/schedstat").read_text().split()
+        return int(ran) / 1e9, int(waited) / 1e9
+    except (FileNotFoundError, ProcessLookupError):
+        return None

@@ -1,0 +1,157 @@
+"""Clusters of nodes of several releases, as real processes, and threads that ask them all the time.
+
+The second argument of the test file is the program of another release. If that is a future one, its
+environment chooses the release, as next_release.hpp says.
+"""
+
+import os
+import signal
+import sys
+import urllib.error
+import urllib.request
+
+from . import harness, history, pollers
+
+OTHER_PROGRAM = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 else None
+
+NOW = None
+NEXT = {"NEXT_PROTOCOL": "1-2"}
+RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends gossip also to nodes that cannot know it.
+AFTER_NEXT = {"NEXT_PROTOCOL": "2-3"}
+EARLIER = {}  # The other program is one that was released before.
+# A keeper kills a goose after a quarter of it, so it must be long on a busy machine.
+PROMISE_MS = 2000
+HOLD_MS_MAX = 300  # A handover waits for it.
+
+
+def others(nodes, node):
+    return [it for it in nodes if it is not node]
+
+
+class UpgradableNode(harness.Node):
+    """A node that may get another program at its next start."""
+
+    release = NOW
+
+    def start(self, *words, **variables):
+        if self.release is NOW:
+            return super().start(*words, **variables)
+        variables = {"DUCK_PORT": self.port, "DUCK_DATA": self.data,
+                     "DUCK_PROMISE": harness.PROMISE} | self.release | variables
+        return self.start_as([OTHER_PROGRAM, *words], **variables)
+
+    def stop(self):
+        """Ends the node as a service manager does."""
+        self.signal(signal.SIGTERM)
+        return self.wait()
+
+    def restart_as(self, release):
+        self.release = release
+        return self.start()
+
+    def is_ready(self):
+        try:
+            with urllib.request.urlopen(f"http://{self.address}/readyz", timeout=1) as answer:
+                return answer.status == 200
+        except (OSError, urllib.error.HTTPError):
+            return False
+
+
+class ReleasesTest(harness.ClusterTest):
+    """A test of nodes of several releases."""
+
+    def machine(self, release):
+        node = self.node(UpgradableNode)
+        node.release = release
+        return node
+
+    def cluster_of(self, *releases):
+        """One node of each release, all voters. The first founds the cluster, the others join
+        through it.
+        """
+        first, *others = nodes = [self.machine(release) for release in releases]
+        first.start(DUCK_PROMISE=f"{PROMISE_MS}ms")
+        harness.until(f"{first.address} is the goose", first.is_goose)
+        for node in others:
+            node.start(DUCK_JOIN=first.address)
+        self.until_voters(nodes, len(nodes))
+        return nodes
+
+    def ask_all_the_time(self, nodes):
+        """From now on threads ask each node for holds. tokens_told() ends them."""
+        self.pollers = pollers.Pollers(nodes, HOLD_MS_MAX)
+        self.addCleanup(self.pollers.end)
+
+    def tokens_told(self):
+        """The tokens of all geese since ask_all_the_time(). Fails if there were two geese at one
+        time.
+        """
+        answers = self.pollers.end()
+        self.assertEqual(history.check(answers), [])
+        return sorted({answer.token for answer in answers if answer.is_goose})
+
+    def hand_over(self, nodes, to, through):
+        """Makes `to` the goose, with the usual command, sent to a node that may be a duck."""
+        def handed_over():
+            # Another node may be quicker than the named one, and a thread may have a hold on the
+            # goose.
+            code, out, err = through.command("handover", "--to", to.address)
+            self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
+            return code == 0
+        harness.until(f"{to.address} is the goose", handed_over)
+        self.assertIs(self.until_one_goose(nodes), to)
+
+    def hand_over_between_all_pairs(self, nodes):
+        """Hands over to each node, through each of the other nodes."""
+        for to in nodes:
+            for through in others(nodes, to):
+                # A third node is the goose first. So `through` is a duck, and the goose changes.
+                third = next(it for it in others(nodes, to) if it is not through)
+                self.hand_over(nodes, third, third)
+                self.hand_over(nodes, to, through)
+
+    def change_a_setting_through_each(self, nodes):
+        for at, node in enumerate(nodes):
+            code, out, err = node.command("set", "replace-after", f"{20 + at}s")
+            self.assertEqual(code, 0, out + err)
+
+    def kill_it_alone(self, node):
+        """Kills the node but not its keeper, which proves the death to the other nodes, of any
+        release.
+        """
+        os.kill(node.pid(), signal.SIGKILL)
+        node.wait()
+        last_words = node.words().split("\n")[-2]
+        self.assertIn("was killed (signal 9); other voters were told within", last_words)
+
+    def end_as_goose(self, nodes, node, end):
+        """Makes the node the goose, ends it, and starts it again."""
+        self.hand_over(nodes, node, node)
+        token = node.status()["token"]
+        end(node)
+        new = self.until_one_goose(others(nodes, node))
+        self.assertGreater(new.status()["token"], token)
+        node.start()
+        self.until_voters(nodes, len(nodes))
+
+    def end_each_as_goose(self, nodes):
+        # In this order no node has to wait for one that has just started and may not vote yet.
+        for end in (self.kill_it_alone, harness.Node.kill, UpgradableNode.stop):
+            for node in nodes:
+                self.end_as_goose(nodes, node, end)
+
+    def replace_all(self, nodes, release, version):
+        """Upgrades one node after the other, the goose last. Each waits until the one before is
+        back.
+        """
+        goose = self.until_one_goose(nodes)
+        for node in [it for it in nodes if it is not goose] + [goose]:
+            self.assertEqual(node.stop(), 0)
+            self.until_one_goose([it for it in nodes if it is not node])
+            node.restart_as(release)
+            harness.until(f"{node.address} is ready", node.is_ready)
+            self.until_voters(nodes, 3)
+        for node in nodes:
+            for other in self.ask(node, "/members")["members"]:
+                if other["address"] != node.address:
+                    self.assertEqual(other["version"], version)

@@ -1,0 +1,92 @@
+"""Common parts of the tests of `duckduckgoose run`: commands that write what they do to a file."""
+
+import pathlib
+
+from . import harness
+from .processes import kill
+
+
+class BookTest(harness.ClusterTest):
+    """A test whose commands and hooks write what they do to the file `book`."""
+
+    def setUp(self):
+        super().setUp()
+        self.book = pathlib.Path(self.folder, "book")
+        self.book.touch()
+
+    def script(self, text):
+        """The words of a CMD: a shell with the variable $BOOK."""
+        return ["sh", "-c", f"BOOK={self.book}\n{text}"]
+
+
+class RunTest(BookTest):
+    def end_all(self):
+        """Kills the daemons too. They survive if the keeper and the node are killed at once and the
+        kernel does not kill them.
+        """
+        for node in self.nodes:
+            # A keeper ends by itself when its node is dead.
+            if node.process and node.pid() not in (None, node.process.pid):
+                kill(node.pid())
+        for node in self.nodes:
+            if node.process:
+                node.wait()
+
+    @staticmethod
+    def code_of(node):
+        return (node.status() or {}).get("cause_code")
+
+    def lines(self):
+        return self.book.read_text().splitlines()
+
+    def until_line(self, start):
+        """Waits for a line that begins with `start`, and returns it."""
+        return harness.until(f"a line {start!r}", lambda: next(
+            (line for line in self.lines() if line.startswith(start)), None))
+
+    def hook(self, text):
+        return f"BOOK={self.book}; {text}"
+
+    def as_former_goose(self, text):
+        """An on-duck hook that runs only when its node was the goose, and not at the start of the
+        node.
+        """
+        return self.hook(f'[ -z "$DUCK_TOKEN" ] || {{ {text}; }}')
+
+    def stays(self, more=""):
+        """A CMD that keeps running. It starts a daemon and writes both process ids."""
+        return self.script(f"""{more}
+            setsid sh -c 'sleep 1000 & echo "daemon $!" >>'$BOOK
+            echo "start $DUCK_TOKEN $$" >>$BOOK
+            while :; do sleep 1000 & wait $!; done""")
+
+    def started(self, times=1):
+        """Waits until CMD has started this many times. Returns the process ids of CMD and its
+        daemon.
+        """
+        harness.until("CMD runs",
+                      lambda: sum(x.startswith("start ") for x in self.lines()) >= times)
+        start = [line for line in self.lines() if line.startswith("start ")][times - 1]
+        daemon = [line for line in self.lines() if line.startswith("daemon ")][times - 1]
+        return int(start.split()[-1]), int(daemon.split()[1])
+
+    def run_one(self, *options, cmd=None, **variables):
+        return self.node().start("run", *options, "--", *(cmd or self.stays()), **variables)
+
+    def need(self, level):
+        """Skips the test if this kind of containment is not possible here."""
+        code, _, err = harness.call("run", "--contain", level, "--once", "--port", "0", "--data",
+                                    pathlib.Path(self.folder, f"try-{level}"), "--", "true")
+        if code == harness.CONFIGURATION:
+            self.skipTest(err.strip())
+        self.assertEqual(code, 0, err)
+
+    def cluster_of_three(self, *options, cmd=None, **variables):
+        """Starts three nodes that run CMD. The first one is the goose."""
+        cmd = cmd or self.stays()
+        first = self.run_one(*options, cmd=cmd, **variables)
+        harness.until("it is the goose", first.is_goose)
+        rest = [self.run_one(*options, cmd=cmd, DUCK_JOIN=first.address, **variables)
+                for _ in range(2)]
+        self.until_voters([first, *rest], 3)
+        return [first, *rest]

@@ -1,0 +1,137 @@
+"""Which machines answer at an address? A machine beside them asks again and again.
+
+Two machines answer at one moment if both answer the same packet, which reaches them within
+microseconds. Nothing else counts, because an answer may arrive after its machine has lost the
+address.
+
+The last byte of a machine's hardware address is its number.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import socket
+import struct
+import threading
+import time
+from collections.abc import Iterable, Iterator, Sequence
+
+ALL = b"\xff" * 6  # the hardware address of all machines
+PAUSE_S = 0.001
+PING, PING_6, SOLICIT, ICMP, ICMP_6 = 8, 128, 135, 1, 58
+ANSWERS = {0: ICMP, 129: ICMP_6, 136: ICMP_6}
+
+
+def summed(data: bytes) -> bytes:
+    """The checksum of the Internet protocols."""
+    total = sum(struct.unpack(f"!{len(data) // 2}H", data))
+    return struct.pack("!H", 0xffff - (total % 0xffff or 0xffff))
+
+
+def questions(hardware: bytes, own: str, address: str) -> list[bytes]:
+    """Two frames for all machines: who has the address, and a ping."""
+    family = socket.AF_INET6 if ":" in address else socket.AF_INET
+    here, there = (socket.inet_pton(family, it) for it in (own, address))
+    if family == socket.AF_INET:
+        arp = struct.pack("!HHBBH", 1, 0x0800, 6, 4, 1) + hardware + here + bytes(6) + there
+        head = struct.pack("!BBHIBB", 0x45, 0, 28, 0, 64, ICMP)
+        ping = struct.pack("!B7x", PING)
+        return [ALL + hardware + b"\x08\x06" + arp,
+                ALL + hardware + b"\x08\0" + head + summed(head + here + there) + here + there
+                + ping[:2] + summed(ping) + ping[4:]]
+
+    def frame(to: bytes, kind: int, rest: bytes) -> bytes:
+        size = struct.pack("!I", 4 + len(rest))
+        summed_up = summed(here + to + size + struct.pack("!IBx", ICMP_6, kind) + rest)
+        return (ALL + hardware + b"\x86\xdd" + struct.pack("!I", 6 << 28) + size[2:]
+                + bytes((ICMP_6, 255)) + here + to + bytes((kind, 0)) + summed_up + rest)
+    neighbours = socket.inet_pton(family, "ff02::1:ff00:0")[:13] + there[13:]
+    return [frame(neighbours, SOLICIT, bytes(4) + there + b"\1\1" + hardware),
+            frame(there, PING_6, bytes(4))]
+
+
+def answered(frame: bytes) -> tuple[str, int] | None:
+    """The address at which this answer was sent, and its kind. None: it is no answer."""
+    kind = frame[12:14]
+    if kind == b"\x08\x06" and frame[21] == 2:
+        return socket.inet_ntop(socket.AF_INET, frame[28:32]), -1
+    if kind == b"\x08\0" and ANSWERS.get(frame[34]) == ICMP == frame[23]:
+        return socket.inet_ntop(socket.AF_INET, frame[26:30]), frame[34]
+    if kind == b"\x86\xdd" and ANSWERS.get(frame[54]) == ICMP_6 == frame[20]:
+        return socket.inet_ntop(socket.AF_INET6, frame[22:38]), frame[54]
+    return None
+
+
+class Answers:
+    """What was heard for each address: from when on which machines answered."""
+
+    def __init__(self, devices: Sequence[str], addresses: Iterable[str]) -> None:
+        """Asks at these devices. The answers go to the address that ends with 254 instead."""
+        self.questions = []
+        for device in devices:
+            link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
+            link.bind((device, 0))
+            hardware = link.getsockname()[4]
+            self.questions.append((link, hardware, [
+                frame for it in addresses for frame in questions(hardware, f"{it[:-3]}254", it)]))
+        self.asked_at = time.monotonic()
+        self.changes = {it: [(self.asked_at, frozenset[int]())] for it in addresses}
+
+    def ask(self) -> None:
+        """Reads the answers to the packets of the last call, and sends them again."""
+        heard: dict[tuple[str, int], set[int]] = collections.defaultdict(set)
+        for link, hardware, _ in self.questions:
+            with contextlib.suppress(BlockingIOError):
+                while True:
+                    frame = link.recv(100, socket.MSG_DONTWAIT)
+                    answer = frame[:6] == hardware and answered(frame)
+                    if answer:
+                        heard[answer].add(frame[11])
+        for address, changes in self.changes.items():
+            machines = frozenset(max((it for (at, _), it in heard.items() if at == address),
+                                     key=len, default=()))
+            if machines != changes[-1][1]:
+                changes.append((self.asked_at, machines))
+        self.asked_at = time.monotonic()
+        for link, _, frames in self.questions:
+            for frame in frames:
+                link.send(frame)
+
+    def now(self) -> set[frozenset[int]]:
+        """The machines that answer, for each address. One item: the same for all addresses."""
+        return {changes[-1][1] for changes in self.changes.values()}
+
+    def spans(self, since: float = 0) -> Iterator[tuple[str, float, frozenset[int]]]:
+        """Each address, and for how many seconds which machines answered."""
+        for address, changes in self.changes.items():
+            ends = [at for at, _ in changes[1:]] + [self.asked_at]
+            for (begin, machines), end in zip(changes, ends):
+                if end > since:
+                    yield address, end - max(begin, since), machines
+
+    def doubles(self, since: float = 0) -> list[str]:
+        """When two machines answered at one moment, in words."""
+        return [f"{sorted(machines)} answered at {address} for {1000 * seconds:.0f} ms"
+                for address, seconds, machines in self.spans(since) if len(machines) > 1]
+
+
+class Watch(Answers, threading.Thread):
+    """Asks all the time."""
+
+    def __init__(self, addresses: Iterable[str]) -> None:
+        threading.Thread.__init__(self, daemon=True)
+        Answers.__init__(self, ("net0", "away"), addresses)
+        self.is_over = False
+        self.start()
+
+    def run(self) -> None:
+        while not self.is_over:
+            self.ask()
+            time.sleep(PAUSE_S)
+
+    def end(self) -> None:
+        self.is_over = True
+        self.join()
+        for link, *_ in self.questions:
+            link.close()
