@@ -77,7 +77,7 @@ class BareSystem:
         self.root = FOLDER / name
         shutil.rmtree(self.root, ignore_errors=True)
         output_of("debootstrap", "--variant=minbase", f"--cache-dir={FOLDER / 'cache/base'}",
-                         suite, str(self.root), debian.mirror())
+                  suite, str(self.root), debian.mirror())
         (self.root / "var/cache/ccache").mkdir()
         (self.root / "etc/ccache.conf").write_text("cache_dir = /var/cache/ccache\numask = 000\n")
         apt = self.root / "etc/apt"
