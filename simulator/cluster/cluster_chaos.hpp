@@ -52,7 +52,7 @@ class ClusterChaos {
   [[nodiscard]] std::string who_is_not_settled();
   [[nodiscard]] bool settles_until(Instant end);
 
-  // pond_work.cpp
+  // cluster_work.cpp
   [[nodiscard]] supervise::JobSettings make_job();
   [[nodiscard]] fake::Behaviour behaviour_of(const fake::Program& program);
   [[nodiscard]] fake::Behaviour bad_behaviour_of(SimProgram program);
@@ -63,7 +63,7 @@ class ClusterChaos {
   void note_the_dead();
   void expect_failed_hooks_to_be_shown();
 
-  // pond_actions.cpp
+  // cluster_actions.cpp
   void act();
   void take(ClusterAction action);
   void take_on_network(ClusterAction action);
@@ -82,7 +82,7 @@ class ClusterChaos {
   [[nodiscard]] std::size_t any_place() { return prng_.below(cluster_.ducks().size()); }
   [[nodiscard]] std::size_t goose_or_any();
 
-  // pond_drills.cpp
+  // cluster_drills.cpp
   void drill();
   void lose_network(Duration promise);
   void remove_many(std::size_t goose);

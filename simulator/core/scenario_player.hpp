@@ -40,7 +40,7 @@ class ScenarioPlayer {
   };
   static const std::vector<Command>& commands();
 
-  // player.cpp: the set-up and the world's time.
+  // scenario_player.cpp: the set-up and the world's time.
   [[nodiscard]] Done begin();
   [[nodiscard]] Done voters(const Words& words);
   [[nodiscard]] Done witness(const Words& words);
@@ -56,7 +56,7 @@ class ScenarioPlayer {
   [[nodiscard]] Done run(const Words& words);
   [[nodiscard]] Done lead(const Words& words);
 
-  // player_processes.cpp: processes, disks, the network.
+  // scenario_processes.cpp: processes, disks, the network.
   [[nodiscard]] Done start(const Words& words);
   [[nodiscard]] Done kill(const Words& words);
   [[nodiscard]] Done wipe(const Words& words);
@@ -78,7 +78,7 @@ class ScenarioPlayer {
   [[nodiscard]] Done let_through(const Words& words);
   [[nodiscard]] Done deliver(const Words& words);
 
-  // player_questions.cpp: what people ask, and what is expected.
+  // scenario_questions.cpp: what people ask, and what is expected.
   [[nodiscard]] Done hold(const Words& words);
   [[nodiscard]] Done work(const Words& words);
   [[nodiscard]] Done drain(const Words& words);

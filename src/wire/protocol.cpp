@@ -2,7 +2,7 @@
 
 namespace duckduckgoose::wire {
 
-// This function has a file of its own, so that tests/versions can link a node that speaks other
+// This function has a file of its own, so that tests/compat can link a node that speaks other
 // versions.
 ProtocolRange protocol_spoken() { return {.min = 1, .max = 1}; }
 

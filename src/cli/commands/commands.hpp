@@ -6,7 +6,7 @@
 
 #include "cli/args/command.hpp"
 
-/// The commands, for table/table.cpp, which says what each of them does. They print their result
+/// The commands, for dispatch/table.cpp, which says what each of them does. They print their result
 /// and return the exit code. Those that ask a node also have the exit codes of ask().
 namespace duckduckgoose::cli {
 

@@ -281,7 +281,7 @@ class Supervisor {
   void give_up(ReleaseReason reason, const std::string& why);
   void tell_of_others(keeper::ProgramKind part);
 
-  // Its end (shift_end.cpp).
+  // Its end (supervisor_end.cpp).
   void follow_lease();
   void disarm();
   void watch_end();
