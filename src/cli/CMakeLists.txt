@@ -1,5 +1,5 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER sources EXCLUDE REGEX "/(main|static_names).cpp")
+list(FILTER sources EXCLUDE REGEX "/(main|static_nss).cpp")
 add_library(ddg_cli STATIC ${sources})
 target_link_libraries(ddg_cli
   PUBLIC ddg_elector_lease ddg_elector_script ddg_runner ddg_keeper_process ddg_node ddg_processes ddg_keeper_core
@@ -24,7 +24,7 @@ if(DDG_HAS_STATIC_LIBSTDCXX)
 endif()
 
 # The same program for systems that have other libraries, or none.
-add_executable(duckduckgoose-static main.cpp static_names.cpp)
+add_executable(duckduckgoose-static main.cpp static_nss.cpp)
 target_link_libraries(duckduckgoose-static PRIVATE ddg_cli)
 target_link_options(duckduckgoose-static PRIVATE -static-pie)
 if(NOT (DDG_TESTS AND DDG_ALL_TESTS))

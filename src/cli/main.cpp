@@ -5,15 +5,13 @@
 #include <string>
 #include <vector>
 
-#include "cli/args/complain.hpp"
 #include "cli/args/environment.hpp"
+#include "cli/args/error_output.hpp"
 #include "cli/args/terminal.hpp"
-#include "cli/client/service.hpp"
+#include "cli/client/installed_node.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/config/run_elector.hpp"
-#include "cli/dispatch/help.hpp"
-#include "cli/dispatch/parse.hpp"
-#include "cli/dispatch/table.hpp"
+#include "cli/config/elector_store.hpp"
+#include "cli/dispatch/dispatch.hpp"
 #include "os/process/program.hpp"
 #include "wire/input.hpp"
 
@@ -48,7 +46,7 @@ void survive_signals_for_services() {
 
 int main(int argc, char** argv) {
   const std::vector<std::string> words{argv + (argc > 0 ? 1 : 0), argv + argc};
-  if (const auto exit_code = cli::run_unit(words)) return *exit_code;
+  if (const auto exit_code = cli::run_hidden_command(words)) return *exit_code;
   const bool is_node = words.empty() || words.front().starts_with('-') ||
                        duckduckgoose::wire::is_same_name(words.front(), "run");
   if (is_node && !cli::has_terminal()) survive_signals_for_services();
@@ -56,8 +54,8 @@ int main(int argc, char** argv) {
   auto call = cli::parse(words, environment);
   if (!call) {
     const bool is_command = !words.empty() && !words.front().starts_with('-');
-    cli::complain(cli::find_command(is_command ? words.front() : ""), cli::Values{{}, environment},
-                  LogLevel::error, call.error().message);
+    cli::report(cli::find_command(is_command ? words.front() : ""), cli::Values{{}, environment},
+                LogLevel::error, call.error().message);
     return call.error().exit_code;
   }
   call->main_words = {argv, argv + argc};
@@ -65,12 +63,12 @@ int main(int argc, char** argv) {
     std::fputs(cli::help_text(call->command).c_str(), stdout);
     return success_if_printed();
   }
-  const auto complain = [&call](LogLevel level, const std::string& message) {
-    cli::complain(&call->command, call->values, level, message);
+  const auto report_problem = [&call](LogLevel level, const std::string& message) {
+    cli::report(&call->command, call->values, level, message);
   };
-  for (const std::string& message : environment.warnings()) complain(LogLevel::warn, message);
+  for (const std::string& message : environment.warnings()) report_problem(LogLevel::warn, message);
   const std::string unused_store = cli::find_store(*call);
-  cli::find_service(*call);
+  cli::find_installed_node(*call);
   auto done = call->command.run(*call);
   if (done) return *done == exit_code::success ? success_if_printed() : *done;
   if (done.error().message.empty()) return done.error().exit_code;
@@ -79,7 +77,7 @@ int main(int argc, char** argv) {
   }
   const bool is_misused = done.error().exit_code == exit_code::usage;
   if (is_misused || !call->values.has_flag(cli::Opt::quiet)) {
-    complain(LogLevel::error, done.error().message);
+    report_problem(LogLevel::error, done.error().message);
   }
   return done.error().exit_code;
 }

@@ -17,38 +17,43 @@ struct Command;
 
 /// A parsed command line.
 struct ParsedCommand {
-  const Command& command;
+  const Command& command;  ///< The entry in the table of commands.
   Values values;
-  std::vector<std::string> arguments;  ///< At most as many as the command takes.
-  std::vector<std::string> program;    ///< The words after `--`, unchanged.
-  /// The words of main(), because os::show_as() writes to their memory.
+  /// One text for each of Command::arguments, in the same order. The text is empty if the user has
+  /// left out an optional argument.
+  std::vector<std::string> arguments{};
+  std::vector<std::string> program{};  ///< The words after `--`, unchanged.
+  /// The `argv` of main(). os::show_as() overwrites that memory to change the name that ps(1) shows
+  /// for a child process.
   std::span<char* const> main_words{};
 };
 
-/// A command line, and what it does.
+/// An example in the help of a command.
 struct Example {
-  std::string_view line{};
-  std::string_view effect{};
+  std::string_view line{};    ///< The command line, as a user types it.
+  std::string_view effect{};  ///< A few words on what the command line does. May be empty.
 };
 
-/// An argument without a flag.
+/// A positional argument of a command, such as NODE in `duckduckgoose remove NODE`.
 struct Argument {
-  std::string_view name{};  ///< "NODE"
-  /// The words to choose from, with blanks between them. Empty: any word.
+  std::string_view name{};  ///< The placeholder in the help, such as "NODE".
+  /// The values that shell completion offers, separated by blanks. Empty: it offers none.
   std::string_view words{};
-  bool is_optional = false;  ///< If it is missing, its value is empty.
+  bool is_optional = false;  ///< True if the user may leave the argument out.
 };
 
-/// One command. The help, the completions and the dispatch are all made from these.
+/// One command of the program. The help, the completions and the dispatch are all made from the
+/// table of these (dispatch/command_table.cpp).
 struct Command {
-  std::string_view name{};  ///< "status". Empty: be a node.
+  std::string_view name{};  ///< "status". Empty for the command that runs a node.
   std::vector<Argument> arguments{};
-  bool takes_program = false;  ///< It runs the program after `--`.
-  std::string_view summary{};  ///< One line, for the list of commands.
-  std::string_view details{};  ///< More help, with its line ends.
-  std::vector<Opt> options{};  ///< Besides --help.
+  bool takes_program = false;  ///< True if the command runs a program, which follows `--`.
+  std::string_view summary{};  ///< One line for the list of commands in the help.
+  std::string_view details{};  ///< The long help text, with its line breaks.
+  std::vector<Opt> options{};  ///< The options that the command takes, besides --help.
   std::vector<Example> examples{};
   Duration timeout{0};  ///< The default of --timeout, if the command has that option.
+  /// Carries the command out, and returns the exit code of the program.
   Expected<int> (*run)(const ParsedCommand& call) = nullptr;
 
   [[nodiscard]] bool takes(Opt opt) const {

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-#include "cli/args/closest.hpp"
+#include "cli/args/did_you_mean.hpp"
 #include "cli/args/option.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
@@ -18,17 +18,32 @@ constexpr std::string_view prefix = "DUCK_";
 
 /// Variables that a node sets for its commands. If such a command starts another node, that node
 /// inherits them.
-constexpr std::array<std::string_view, 8> from_ourselves{"DUCK_TOKEN",   "DUCK_TERM",  "DUCK_ID",
-                                                         "DUCK_CLUSTER", "DUCK_CAUSE", "DUCK_GOOSE",
-                                                         "DUCK_RUN_ID",  "DUCK_NAME"};
+constexpr std::array<std::string_view, 8> set_for_commands{
+    "DUCK_TOKEN", "DUCK_TERM",  "DUCK_ID",     "DUCK_CLUSTER",
+    "DUCK_CAUSE", "DUCK_GOOSE", "DUCK_RUN_ID", "DUCK_NAME"};
 
 bool is_known(std::string_view name) {
   return std::ranges::find(all_options(), name, &OptionSpec::variable) != all_options().end() ||
-         std::ranges::find(from_ourselves, name) != from_ourselves.end() ||
+         std::ranges::find(set_for_commands, name) != set_for_commands.end() ||
          name.starts_with("DUCK_SERVICE_") || name.starts_with("DUCK_PORT_");
 }
 
 }  // namespace
+
+std::vector<std::string_view> lines_in(std::string_view text) {
+  std::vector<std::string_view> lines;
+  while (!text.empty()) {
+    lines.push_back(text.substr(0, text.find('\n')));
+    text.remove_prefix(std::min(lines.back().size() + 1, text.size()));
+  }
+  return lines;
+}
+
+std::optional<std::pair<std::string, std::string>> key_and_value(std::string_view line) {
+  const auto mark = line.find('=');
+  if (mark == std::string_view::npos) return std::nullopt;
+  return std::pair{std::string{line.substr(0, mark)}, std::string{line.substr(mark + 1)}};
+}
 
 Environment::Environment(Variables variables) : variables_{std::move(variables)} {
   const auto port = variables_.find("DUCK_PORT");
@@ -43,10 +58,7 @@ Environment::Environment(Variables variables) : variables_{std::move(variables)}
 Environment Environment::of_process() {
   Variables variables;
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
-    const std::string_view text{*entry};
-    const auto mark = text.find('=');
-    if (mark == std::string_view::npos) continue;
-    variables.emplace(text.substr(0, mark), text.substr(mark + 1));
+    if (auto variable = key_and_value(*entry)) variables.insert(*std::move(variable));
   }
   return Environment{std::move(variables)};
 }

@@ -8,22 +8,33 @@
 
 namespace duckduckgoose::cli {
 
-/// The environment variables that this program reads.
+/// The lines of a text, without their '\n'. They point into `text`.
+[[nodiscard]] std::vector<std::string_view> lines_in(std::string_view text);
+
+/// Splits KEY=VALUE at the first '='. None: `line` has no '='. Nothing is trimmed or unquoted,
+/// because each kind of file has its own rules for that.
+[[nodiscard]] std::optional<std::pair<std::string, std::string>> key_and_value(
+    std::string_view line);
+
+/// A copy of the environment variables, from which the program takes its DUCK_* settings.
 class Environment {
  public:
+  /// The values of variables by their names.
   using Variables = std::map<std::string, std::string, std::less<>>;
 
   explicit Environment(Variables variables);
 
   [[nodiscard]] static Environment of_process();
 
-  /// The value of a variable. None if it is empty, or if it is a DUCK_PORT that Kubernetes has set.
+  /// The value of a variable. None: the variable is unset or empty, or it is a DUCK_PORT that
+  /// Kubernetes has set.
   [[nodiscard]] std::optional<std::string> find(std::string_view name) const;
 
-  /// Whether the variable is there, perhaps with an empty value.
+  /// True if the variable is set, even to an empty value.
   [[nodiscard]] bool has(std::string_view name) const { return variables_.contains(name); }
 
-  /// This environment with other variables: those in `without` are left out, and `more` are added.
+  /// Returns a copy of this environment that lacks the variables in `without` and has those in
+  /// `more`.
   [[nodiscard]] Environment changed(const std::vector<std::string_view>& without,
                                     const Variables& more) const;
 

@@ -64,17 +64,21 @@ enum class Opt : std::uint8_t {
   help,
 };
 
-/// One option. The command line, the environment, the help and the completions are made from it.
+/// The description of one option. The parser, the help and the completions are made from the table
+/// of these in option.cpp.
 struct OptionSpec {
   Opt opt{};
-  std::string_view flag{};          ///< "--port"
-  std::string_view variable{};      ///< "DUCK_PORT". Empty: only the command line can set it.
-  std::string_view value{};         ///< "PORT". Empty: the flag has no value.
-  std::string_view summary{};       ///< One line.
-  std::string_view default_text{};  ///< For the help. Empty: there is no default.
-  /// The words to choose from, with blanks between them. Empty: any text.
+  std::string_view flag{};  ///< The long flag, such as "--port".
+  /// The environment variable that also sets the option, such as "DUCK_PORT". Empty: only the
+  /// command line can set the option.
+  std::string_view variable{};
+  /// The placeholder for the value in the help, such as "PORT". Empty: the flag takes no value.
+  std::string_view value{};
+  std::string_view summary{};       ///< The help text, one line.
+  std::string_view default_text{};  ///< The default as the help shows it. Empty: there is none.
+  /// The allowed values, separated by blanks. Empty: any text is allowed.
   std::string_view words{};
-  std::string_view short_flag{};  ///< "-h". Empty: there is none.
+  std::string_view short_flag{};  ///< The short flag, such as "-h". Empty: there is none.
 
   [[nodiscard]] bool has_value() const { return !value.empty(); }
 };
@@ -82,17 +86,19 @@ struct OptionSpec {
 [[nodiscard]] std::span<const OptionSpec> all_options();
 [[nodiscard]] const OptionSpec& spec_of(Opt opt);
 
-/// The options of "be a node". All of them can also come from the environment.
+/// The options that configure a node. Each of them also has an environment variable.
 [[nodiscard]] std::span<const Opt> node_options();
 
-/// More options of a node: for the programs that it runs, and for the command of `run`.
+/// The options for the work of the goose or of a name: virtual addresses, hooks, the health check,
+/// and their timeouts.
 [[nodiscard]] std::span<const Opt> work_options();
+/// The options that only `duckduckgoose run` has, such as --once and --elector.
 [[nodiscard]] std::span<const Opt> run_options();
 /// The work options whose value is a command for a shell.
 [[nodiscard]] std::span<const Opt> hook_options();
 
-/// Commands, paths, reasons and names of clusters are used as they were written. All other values
-/// go through wire::normalize() first.
+/// True for options whose value is used as it was written: commands, paths, reasons and names of
+/// clusters. All other values go through wire::normalize() first.
 [[nodiscard]] bool is_verbatim(Opt opt);
 
 }  // namespace duckduckgoose::cli

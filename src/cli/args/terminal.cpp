@@ -1,15 +1,21 @@
 #include "cli/args/terminal.hpp"
 
 #include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <iostream>
+#include <span>
 #include <utility>
 
 #include "os/descriptor.hpp"
+#include "wire/error.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -30,18 +36,18 @@ std::size_t colour_bytes(std::string_view text) {
 std::size_t control_bytes(std::string_view text) {
   const auto c = static_cast<unsigned char>(text.front());
   if (c < 0x20 || c == 0x7f) return 1;
-  // Those of the second kind (C1) are C2 and then 80 to 9F in UTF-8.
-  const bool is_second_kind =
+  // The C1 control characters are C2 and then 80 to 9F in UTF-8.
+  const bool is_c1 =
       c == 0xc2 && text.size() > 1 && (static_cast<unsigned char>(text[1]) & 0xe0U) == 0x80;
-  return is_second_kind ? 2 : 0;
+  return is_c1 ? 2 : 0;
 }
 
-/// Keeps none of the control characters, or only line ends and colours.
-std::string harmless(std::string_view text, bool keeps_looks) {
+/// Replaces each control character by `?`. With `keeps_styles` line ends and colours stay.
+std::string without_controls(std::string_view text, bool keeps_styles) {
   std::string kept;
   while (!text.empty()) {
-    const std::size_t colour = keeps_looks ? colour_bytes(text) : 0;
-    const bool is_kept_line_end = keeps_looks && text.front() == '\n';
+    const std::size_t colour = keeps_styles ? colour_bytes(text) : 0;
+    const bool is_kept_line_end = keeps_styles && text.front() == '\n';
     const std::size_t control = colour > 0 || is_kept_line_end ? 0 : control_bytes(text);
     const std::size_t taken = std::max({colour, control, std::size_t{1}});
     kept += control > 0 ? "?" : text.substr(0, taken);
@@ -50,8 +56,16 @@ std::string harmless(std::string_view text, bool keeps_looks) {
   return kept;
 }
 
-/// One byte of each character of UTF-8 is not like this.
+/// True for all bytes of a UTF-8 character but the first.
 bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80; }
+
+/// Waits for input. A person may think as long as they like. A script may have an open input and
+/// never write to it, so there this gives up after 5 s.
+bool has_something_to_read() {
+  constexpr int script_time_ms = 5000;
+  pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+  return is_terminal(STDIN_FILENO) || poll(&input, 1, script_time_ms) > 0;
+}
 
 }  // namespace
 
@@ -60,10 +74,10 @@ Colorizer Colorizer::for_output(int file_descriptor, const Environment& environm
                    environment.find("TERM") != "dumb"};
 }
 
-std::string Colorizer::operator()(Style look, std::string_view text) const {
-  std::string words = harmless(text, false);
-  if (!in_colour_ || look == Style::plain) return words;
-  return std::string{colours.at(std::to_underlying(look))} + words + "\x1b[0m";
+std::string Colorizer::operator()(Style style, std::string_view text) const {
+  std::string words = without_controls(text, false);
+  if (!in_colour_ || style == Style::plain) return words;
+  return std::string{colours.at(std::to_underlying(style))} + words + "\x1b[0m";
 }
 
 bool is_terminal(int file_descriptor) { return isatty(file_descriptor) == 1; }
@@ -114,7 +128,7 @@ std::vector<std::string> folded(std::string_view line, std::size_t columns, std:
 Table::Table(const std::vector<std::string>& titles) {
   Row row;
   row.reserve(titles.size());
-  for (const std::string& it : titles) row.push_back({.text = it, .look = Style::dim});
+  for (const std::string& it : titles) row.push_back({.text = it, .style = Style::dim});
   if (!row.empty()) add(std::move(row));
 }
 
@@ -133,11 +147,11 @@ std::vector<std::string> Table::lines(const Colorizer& paint, std::size_t column
   for (const Row& row : rows_) {
     std::string line;
     for (std::size_t i = 0; i + 1 < row.size(); ++i) {
-      line += paint(row[i].look, row[i].text);
+      line += paint(row[i].style, row[i].text);
       line.append(widths[i] - width_of(row[i].text) + gap, ' ');
     }
     const std::size_t begin = width_of(line);
-    const std::string last = row.empty() ? "" : paint(row.back().look, row.back().text);
+    const std::string last = row.empty() ? "" : paint(row.back().style, row.back().text);
     const bool is_beside =
         width_of(last) <= columns - std::min(begin, columns) || begin + last_column_min <= columns;
     if (!is_beside) {
@@ -150,20 +164,33 @@ std::vector<std::string> Table::lines(const Colorizer& paint, std::size_t column
   return lines;
 }
 
-std::string shell_word(std::string_view text) {
-  constexpr std::string_view harmless_signs = "%+,-./:=@_";
-  const bool is_harmless = std::ranges::all_of(text, [=](char c) {
+std::string few_of(const std::vector<std::string>& names, std::size_t shown_max) {
+  const std::span shown{names.begin(), std::min(names.size(), shown_max)};
+  std::string text = fmt::format("{}", fmt::join(shown, ", "));
+  if (shown.size() == names.size()) return text;
+  return fmt::format("{} and {} more", text, names.size() - shown.size());
+}
+
+std::string count_text(std::uint64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+bool is_made_of(std::string_view text, std::string_view signs) {
+  return !text.empty() && std::ranges::all_of(text, [signs](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           harmless_signs.contains(c);
+           signs.contains(c);
   });
-  if (is_harmless && !text.empty()) return std::string{text};
+}
+
+std::string shell_word(std::string_view text) {
+  if (is_made_of(text, "%+,-./:=@_")) return std::string{text};
   std::string word = "'";
   for (const char c : text) word += c == '\'' ? std::string_view{"'\\''"} : std::string_view{&c, 1};
   return word + "'";
 }
 
 void print_line(std::string_view line) {
-  const std::string text = harmless(line, true);
+  const std::string text = without_controls(line, true);
   std::fwrite(text.data(), 1, text.size(), stdout);
   std::fputc('\n', stdout);
   std::fflush(stdout);
@@ -182,10 +209,25 @@ void print_body(std::string_view body) {
 }
 
 void print_error(std::string_view message) {
-  std::string line{"duckduckgoose: "};
-  line += harmless(message, true);
-  line += '\n';
+  const std::string line = "duckduckgoose: " + without_controls(message, true) + "\n";
   std::fwrite(line.data(), 1, line.size(), stderr);
+}
+
+Expected<void> confirm(const Values& values, const std::string& cluster,
+                       std::string_view not_done) {
+  std::string typed;
+  const bool may_ask = !values.has_flag(Opt::quiet) && !values.has_flag(Opt::json);
+  if (const auto given = values.find(Opt::confirm)) {
+    typed = given->text;
+  } else if (may_ask) {
+    std::cout << "Type the cluster's name to go on: " << std::flush;
+    if (has_something_to_read()) std::getline(std::cin, typed);
+    if (!is_terminal(STDIN_FILENO)) std::cout << "\n" << std::flush;
+  }
+  if (typed == cluster) return {};
+  return refuse(exit_code::usage,
+                "{0}: the cluster's name is {1}, and {2} was given; type {1}, or add --confirm {1}",
+                not_done, cluster, wire::quoted(typed));
 }
 
 }  // namespace duckduckgoose::cli

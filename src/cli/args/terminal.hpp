@@ -7,24 +7,26 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/args/cli_error.hpp"
 #include "cli/args/environment.hpp"
+#include "cli/args/values.hpp"
 
 namespace duckduckgoose::cli {
 
-/// How a word looks. In a pipe all words are plain.
+/// The colour or weight of a piece of text on a terminal. Output to a pipe is always plain.
 enum class Style : std::uint8_t { plain, bold, dim, green, yellow, red, inverse };
 
-/// Adds colours to words, or leaves them plain. The words may come from a node that lies, so a `?`
-/// takes the place of each control character: such a node cannot write a line of its own.
+/// Gives text a Style, or leaves it plain. The text may come from a node that lies. So a `?`
+/// replaces each control character, and such a node cannot forge a line of the output.
 class Colorizer {
  public:
   explicit Colorizer(bool in_colour) : in_colour_{in_colour} {}
 
-  /// In colour if `file_descriptor` is a terminal with colours and NO_COLOR is not set
-  /// (no-color.org).
+  /// Makes a Colorizer that uses colours if `file_descriptor` is a terminal with colours and
+  /// NO_COLOR is not set (no-color.org).
   [[nodiscard]] static Colorizer for_output(int file_descriptor, const Environment& environment);
 
-  [[nodiscard]] std::string operator()(Style look, std::string_view text) const;
+  [[nodiscard]] std::string operator()(Style style, std::string_view text) const;
   [[nodiscard]] bool in_colour() const { return in_colour_; }
 
  private:
@@ -33,17 +35,17 @@ class Colorizer {
 
 [[nodiscard]] bool is_terminal(int file_descriptor);
 
-/// True if this process belongs to the session of a terminal. The end of such a session is a
-/// SIGHUP. Services, programs of cron and those of setsid(1) have none.
+/// True if this process has a controlling terminal, and so gets SIGHUP when the session ends.
+/// Services, cron jobs and programs started by setsid(1) have none.
 [[nodiscard]] bool has_terminal();
 
-/// For text that is not to be folded.
+/// The width to pass for text that must not be wrapped.
 inline constexpr std::size_t no_columns = std::numeric_limits<std::size_t>::max();
 
-/// How many columns the terminal has. A file has 80.
+/// The width of the terminal in columns, at least 40. A file or a pipe counts as 80.
 [[nodiscard]] std::size_t columns_of(int file_descriptor);
 
-/// How many columns the text needs. Colours need none, and no character is taken for a wide one.
+/// How many columns the text needs. Colour codes need none, and each character counts as one.
 [[nodiscard]] std::size_t width_of(std::string_view text);
 
 /// Breaks a line between its words, so that no part is wider than `columns`. All parts but the
@@ -57,16 +59,16 @@ class Table {
  public:
   struct Cell {
     std::string text;
-    Style look = Style::plain;
+    Style style = Style::plain;
   };
   using Row = std::vector<Cell>;
 
-  /// The titles stand above the columns, dim. Empty: there are none.
+  /// `titles` become a dim first row. Empty: the table has no such row.
   explicit Table(const std::vector<std::string>& titles = {});
 
   void add(Row row) { rows_.push_back(std::move(row)); }
 
-  /// The rows without line ends. The last cell of a row that needs more than `columns` goes on in
+  /// The rows without line ends. If a row needs more than `columns`, its last cell continues on
   /// further lines.
   [[nodiscard]] std::vector<std::string> lines(const Colorizer& paint,
                                                std::size_t columns = no_columns) const;
@@ -75,22 +77,37 @@ class Table {
   std::vector<Row> rows_;
 };
 
-/// A word of a user in a command that is printed to be copied. The shell gives it to the program as
-/// it is, and runs nothing in it.
+/// Lists at most `shown_max` of the names: "a:4001, b:4001, c:4001 and 2 more".
+[[nodiscard]] std::string few_of(const std::vector<std::string>& names, std::size_t shown_max = 3);
+
+/// A number with a noun that takes an s in the plural: "1 voter", "3 voters".
+[[nodiscard]] std::string count_text(std::uint64_t count, std::string_view noun);
+
+/// True if `text` is not empty, and has only ASCII letters, digits and characters of `signs`.
+[[nodiscard]] bool is_made_of(std::string_view text, std::string_view signs);
+
+/// Quotes `text` as one word for a shell, if that is needed. The shell then passes the text on
+/// unchanged, and runs nothing in it.
 [[nodiscard]] std::string shell_word(std::string_view text);
 
 /// Writes a line to standard output at once.
 void print_line(std::string_view line);
 
-/// Writes lines. A terminal would break long ones in the middle of a word, so they are folded for
-/// it. Programs get them whole.
+/// Writes lines to standard output. On a terminal long lines are wrapped between words. A pipe or a
+/// file gets them whole.
 void print_lines(const std::vector<std::string>& lines);
 
-/// Writes the body of an answer as one line. It may end with a line end already, and a second one
-/// would print an empty line.
+/// Writes the body of an HTTP response as one line, with exactly one line end.
 void print_body(std::string_view body);
 
-/// Writes "duckduckgoose: SENTENCE" to standard error.
+/// Writes "duckduckgoose: MESSAGE" to standard error.
 void print_error(std::string_view message);
+
+/// Asks the user to type the cluster's name before an action that cannot be undone. --confirm gives
+/// the name without the question. A script may also write the name to standard input within 5 s.
+/// With --quiet or --json there is no question. A wrong name is an error with exit code 2, whose
+/// message begins with `not_done`, such as "not recovered".
+[[nodiscard]] Expected<void> confirm(const Values& values, const std::string& cluster,
+                                     std::string_view not_done);
 
 }  // namespace duckduckgoose::cli

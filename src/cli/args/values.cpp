@@ -14,13 +14,6 @@
 #include "wire/input.hpp"
 
 namespace duckduckgoose::cli {
-namespace {
-
-std::unexpected<CliError> refused(const SettingValue& value, std::string_view rule) {
-  return std::unexpected(bad_value(value, rule));
-}
-
-}  // namespace
 
 std::string flaw_in_path(std::string_view path) {
   if (path.starts_with('~')) return "begins with ~, which only a shell replaces: write it in full";
@@ -44,20 +37,18 @@ bool is_placeholder(std::string_view value) {
   return has_pair('{', '}') || has_pair('<', '>') || has_pair('`', '`');
 }
 
-CliError bad_value(const SettingValue& value, std::string_view rule) {
+std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view rule) {
   std::string mistake = wire::common_mistake(value.text);
   // Backquotes are no quotes that came with the value, and %H is no mistake for other programs.
   const bool has_hidden_one = mistake.empty() || value.text.contains('`');
   if (has_hidden_one && is_placeholder(value.text)) mistake = wire::common_mistake("$");
-  return {
-      .exit_code = exit_code::usage,
-      .message = value.source + ": " +
-                 (mistake.empty() ? std::string{rule} : wire::quoted(value.text) + " " + mistake),
-      .setting = value.source};
+  const std::string why =
+      mistake.empty() ? std::string{rule} : wire::quoted(value.text) + " " + mistake;
+  return std::unexpected(CliError{exit_code::usage, value.source + ": " + why, value.source});
 }
 
 std::unexpected<CliError> refuse_value(const SettingValue& value, std::string_view flaw) {
-  return refused(value, wire::quoted(value.text).append(" ").append(flaw));
+  return bad_value(value, wire::quoted(value.text).append(" ").append(flaw));
 }
 
 std::optional<bool> yes_or_no(std::string_view word) {
@@ -105,11 +96,18 @@ std::optional<int> whole_number(std::string_view text, int min, int max) {
   return is_one ? std::optional{number} : std::nullopt;
 }
 
+Expected<int> Values::number(Opt opt, int min, int max, int fallback, std::string_view flaw) const {
+  const auto value = find(opt);
+  const auto read = value ? whole_number(value->text, min, max) : fallback;
+  if (!read) return refuse_value(*value, flaw);
+  return *read;
+}
+
 Expected<std::optional<Duration>> Values::duration(Opt opt) const {
   const auto value = find(opt);
   if (!value) return std::nullopt;
   const auto read = wire::parse_duration(value->text);
-  if (!read) return refused(*value, read.error().reason);
+  if (!read) return bad_value(*value, read.error().reason);
   return *read;
 }
 
@@ -117,7 +115,7 @@ Expected<std::optional<wire::Address>> Values::address(Opt opt) const {
   const auto value = find(opt);
   if (!value) return std::nullopt;
   auto read = wire::parse_address(value->text);
-  if (!read) return refused(*value, read.error().reason);
+  if (!read) return bad_value(*value, read.error().reason);
   return std::optional{*std::move(read)};
 }
 
@@ -156,14 +154,14 @@ Expected<std::uint16_t> Values::port() const {
   if (!value) return wire::port_default;
   if (value->text == "0") return std::uint16_t{0};
   const auto read = wire::parse_port(value->text);
-  if (!read) return refused(*value, read.error().reason);
+  if (!read) return bad_value(*value, read.error().reason);
   return *read;
 }
 
 Expected<SettingValue> Values::data_directory() const {
   if (auto value = find(Opt::data)) {
     if (wire::normalize(value->text).empty()) {
-      return refused(*value, "the name of the data directory is empty");
+      return bad_value(*value, "the name of the data directory is empty");
     }
     const std::string flaw = flaw_in_path(value->text);
     std::error_code error;
@@ -217,8 +215,8 @@ Expected<std::string> Values::node_to_ask() const {
 
 Expected<void> check_name(const std::string& typed, Capitals capitals) {
   const auto refused = [&typed](const std::string& why, std::string_view meant) {
-    return refuse(exit_code::usage, "--name: " + wire::quoted(typed) + " " + why +
-                                        (meant.empty() ? "" : ": type " + std::string{meant}));
+    return refuse(exit_code::usage, "--name: {} {}{}", wire::quoted(typed), why,
+                  meant.empty() ? "" : ": type " + std::string{meant});
   };
   constexpr std::string_view of_unit = ".service";
   std::string meant = capitals == Capitals::taken ? typed : wire::to_lower(typed);

@@ -16,47 +16,53 @@
 
 namespace duckduckgoose::cli {
 
-/// A value and its source: "--port", "DUCK_PORT" or "default".
+/// The value of an option, and where the value came from.
 struct SettingValue {
   std::string text;
-  std::string source;
+  std::string source;  ///< The origin, for error messages: "--port", "DUCK_PORT" or "default".
   bool operator==(const SettingValue&) const = default;
 };
 
-/// The values of the options. A flag wins over the environment, and that over the default. The
-/// error for a bad value names its source.
+/// The values of the options. A flag wins over an environment variable, and the variable wins over
+/// the default. The error for a bad value names its source.
 class Values {
  public:
-  using Flags = std::map<Opt, std::string>;  ///< A flag without a value has "".
+  /// The options on the command line, with their values. A flag that takes no value has "".
+  using Flags = std::map<Opt, std::string>;
 
   Values(Flags flags, Environment environment);
 
-  /// The value without what came with it by accident, such as quotes (is_verbatim()).
-  /// None: neither the command line nor the environment gives a value. A --host that is a
-  /// placeholder is none, because all nodes would have the same.
+  /// The value of an option, cleaned of stray quotes and blanks unless is_verbatim(). None: neither
+  /// the command line nor the environment gives a value. A --host that is a placeholder also counts
+  /// as none, because all nodes would have the same host.
   [[nodiscard]] std::optional<SettingValue> find(Opt opt) const;
+  /// The value of an option exactly as it was written. None: no value was given.
   [[nodiscard]] std::optional<SettingValue> written(Opt opt) const;
-  /// The option stands on the command line.
+  /// True if the option is on the command line. Its environment variable does not count.
   [[nodiscard]] bool has_flag(Opt opt) const { return flags_.contains(opt); }
   [[nodiscard]] const Environment& environment() const { return environment_; }
-  /// The same options in another environment.
+  /// Returns the same command line, combined with another environment.
   [[nodiscard]] Values in(Environment environment) const {
     return Values{flags_, std::move(environment)};
   }
 
-  // Each of these refuses a value that breaks a rule. None: no value was given.
+  // Each function below refuses a value that breaks a rule. None: no value was given.
 
   /// True for a flag without a value on the command line. Any other value goes through yes_or_no().
   [[nodiscard]] Expected<bool> is_on(Opt opt) const;
   [[nodiscard]] Expected<std::optional<Duration>> duration(Opt opt) const;
   [[nodiscard]] Expected<std::optional<wire::Address>> address(Opt opt) const;
-  /// The items as wire::items_in() finds them, at least one.
+  /// The items of a list, as wire::items_in() splits it. Empty: the option was not given.
   [[nodiscard]] Expected<std::vector<std::string>> list(Opt opt) const;
-  /// One of the option's `words`, in small letters.
+  /// The value in lower case. It must be one of OptionSpec::words.
   [[nodiscard]] Expected<std::optional<std::string>> word(Opt opt) const;
-  /// The value of --name, which has only characters that a path may have.
+  /// A whole number from `min` to `max`, or `fallback` if no value was given. Any other value is
+  /// refused with `flaw`, as by refuse_value().
+  [[nodiscard]] Expected<int> number(Opt opt, int min, int max, int fallback,
+                                     std::string_view flaw) const;
+  /// The value of --name, checked by check_name(). So it is safe to use in a path or a URL.
   [[nodiscard]] Expected<std::optional<std::string>> name() const;
-  /// 0 to 65535. The default is 4001.
+  /// The value of --port, 0 to 65535. The default is 4001.
   [[nodiscard]] Expected<std::uint16_t> port() const;
 
   /// The data directory: the given one, or $STATE_DIRECTORY, or a folder named after the port in
@@ -70,33 +76,36 @@ class Values {
   Environment environment_;
 };
 
-/// The value has a part that was to be replaced, like $(hostname), `hostname`, %H, {{ host }} or
-/// <host>. No shell reads the files of systemd, Docker and Kubernetes.
+/// True if the value has a part that a shell or a template should have replaced, like $(hostname),
+/// `hostname`, %H, {{ host }} or <host>. That happens because no shell reads the files of systemd,
+/// Docker and Kubernetes.
 [[nodiscard]] bool is_placeholder(std::string_view value);
 
-/// Why a path leads to a place that nobody meant. No shell reads the files of systemd, Docker and
-/// Podman, so nothing replaces "~" there, and quotes may stay. Empty: nothing is wrong with it.
+/// Says why a path is probably not what the user meant. No shell reads the files of systemd, Docker
+/// and Podman, so nothing replaces "~" there, and quotes may stay. Empty: the path looks right.
 [[nodiscard]] std::string flaw_in_path(std::string_view path);
 
-/// The number that `text` is, without a plus sign. None: it is no number, or out of range.
+/// Parses a decimal number without a plus sign. None: `text` is no number from `min` to `max`.
 [[nodiscard]] std::optional<int> whole_number(std::string_view text, int min, int max);
 
-/// The error for a bad value: "DUCK_PORT: "x" is no port ...". It names a common mistake rather
-/// than the rule, such as a comment behind the value.
-[[nodiscard]] CliError bad_value(const SettingValue& value, std::string_view rule);
+/// The error for a bad value: its source and then `rule`. If the value shows a common mistake, such
+/// as a comment behind it, the message names that mistake instead of the rule.
+[[nodiscard]] std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view rule);
 
-/// The same with the value in front: `flaw` is "is no port: a whole number from 1 to 65535".
+/// Like bad_value(), but the rule is the quoted value followed by `flaw`, such as "is no port: a
+/// whole number from 1 to 65535".
 [[nodiscard]] std::unexpected<CliError> refuse_value(const SettingValue& value,
                                                      std::string_view flaw);
 
-/// 1, true, yes, on or 0, false, no, off, in any letters. None: any other word.
+/// Parses 1, true, yes, on, y, t or 0, false, no, off, n, f, in any case. None: any other word.
 [[nodiscard]] std::optional<bool> yes_or_no(std::string_view word);
 
-/// Programs may give the library a name with capital letters, so a command that asks for a name
-/// takes them. A new service has none: `Mail` on one machine would run beside `mail` on another.
+/// Whether a name may have capital letters. Programs may give the library such a name, so commands
+/// that only ask about a name accept capitals. A new service must not have them, because `Mail` on
+/// one machine would run beside `mail` on another.
 enum class Capitals : std::uint8_t { refused, taken };
 
-/// Checks a name that somebody has typed. Error: 2 with what was typed, the rule, and mostly the
+/// Checks a name that the user has typed. The error (exit code 2) states the rule, and usually the
 /// name that was meant: `mail` for `mail.service` or `Mail`.
 [[nodiscard]] Expected<void> check_name(const std::string& typed,
                                         Capitals capitals = Capitals::refused);

@@ -4,21 +4,26 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <map>
+#include <system_error>
+#include <thread>
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/client/names.hpp"
-#include "cli/client/status_text.hpp"
-#include "cli/config/secret_file.hpp"
+#include "cli/client/name_status.hpp"
+#include "cli/config/node_files.hpp"
+#include "membership/profile.hpp"
 #include "net/address.hpp"
+#include "os/open_files.hpp"
 #include "trust/tls.hpp"
 #include "wire/address.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
 #include "wire/ids.hpp"
 #include "wire/input.hpp"
+#include "wire/limits.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -26,10 +31,10 @@ namespace {
 /// The most pages of /members that a command reads. A node has some thousand links at most.
 constexpr int pages_max = 100;
 
-/// For a question to the node of this machine, which may hang.
-constexpr Duration own_question_max = std::chrono::seconds{1};
-/// For all lookups of names together. A dead name server must not hold the user up for long.
-constexpr Duration lookups_max = std::chrono::seconds{2};
+/// The timeout for a request to the node of this machine, which may hang.
+constexpr Duration local_query_timeout = std::chrono::seconds{1};
+/// The time limit for all DNS lookups together, because a name server may be dead.
+constexpr Duration dns_timeout = std::chrono::seconds{2};
 
 using Kind = net::DialError::Kind;
 
@@ -54,22 +59,12 @@ int exit_code_for(Kind kind) {
 
 int exit_code_for_status(unsigned status) {
   constexpr unsigned server_errors = 500;
-  switch (status) {
-    case 400:
-      return exit_code::usage;
-    case 401:
-    case 403:
-      return exit_code::unauthorised;
-    case 404:
-      return exit_code::no;
-    case 408:
-    case 409:
-      return exit_code::try_again;
-    case 421:
-      return exit_code::configuration;
-    default:
-      return status >= server_errors ? exit_code::try_again : exit_code::protocol;
-  }
+  if (status == 400) return exit_code::usage;
+  if (status == 401 || status == 403) return exit_code::unauthorised;
+  if (status == 404) return exit_code::no;
+  if (status == 421) return exit_code::configuration;
+  const bool may_pass = status == 408 || status == 409 || status >= server_errors;
+  return may_pass ? exit_code::try_again : exit_code::protocol;
 }
 
 std::string names_of(const std::vector<wire::MemberStatus>& members) {
@@ -88,7 +83,7 @@ std::vector<NodeId> nodes_at(const std::string& word,
   const auto whole = wire::parse_address(word);
   const auto place = whole ? whole : wire::parse_address(word + ":1");
   if (!place) return {};
-  const auto end = std::chrono::steady_clock::now() + lookups_max;
+  const auto end = std::chrono::steady_clock::now() + dns_timeout;
   std::map<std::string, std::vector<std::string>> known;
   const auto numbers_of = [&](const std::string& host) -> const std::vector<std::string>& {
     const auto [it, is_new] = known.try_emplace(host);
@@ -116,25 +111,41 @@ std::vector<NodeId> nodes_at(const std::string& word,
   return members_with([](const std::string& number) { return !net::is_elsewhere(number); });
 }
 
+Expected<MembersAnswer> ask_all_pages(const TargetNode& asked) {
+  MembersAnswer all;
+  std::string target = "/members";
+  NodeId last{};
+  for (int page_number = 0; page_number < pages_max; ++page_number) {
+    auto response = ask_for(asked, target, wire::parse_members);
+    if (!response) return std::unexpected(response.error());
+    auto& [body, page] = *response;
+    all.bodies.push_back(std::move(body));
+    std::ranges::move(page.members, std::back_inserter(all.members));
+    if (!page.next) return all;
+    if (*page.next <= std::exchange(last, *page.next)) break;
+    target = "/members?after=" + wire::to_text(*page.next);
+  }
+  return std::unexpected(not_understood(asked, "its list of members does not end"));
+}
+
 /// The address of the node that the user calls `name`, without a port.
 Expected<std::string> address_called(const Values& values, const std::string& name) {
   const auto port = values.port();
   if (!port) return std::unexpected(port.error());
   const std::uint16_t usual = *port == 0 ? wire::port_default : *port;
   std::string address_there = name + ":" + std::to_string(usual);
-  const auto own = asked_at(values, "localhost:" + std::to_string(usual), own_question_max);
+  const auto own = target_at(values, "localhost:" + std::to_string(usual), local_query_timeout);
   const auto known = own ? ask_members(values, *own) : std::unexpected(own.error());
   if (known) {
-    const auto meant = node_meant(name, known->members, known->lack);
+    const auto meant = node_meant(name, known->members, known->incomplete);
     if (!meant && meant.error().exit_code == exit_code::usage) {
       return std::unexpected(meant.error());
     }
     if (!meant) {
       const auto service = no_node_but_name(*own, name, meant.error());
       // Another name that leads somewhere may be the host of another cluster.
-      const bool is_host = !net::numbers_of(name, lookups_max).empty();
-      const auto there = asked_at(values, address_there, own_question_max);
-      if (!is_host || (service && !(there && ask_status(*there)))) {
+      const bool is_host = !net::numbers_of(name, dns_timeout).empty();
+      if (!is_host || (service && !ask_status_at(values, address_there, local_query_timeout))) {
         return std::unexpected(service.value_or(meant.error()));
       }
     }
@@ -143,13 +154,19 @@ Expected<std::string> address_called(const Values& values, const std::string& na
     if (it != known->members.end()) return it->address;
   }
   // `wait 10s`
-  if (!known && wire::parse_duration(name) && net::numbers_of(name, lookups_max).empty()) {
+  if (!known && wire::parse_duration(name) && net::numbers_of(name, dns_timeout).empty()) {
     return std::unexpected(known.error());
   }
   // The number of a port is no host, although it can be read as an IPv4 address.
   if (wire::parse_port(name)) return "localhost:" + name;
   return address_there;
 }
+
+/// So many nodes are asked at the same time. Each takes a thread and a few files.
+constexpr std::size_t parallel_nodes_max = 256;
+constexpr std::size_t files_max = 16 * parallel_nodes_max;
+/// src/net refuses more lookups of names at once.
+constexpr std::size_t named_nodes_max = wire::addresses_max;
 
 }  // namespace
 
@@ -158,16 +175,16 @@ std::string in_brackets(const std::string& host) {
   return wire::parse_address(with_them + ":1") ? with_them : host;
 }
 
-Expected<TargetNode> asked_at(const Values& values, std::string address, Duration timeout) {
-  const auto is_lab = values.is_on(Opt::insecure);
-  if (!is_lab) return std::unexpected(is_lab.error());
+Expected<TargetNode> target_at(const Values& values, std::string address, Duration timeout) {
+  const auto is_insecure = values.is_on(Opt::insecure);
+  if (!is_insecure) return std::unexpected(is_insecure.error());
   TargetNode asked{.address = std::move(address), .timeout = timeout};
-  if (*is_lab || is_on_this_machine(asked)) return asked;
+  if (*is_insecure || is_on_this_machine(asked)) return asked;
   return inside_tls(values, std::move(asked));
 }
 
-Expected<TargetNode> node_asked(const Values& values, Duration timeout_default,
-                                const std::string& typed) {
+Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
+                                 const std::string& typed) {
   const std::string word = wire::normalize(typed);
   if (!word.empty() && values.has_flag(Opt::node)) {
     return refuse(exit_code::usage, "NODE and --node name the same thing; give one of them");
@@ -181,7 +198,7 @@ Expected<TargetNode> node_asked(const Values& values, Duration timeout_default,
   auto address = is_name ? address_called(values, named->text) : values.node_to_ask();
   if (!is_name && !word.empty()) {
     const auto read = wire::parse_address(word);
-    if (!read) return std::unexpected(bad_value(*named, read.error().reason));
+    if (!read) return bad_value(*named, read.error().reason);
     address = wire::to_text(*read);
   }
   if (!address && wire::parse_duration(word)) {
@@ -190,7 +207,7 @@ Expected<TargetNode> node_asked(const Values& values, Duration timeout_default,
                                         "such as --timeout or --since");
   }
   if (!address) return std::unexpected(address.error());
-  return asked_at(values, *std::move(address), timeout->value_or(timeout_default));
+  return target_at(values, *std::move(address), timeout->value_or(timeout_default));
 }
 
 Expected<TargetNode> inside_tls(const Values& values, TargetNode asked) {
@@ -255,7 +272,7 @@ CliError not_understood(const TargetNode& asked, std::string_view why) {
               asked.address + " does not answer like a node of this version: " + std::string{why}};
 }
 
-CliError refusal_in(const TargetNode& asked, const net::ClientResponse& answer) {
+CliError error_in(const TargetNode& asked, const net::ClientResponse& answer) {
   const auto problem = wire::parse_problem(answer.body);
   if (!problem) {
     return not_understood(
@@ -275,47 +292,32 @@ CliError refusal_in(const TargetNode& asked, const net::ClientResponse& answer) 
 }
 
 Expected<StatusAnswer> ask_status(const TargetNode& asked, const std::string& name) {
-  auto told = ask_for(asked, wire::target_of(name, "/status"),
-                      [&](std::string_view body) { return wire::parse_status_of(name, body); });
-  if (!told && !name.empty() && told.error().exit_code == exit_code::no) {
-    return std::unexpected(with_other_spelling(asked, name, told.error()));
+  auto response = ask_for(asked, wire::target_of(name, "/status"),
+                          [&](std::string_view body) { return wire::parse_status_of(name, body); });
+  if (!response && !name.empty() && response.error().exit_code == exit_code::no) {
+    return std::unexpected(with_other_spelling(asked, name, response.error()));
   }
-  if (!told) return std::unexpected(told.error());
-  return StatusAnswer{std::move(told->first), std::move(told->second)};
+  if (!response) return std::unexpected(response.error());
+  return StatusAnswer{std::move(response->first), std::move(response->second)};
+}
+
+Expected<StatusAnswer> ask_status_at(const Values& values, const std::string& address,
+                                     Duration timeout, const std::string& name) {
+  const auto asked = target_at(values, address, timeout);
+  return asked ? ask_status(*asked, name) : std::unexpected(asked.error());
 }
 
 Expected<GooseAnswer> ask_goose(const Values& values, const TargetNode& asked,
                                 wire::NameStatus own) {
   const auto goose = own.goose;
   if (own.mode == wire::Mode::goose || !goose || !goose->address) return GooseAnswer{asked, own};
-  auto there = asked_at(values, *goose->address, std::min(asked.timeout, goose_question_max));
+  auto there = target_at(values, *goose->address, std::min(asked.timeout, goose_query_timeout));
   if (!there) return std::unexpected(there.error());
-  auto told = ask_status(*there);
-  const bool is_goose = told && told->status.id == goose->id;
+  auto response = ask_status(*there);
+  const bool is_goose = response && response->status.id == goose->id;
   if (!is_goose) return GooseAnswer{asked, std::move(own)};
-  return GooseAnswer{*std::move(there), std::move(told->status)};
+  return GooseAnswer{*std::move(there), std::move(response->status)};
 }
-
-namespace {
-
-Expected<MembersAnswer> ask_all_pages(const TargetNode& asked) {
-  MembersAnswer all;
-  std::string target = "/members";
-  NodeId last{};
-  for (int page_number = 0; page_number < pages_max; ++page_number) {
-    auto told = ask_for(asked, target, wire::parse_members);
-    if (!told) return std::unexpected(told.error());
-    auto& [body, page] = *told;
-    all.bodies.push_back(std::move(body));
-    std::ranges::move(page.members, std::back_inserter(all.members));
-    if (!page.next) return all;
-    if (*page.next <= std::exchange(last, *page.next)) break;
-    target = "/members?after=" + wire::to_text(*page.next);
-  }
-  return std::unexpected(not_understood(asked, "its list of members does not end"));
-}
-
-}  // namespace
 
 Expected<MembersAnswer> ask_members(const Values& values, const TargetNode& asked) {
   auto all = ask_all_pages(asked);
@@ -333,13 +335,13 @@ Expected<MembersAnswer> ask_members(const Values& values, const TargetNode& aske
       return known_to_goose;
     }
   }
-  all->lack = "other nodes without a vote may be missing: " + name +
-              " knows only the voters, and the goose cannot be asked from here";
+  all->incomplete = "other nodes without a vote may be missing: " + name +
+                    " knows only the voters, and the goose cannot be asked from here";
   return all;
 }
 
 Expected<NodeId> node_meant(const std::string& word, const std::vector<wire::MemberStatus>& members,
-                            const std::string& lack) {
+                            const std::string& incomplete) {
   if (const auto id = wire::parse_node_id(word)) return *id;
   std::vector<wire::NodeName> names;
   names.reserve(members.size());
@@ -347,19 +349,40 @@ Expected<NodeId> node_meant(const std::string& word, const std::vector<wire::Mem
   std::vector<NodeId> meant = wire::nodes_meant(word, names);
   if (meant.empty()) meant = nodes_at(word, members);
   if (meant.size() == 1) return meant.front();
-  if (meant.empty() && !lack.empty()) {
-    return refuse(exit_code::try_again, "no node " + wire::quoted(word) + " is known; " + lack);
+  if (meant.empty() && !incomplete.empty()) {
+    return refuse(exit_code::try_again, "no node {} is known; {}", wire::quoted(word), incomplete);
   }
   if (meant.empty()) {
-    return refuse(exit_code::no, "the cluster has no node " + wire::quoted(word) +
-                                     "; its nodes are " + names_of(members));
+    return refuse(exit_code::no, "the cluster has no node {}; its nodes are {}", wire::quoted(word),
+                  names_of(members));
   }
   std::vector<wire::MemberStatus> several;
   std::ranges::copy_if(members, std::back_inserter(several), [&](const wire::MemberStatus& it) {
     return std::ranges::find(meant, it.id) != meant.end();
   });
-  return refuse(exit_code::usage, wire::quoted(word) + " means several nodes: " +
-                                      names_of(several) + "; give the address or the id of one");
+  return refuse(exit_code::usage, "{} means several nodes: {}; give the address or the id of one",
+                wire::quoted(word), names_of(several));
+}
+
+void ask_in_parallel(const std::vector<std::string>& addresses,
+                     const std::function<void(std::size_t)>& ask_one) {
+  os::allow_open_files(files_max);
+  std::atomic<std::size_t> next{0};
+  const auto work = [&] {
+    for (std::size_t i = next++; i < addresses.size(); i = next++) ask_one(i);
+  };
+  const bool have_names = std::ranges::any_of(addresses, membership::has_name);
+  const auto most = std::min(addresses.size(), have_names ? named_nodes_max : parallel_nodes_max);
+  std::vector<std::jthread> threads;
+  bool is_limited = false;  // The system gives no more threads, so those that run ask all nodes.
+  while (!is_limited && threads.size() + 1 < most) {
+    try {
+      threads.emplace_back(work);
+    } catch (const std::system_error&) {
+      is_limited = true;
+    }
+  }
+  work();
 }
 
 }  // namespace duckduckgoose::cli

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,107 +16,122 @@
 
 namespace duckduckgoose::cli {
 
-/// For a question to the goose, which this machine may not reach, and for one that a node may have
-/// to pass on to its goose.
-inline constexpr Duration goose_question_max = std::chrono::seconds{2};
+/// The timeout for a request to the goose, which this machine may not reach, and for a request that
+/// a node may have to forward to the goose.
+inline constexpr Duration goose_query_timeout = std::chrono::seconds{2};
 
 /// The node that a command asks, and how long it waits for each answer.
 struct TargetNode {
-  std::string address;
-  Duration timeout;
-  std::optional<trust::Credentials> credentials{};  ///< None: the node is asked without TLS.
+  std::string address;  ///< HOST:PORT of the node.
+  Duration timeout;     ///< The time limit for each single request.
+  /// An operator's certificate, made from the secret. None: the node is asked without TLS.
+  std::optional<trust::Credentials> credentials{};
 };
 
-/// People type an IPv6 address without its brackets. Any other word stays as it is.
+/// Puts a bare IPv6 address into brackets, which users often leave out. Any other word stays as it
+/// is.
 [[nodiscard]] std::string in_brackets(const std::string& host);
 
-/// The node at `address`. If it is on another machine and this user can read the secret, it is
-/// asked inside TLS, because a plain answer can be forged on its way. With --insecure it is asked
-/// without TLS.
-[[nodiscard]] Expected<TargetNode> asked_at(const Values& values, std::string address,
-                                            Duration timeout);
+/// Prepares requests to the node at `address`. If the node is on another machine and this user can
+/// read the secret, the requests use TLS, because a plain answer can be forged on its way.
+/// --insecure turns TLS off.
+[[nodiscard]] Expected<TargetNode> target_at(const Values& values, std::string address,
+                                             Duration timeout);
 
-/// The node that `typed`, --node, DUCK_NODE or DUCK_PORT names, with --timeout. `typed` stands for
-/// --node, and is empty if the user has not given it. A name without a port is looked for among the
-/// nodes that the node of this machine knows, if there is one. Otherwise it is a host with the port
-/// of DUCK_PORT.
-[[nodiscard]] Expected<TargetNode> node_asked(const Values& values, Duration timeout_default,
-                                              const std::string& typed = {});
+/// Finds the node that the user wants to ask, by `typed`, --node, DUCK_NODE or DUCK_PORT. `typed`
+/// is the NODE argument, or empty. A name without a port is first looked for among the members that
+/// the node of this machine knows. If there is no such node, the name is a host with the port of
+/// DUCK_PORT. The timeout is --timeout, or else `timeout_default`.
+[[nodiscard]] Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
+                                               const std::string& typed = {});
 
 /// Returns `asked` with credentials for TLS, if this user can read a secret. Without TLS any
 /// process of this machine could answer on the port while the node is off.
 [[nodiscard]] Expected<TargetNode> inside_tls(const Values& values, TargetNode asked);
 
-/// Returns `asked` for a request that changes something. If the node has a secret and this user can
-/// read it, the request shows an operator's certificate. Otherwise the node answers what is
-/// missing.
+/// Prepares `asked` for a request that changes something. If the node has a secret and this user
+/// can read it, the result has an operator's certificate. Otherwise the request goes without one,
+/// and the node's response says what is missing.
 [[nodiscard]] Expected<TargetNode> as_operator(const Values& values, TargetNode asked);
 
 [[nodiscard]] bool is_on_this_machine(const TargetNode& asked);
 
-/// Adds `node=` to the target, so that only the node that was meant carries the request out. If
-/// somebody leads the request to another node, that one refuses it.
+/// Adds `node=ADDRESS` to the HTTP target of a request that goes to another machine inside TLS. If
+/// an attacker redirects the request to another node, that node then refuses it.
 [[nodiscard]] std::string only_for(const TargetNode& asked, std::string target);
 
-/// Sends one request. Errors: 69 no node answers, 75 no answer in time, 76 something else answers.
+/// Sends one HTTP request. Exit codes of the errors: 69 no node answers, 75 no answer in time, 76
+/// another program answers.
 [[nodiscard]] Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view method,
                                                 std::string_view target,
                                                 std::string_view body = {});
 
-/// The sentence and the exit code for an answer other than 200 and 202.
-[[nodiscard]] CliError refusal_in(const TargetNode& asked, const net::ClientResponse& answer);
+/// The error for a response whose HTTP status is neither 200 nor 202.
+[[nodiscard]] CliError error_in(const TargetNode& asked, const net::ClientResponse& answer);
 
-/// The refusal for an answer that is not that of a node.
+/// The error for a response that does not look like one from a node. `why` says what is wrong.
 [[nodiscard]] CliError not_understood(const TargetNode& asked, std::string_view why);
 
-/// Sends a GET, and reads the answer with `parse`. Returns its body, as the node sent it, and what
-/// was read. Errors are those of ask(), and 76 if the node is of a release without that path.
+/// Sends a GET, and parses the response with `parse`. Returns the raw body and the parsed value.
+/// The errors are those of ask(), and 76 if the node runs a release without that path.
 template <class Parse>
 [[nodiscard]] auto ask_for(const TargetNode& asked, std::string target, const Parse& parse)
     -> Expected<std::pair<std::string, typename decltype(parse(std::string_view{}))::value_type>> {
   auto answer = ask(asked, "GET", only_for(asked, std::move(target)));
   if (!answer) return std::unexpected(answer.error());
-  if (answer->status != 200) return std::unexpected(refusal_in(asked, *answer));
+  if (answer->status != 200) return std::unexpected(error_in(asked, *answer));
   auto read = parse(answer->body);
   if (!read) return std::unexpected(not_understood(asked, read.error().reason));
   return std::pair{std::move(answer->body), *std::move(read)};
 }
 
-/// The status of a name, or without one that of the node. Error 1: no machine has or wants the
-/// name.
+/// A node's answer to a request for its own status, or for the status of a name.
 struct StatusAnswer {
-  std::string body;  ///< As the node sent it.
+  std::string body;  ///< The JSON exactly as the node sent it, for --json.
   wire::NameStatus status;
 };
+/// Asks for the status of `name`, or of the node itself if `name` is empty. The error has exit code
+/// 1 if no machine has the name or waits for it.
 [[nodiscard]] Expected<StatusAnswer> ask_status(const TargetNode& asked,
                                                 const std::string& name = {});
 
-/// The status of the goose, and how it was asked. If it cannot be asked from here: those of the
-/// asked node, which may know fewer observers.
+/// Like ask_status(), for a node of which only the address is known; see target_at().
+[[nodiscard]] Expected<StatusAnswer> ask_status_at(const Values& values, const std::string& address,
+                                                   Duration timeout, const std::string& name = {});
+
+/// The status of the goose, and the node that sent it. If the goose cannot be reached from here,
+/// both members belong to the node that was asked first, which may know fewer observers.
 struct GooseAnswer {
   TargetNode asked;
   wire::NameStatus status;
 };
+/// Asks the goose that `own` names. `own` is the status that `asked` has sent.
 [[nodiscard]] Expected<GooseAnswer> ask_goose(const Values& values, const TargetNode& asked,
                                               wire::NameStatus own);
 
-/// All nodes of the cluster, and the bodies of the answers.
+/// All nodes of the cluster, as GET /members lists them.
 struct MembersAnswer {
-  std::vector<std::string> bodies;
+  std::vector<std::string> bodies;  ///< The JSON of each page of the list, for --json.
   std::vector<wire::MemberStatus> members;
-  NodeId asked{};  ///< The asked node.
-  /// Why some observers may be missing. Empty: the list is complete.
-  std::string lack{};
+  NodeId asked{};  ///< The id of the node that the user asked. The table marks it with `*`.
+  /// A sentence that says why observers may be missing from `members`. Empty: the list is complete.
+  std::string incomplete{};
 };
-/// A node without a vote has links only to the voters. So the goose is asked in its place.
+/// Lists the members. An observer has links only to the voters, so if `asked` is an observer, the
+/// goose is asked in its place.
 [[nodiscard]] Expected<MembersAnswer> ask_members(const Values& values, const TargetNode& asked);
 
-/// The node that `word` names: by the 16 digits of an id, by the first digits of one, by an
-/// address, or by a name that leads to the address of one on this machine. A whole id is taken
-/// without a look at `members`, because the node may be gone. `lack`: why other members may be
-/// missing, if so. Errors: 1 no member fits; 75 perhaps one that is missing; 2 several fit.
+/// Calls `ask_one` with the index of each address, in many threads at once, because each dead
+/// machine costs a whole timeout. Returns when all calls have returned.
+void ask_in_parallel(const std::vector<std::string>& addresses,
+                     const std::function<void(std::size_t)>& ask_one);
+
+/// Finds the member that `word` names: by the 16 digits of an id, by the first digits of one, by an
+/// address, or by a host name that resolves to a member's address. A whole id need not be in
+/// `members`, because that node may be gone. `incomplete` is MembersAnswer::incomplete. Exit codes
+/// of the errors: 1 no member fits; 75 none fits, but the list is incomplete; 2 several fit.
 [[nodiscard]] Expected<NodeId> node_meant(const std::string& word,
                                           const std::vector<wire::MemberStatus>& members,
-                                          const std::string& lack = {});
+                                          const std::string& incomplete = {});
 
 }  // namespace duckduckgoose::cli

@@ -1,13 +1,9 @@
 #include "cli/client/status_text.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <array>
 #include <chrono>
 #include <ctime>
-#include <span>
 #include <utility>
 
 #include "wire/duration.hpp"
@@ -15,8 +11,6 @@
 
 namespace duckduckgoose::cli {
 namespace {
-
-std::string time_text(std::uint64_t ms) { return wire::format_duration(span_of(ms)); }
 
 /// The part of the heading after the mode and the address of the node that answered.
 std::string about_the_goose(const wire::Status& status) {
@@ -47,11 +41,17 @@ std::string conditions(const wire::Status& status) {
   return text;
 }
 
-/// Why there is this goose. If the sentence ends with the name of the goose, that part is cut off,
-/// because the heading has it already.
+/// The codes of a handover (docs/api.md). Only their sentences end with the next goose.
+constexpr std::array<std::string_view, 7> handover_codes{
+    "handover",  "removed",       "unhealthy",     "command_failed",
+    "unguarded", "lease_ran_low", "proof_of_death"};
+
+/// Why there is this goose. The sentence about a handover loses its " to ADDRESS", because the
+/// heading has that address already. Nothing is decided by this: other words stay as they are.
 std::string because(const wire::Status& status) {
   std::string cause = status.cause;
-  if (status.goose && status.goose->address) {
+  const bool is_handover = std::ranges::count(handover_codes, status.cause_code) > 0;
+  if (is_handover && status.goose && status.goose->address) {
     const std::string end = " to " + *status.goose->address;
     if (cause.ends_with(end)) cause.resize(cause.size() - end.size());
   }
@@ -91,15 +91,15 @@ Table::Row row_of(const wire::MemberStatus& member, NodeId self) {
   const bool is_self = member.id == self;
   const bool is_goose = member.mode == wire::Mode::goose;
   const bool is_away = !is_self && !member.connected;
-  const Style look = is_away ? Style::red : is_goose ? Style::green : Style::plain;
+  const Style style = is_away ? Style::red : is_goose ? Style::green : Style::plain;
   const std::string mode = member.mode ? std::string{wire::word_of(*member.mode)} : "-";
   const std::string heard = is_self || !member.heard_ms ? "-" : time_text(*member.heard_ms);
-  return {{.text = (is_self ? "* " : "  ") + member.address, .look = look},
-          {.text = wire::short_text(member.id), .look = Style::dim},
-          {.text = mode, .look = look},
+  return {{.text = (is_self ? "* " : "  ") + member.address, .style = style},
+          {.text = wire::short_text(member.id), .style = Style::dim},
+          {.text = mode, .style = style},
           {.text = member.voter ? "yes" : "no"},
           {.text = is_away ? (heard == "-" ? "never" : heard + " ago") : heard,
-           .look = is_away ? Style::red : Style::plain},
+           .style = is_away ? Style::red : Style::plain},
           {.text = member.version.value_or("-")}};
 }
 
@@ -112,26 +112,20 @@ std::string_view special_role(const wire::Status& status) {
   return is_special ? wire::word_of(*status.role) : "";
 }
 
-std::string few_of(const std::vector<std::string>& names, std::size_t shown_max) {
-  const std::span shown{names.begin(), std::min(names.size(), shown_max)};
-  std::string text = fmt::format("{}", fmt::join(shown, ", "));
-  if (shown.size() == names.size()) return text;
-  return fmt::format("{} and {} more", text, names.size() - shown.size());
-}
-
 std::chrono::milliseconds span_of(std::uint64_t ms) {
   constexpr std::uint64_t shown_max = 1000ULL * 3600 * 24 * 36500;
   return std::chrono::milliseconds{static_cast<std::int64_t>(std::min(ms, shown_max))};
 }
 
+std::string time_text(std::uint64_t ms) { return wire::format_duration(span_of(ms)); }
+
 std::string failures_text(std::uint64_t number) {
-  if (number == 0) return "no failure";
-  return std::to_string(number) + (number == 1 ? " failure" : " failures");
+  return number == 0 ? "no failure" : count_text(number, "failure");
 }
 
 std::string voters_text(const wire::Status& status) {
   if (!status.voters) return {};
-  std::string text = std::to_string(*status.voters) + (*status.voters == 1 ? " voter" : " voters");
+  std::string text = count_text(*status.voters, "voter");
   if (status.voters_connected) text = std::to_string(*status.voters_connected) + " of " + text;
   const auto connected = status.voters_connected.value_or(*status.voters);
   if (2 * connected <= *status.voters) return text + ", no majority";
@@ -153,7 +147,7 @@ std::vector<std::string> member_lines(const std::vector<wire::MemberStatus>& mem
     Table::Row row = row_of(member, self);
     if (shows_keys) {
       row.push_back({.text = member.key ? std::string{wire::word_of(*member.key)} : "-",
-                     .look = lacks_current_key(member) ? Style::red : Style::plain});
+                     .style = lacks_current_key(member) ? Style::red : Style::plain});
     }
     if (shows_lacks)
       row.push_back({.text = member.lacks ? wire::options_text(*member.lacks) : "-"});
@@ -176,8 +170,8 @@ std::vector<std::string> member_lines(const std::vector<wire::MemberStatus>& mem
 
 std::vector<std::string> status_lines(const wire::Status& status, const Colorizer& paint) {
   const bool is_goose = status.mode == wire::Mode::goose;
-  const Style look = is_goose ? Style::green : status.goose ? Style::yellow : Style::red;
-  std::string heading = paint(look, is_goose ? "GOOSE" : "DUCK ");
+  const Style style = is_goose ? Style::green : status.goose ? Style::yellow : Style::red;
+  std::string heading = paint(style, is_goose ? "GOOSE" : "DUCK ");
   heading += "  " + paint(Style::bold, status.address);
   heading += paint(Style::plain,
                    about_the_goose(status) + conditions(status) + "   cluster " + status.cluster);
@@ -185,16 +179,13 @@ std::vector<std::string> status_lines(const wire::Status& status, const Colorize
   // An observer has links only to the voters, so it cannot count the other observers.
   const bool knows_all = status.role != wire::ShownRole::observer;
   if (knows_all && status.observers.value_or(0) > 0) {
-    heading += "  " + std::to_string(*status.observers) +
-               (*status.observers == 1 ? " observer" : " observers");
+    heading += "  " + count_text(*status.observers, "observer");
   }
   std::vector<std::string> lines{std::move(heading)};
   if (!status.cause.empty()) lines.push_back(paint(Style::plain, "because " + because(status)));
   for (const std::string& it : warnings(status)) lines.push_back(paint(Style::red, it));
   if (!status.members.empty()) {
-    for (std::string& line : member_lines(status.members, status.id, paint)) {
-      lines.push_back(std::move(line));
-    }
+    std::ranges::move(member_lines(status.members, status.id, paint), std::back_inserter(lines));
   }
   if (!knows_all) {
     lines.emplace_back(

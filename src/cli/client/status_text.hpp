@@ -12,12 +12,12 @@
 
 namespace duckduckgoose::cli {
 
-/// A status for people: who the goose is, why, and a row for each member, with `*` at the node that
-/// answered. One string for each line.
+/// The lines that `status` prints: who the goose is, why, and a row for each member, with `*` at
+/// the node that answered.
 [[nodiscard]] std::vector<std::string> status_lines(const wire::Status& status,
                                                     const Colorizer& paint);
 
-/// The rows of the members with their heading.
+/// The table of members with its heading. The row of `self` has a `*`.
 [[nodiscard]] std::vector<std::string> member_lines(const std::vector<wire::MemberStatus>& members,
                                                     NodeId self, const Colorizer& paint);
 
@@ -27,22 +27,23 @@ template <class Node>
   return node.address.value_or(wire::short_text(node.id));
 }
 
-/// The role, if it says more than "goose" or "duck". Otherwise empty.
+/// The role of the node if it says more than "goose" or "duck", such as "witness". Otherwise empty.
 [[nodiscard]] std::string_view special_role(const wire::Status& status);
 
-/// "a:4001, b:4001, c:4001 and 2 more"
-[[nodiscard]] std::string few_of(const std::vector<std::string>& names, std::size_t shown_max = 3);
-
-/// A time that a node has told, a hundred years at most: a node that lies may tell any number.
+/// Converts milliseconds that a node has sent. The result is at most a hundred years, because a
+/// faulty node may send a number that would overflow.
 [[nodiscard]] std::chrono::milliseconds span_of(std::uint64_t ms);
 
-/// "2 failures", or "no failure".
+/// Formats milliseconds that a node has sent, as wire::format_duration() does.
+[[nodiscard]] std::string time_text(std::uint64_t ms);
+
+/// A number of failures in words: "2 failures", or "no failure".
 [[nodiscard]] std::string failures_text(std::uint64_t number);
 
-/// "3 of 3 voters, survives 1 failure". Empty: the node knows no voters.
+/// A summary such as "3 of 3 voters, survives 1 failure". Empty: the node knows no voters.
 [[nodiscard]] std::string voters_text(const wire::Status& status);
 
-/// The time in the local time zone, because people compare it with their clocks.
+/// Formats a time in the local time zone, because people compare it with their clocks.
 [[nodiscard]] std::string local_text(wire::WallTime time);
 
 }  // namespace duckduckgoose::cli

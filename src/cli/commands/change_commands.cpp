@@ -7,9 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "cli/args/confirm.hpp"
 #include "cli/args/terminal.hpp"
-#include "cli/client/names.hpp"
+#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/fault_tolerance.hpp"
@@ -28,23 +27,23 @@ using namespace std::chrono_literals;
 CliError unfinished(const ParsedCommand& call, const TargetNode& asked, const std::string& text) {
   const std::string_view command = call.command.name;
   const auto name = call.values.find(Opt::name);
-  std::string look = command == "remove" || command == "leave" ? "members" : "status";
-  if (command == "set") look += " --json";
-  if (name) look += " --name " + name->text;
-  if (call.values.find(Opt::node)) look += " --node " + shell_word(asked.address);
+  std::string check = command == "remove" || command == "leave" ? "members" : "status";
+  if (command == "set") check += " --json";
+  if (name) check += " --name " + name->text;
+  if (call.values.find(Opt::node)) check += " --node " + shell_word(asked.address);
   return {.exit_code = exit_code::try_again,
-          .message = "this may still go on: " + text + " `duckduckgoose " + look +
+          .message = "this may still go on: " + text + " `duckduckgoose " + check +
                      "` shows the end: look there before you repeat it"};
 }
 
 /// The node has not answered in time. If it answers other questions, it works on the change: a
 /// command may need longer to end than this one waits.
-CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError refusal) {
-  if (refusal.exit_code != exit_code::try_again) return refusal;
+CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError error) {
+  if (error.exit_code != exit_code::try_again) return error;
   const auto name = call.values.find(Opt::name);
-  asked.timeout = goose_question_max;
+  asked.timeout = goose_query_timeout;
   const auto now = ask_status(asked, name ? name->text : "");
-  if (!now) return refusal;
+  if (!now) return error;
   const auto& goose = now->status.goose;
   if (call.command.name != "handover" || !goose) {
     return unfinished(call, asked, asked.address + " has not finished it yet.");
@@ -54,15 +53,25 @@ CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError ref
                         ". If its command there still runs, that ends first.");
 }
 
+/// Asks for a change as an operator, and prints the result with show_change().
+Expected<int> ask_change(const ParsedCommand& call, const TargetNode& asked,
+                         std::string_view method, const std::string& target, std::string_view body,
+                         const std::string& consequence = {}) {
+  const auto by_operator = as_operator(call.values, asked);
+  if (!by_operator) return std::unexpected(by_operator.error());
+  return show_change(call, *by_operator,
+                     ask(*by_operator, method, only_for(*by_operator, target), body), consequence);
+}
+
 /// Removes a node, and prints how many failures the cluster survives afterwards. A removal cannot
 /// be undone. So if the remaining voters would survive no failure, the user must confirm it first.
 Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& asked, NodeId gone) {
   auto own = ask_status(asked);
   if (!own) return std::unexpected(own.error());
-  const auto told = ask_goose(call.values, asked, std::move(own->status));
-  if (!told) return std::unexpected(told.error());
-  const wire::Status& status = told->status;
-  const FaultTolerance survival = survival_without(status, gone);
+  const auto goose = ask_goose(call.values, asked, std::move(own->status));
+  if (!goose) return std::unexpected(goose.error());
+  const wire::Status& status = goose->status;
+  const FaultTolerance tolerance = tolerance_without(status, gone);
   if (is_risky(status, gone)) {
     const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
     if (!is_silent) print_line(warning_of(status, gone));
@@ -71,7 +80,7 @@ Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& asked, No
     }
   }
   return ask_change(call, asked, "DELETE", "/members/" + wire::to_text(gone), {},
-                    to_text(survival));
+                    to_text(tolerance));
 }
 
 /// `set SETTING VALUE` as a request.
@@ -86,7 +95,7 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
   std::ranges::replace(setting, '_', '-');  // as in replace_after_ms of the requests
   const std::string value = wire::normalize(text);
   const auto refused = [&](const std::string& why) {
-    return std::unexpected(bad_value({.text = value, .source = "set " + setting}, why));
+    return bad_value({.text = value, .source = "set " + setting}, why);
   };
   wire::SettingsRequest request;
   const auto* const time =
@@ -111,15 +120,6 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
 
 }  // namespace
 
-Expected<int> ask_change(const ParsedCommand& call, const TargetNode& asked,
-                         std::string_view method, const std::string& target, std::string_view body,
-                         const std::string& consequence) {
-  const auto by_operator = as_operator(call.values, asked);
-  if (!by_operator) return std::unexpected(by_operator.error());
-  return show_change(call, *by_operator,
-                     ask(*by_operator, method, only_for(*by_operator, target), body), consequence);
-}
-
 Expected<int> show_change(const ParsedCommand& call, const TargetNode& asked,
                           const Expected<net::ClientResponse>& answer,
                           const std::string& consequence) {
@@ -128,7 +128,7 @@ Expected<int> show_change(const ParsedCommand& call, const TargetNode& asked,
   if (!answer) return std::unexpected(why_no_answer(call, asked, answer.error()));
   if (json && !quiet) print_body(answer->body);
   if (answer->status != 200 && answer->status != http_accepted) {
-    return std::unexpected(refusal_in(asked, *answer));
+    return std::unexpected(error_in(asked, *answer));
   }
   const auto done = wire::parse_done(answer->body);
   const std::string detail = done ? done->detail : std::string{"done"};
@@ -144,33 +144,34 @@ Expected<NodeId> find_node(const Values& values, const TargetNode& asked, const 
   if (const auto id = wire::parse_node_id(word)) return *id;
   const auto known = ask_members(values, asked);
   if (!known) return std::unexpected(known.error());
-  auto meant = node_meant(word, known->members, known->lack);
+  auto meant = node_meant(word, known->members, known->incomplete);
   if (meant || meant.error().exit_code == exit_code::usage) return meant;
   return std::unexpected(no_node_but_name(asked, word, meant.error()).value_or(meant.error()));
 }
 
+Expected<NodeId> node_in_argument(const ParsedCommand& call, const TargetNode& asked) {
+  if (!call.arguments.empty() && !call.arguments.front().empty()) {
+    return find_node(call.values, asked, call.arguments.front());
+  }
+  const auto own = ask_status(asked);
+  if (!own) return std::unexpected(own.error());
+  return own->status.id;
+}
+
 Expected<int> run_remove(const ParsedCommand& call) {
-  const auto asked = node_asked(call.values, call.command.timeout);
+  const auto asked = target_node(call.values, call.command.timeout);
   if (!asked) return std::unexpected(asked.error());
-  const auto id = find_node(call.values, *asked, call.arguments.front());
+  const auto id = node_in_argument(call, *asked);
   if (!id) return std::unexpected(id.error());
   return ask_removal(call, *asked, *id);
 }
 
 Expected<int> run_set(const ParsedCommand& call) {
-  const auto asked = node_asked(call.values, call.command.timeout);
+  const auto asked = target_node(call.values, call.command.timeout);
   if (!asked) return std::unexpected(asked.error());
   const auto request = settings_asked_for(call.arguments.front(), call.arguments.back());
   if (!request) return std::unexpected(request.error());
   return ask_change(call, *asked, "POST", "/settings", wire::to_json(*request));
-}
-
-Expected<int> run_leave(const ParsedCommand& call) {
-  const auto asked = node_asked(call.values, call.command.timeout);
-  if (!asked) return std::unexpected(asked.error());
-  const auto own = ask_status(*asked);
-  if (!own) return std::unexpected(own.error());
-  return ask_removal(call, *asked, own->status.id);
 }
 
 }  // namespace duckduckgoose::cli

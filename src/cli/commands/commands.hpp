@@ -5,12 +5,15 @@
 #include <vector>
 
 #include "cli/args/command.hpp"
+#include "cli/args/terminal.hpp"
+#include "elector/store.hpp"
+#include "wire/history.hpp"
 
-/// The commands, for dispatch/table.cpp, which says what each of them does. They print their result
-/// and return the exit code. Those that ask a node also have the exit codes of ask().
+/// The commands of the program. dispatch/command_table.cpp has the help text of each. A command
+/// prints its result and returns the exit code. One that asks a node also has the errors of ask().
 namespace duckduckgoose::cli {
 
-// They need no running node.
+// These commands need no running node.
 
 [[nodiscard]] Expected<int> run_node(const ParsedCommand& call);
 /// `duckduckgoose run --name mail -- CMD`: waits for the name on this machine, and runs CMD while
@@ -19,11 +22,11 @@ namespace duckduckgoose::cli {
 /// Errors: 2 for an option that only makes sense for a node, and for a wrong name; 78 if there is
 /// no command; those of job_in().
 [[nodiscard]] Expected<int> run_name(const ParsedCommand& call);
-/// The commands that nobody types. A name with UNIT= runs `unit follow UNIT GROUP` and `unit end
-/// UNIT GROUP`, and one with --warm runs `turn SOCKET WHAT`. systemd calls the program as a
-/// generator with three folders, and as the ExecCondition= that the generator has written. None:
-/// `words` are another command.
-[[nodiscard]] std::optional<int> run_unit(const std::vector<std::string>& words);
+/// The hidden commands, which users never type. A name with UNIT= runs `unit follow UNIT GROUP` and
+/// `unit end UNIT GROUP`, and a name with --warm runs `turn SOCKET WHAT`. systemd calls the program
+/// as a generator with three folders, and as the ExecCondition= that the generator has written.
+/// Returns the exit code. None: `words` are no hidden command.
+[[nodiscard]] std::optional<int> run_hidden_command(const std::vector<std::string>& words);
 [[nodiscard]] Expected<int> run_init(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_reset(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_recover(const ParsedCommand& call);
@@ -35,7 +38,7 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<int> run_version(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_completion(const ParsedCommand& call);
 
-// They ask a running node.
+// These commands query a running node.
 
 [[nodiscard]] Expected<int> run_status(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_wait(const ParsedCommand& call);
@@ -43,14 +46,38 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<int> run_history(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_only(const ParsedCommand& call);
 
-// They ask it for a change. 75: it was accepted, but is not in force yet.
+// These commands ask a node for a change. Exit code 75: the change was accepted, but is not in
+// force yet.
 
+/// Runs both `remove` and `leave`.
 [[nodiscard]] Expected<int> run_remove(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_handover(const ParsedCommand& call);
-[[nodiscard]] Expected<int> run_leave(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_set(const ParsedCommand& call);
-/// `cordon` and `uncordon`.
+/// Runs both `cordon` and `uncordon`.
 [[nodiscard]] Expected<int> run_cordon(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_spread(const ParsedCommand& call);
+
+// With --elector these commands ask the store that has the record of a name, and no node.
+
+/// Describes the record of a name: "mail is on b since 2026-12-23 12:03:07, because a was silent".
+[[nodiscard]] std::string record_text(const std::string& name,
+                                      const elector::ReadResult& read_result);
+
+/// Runs `status --elector`. With --quiet the exit code is 0 if this machine has the name, and 1 if
+/// another one has it. 75: no machine has the name; 69: the store does not answer.
+[[nodiscard]] Expected<int> run_status_of_record(const ParsedCommand& call);
+
+/// Runs `handover --elector`. Exit code 1: no other machine has taken over, or not the wanted one;
+/// 75: the command has not ended in time.
+[[nodiscard]] Expected<int> run_handover_of_record(const ParsedCommand& call);
+
+// A part of `history`.
+
+/// The table that `history` prints. The tenure of the present goose counts until `now`, which is
+/// none if there is no goose. If a row needs more than `columns`, its reason stands below it.
+[[nodiscard]] std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
+                                                     std::optional<wire::WallTime> now,
+                                                     const Colorizer& paint,
+                                                     std::size_t columns = no_columns);
 
 }  // namespace duckduckgoose::cli

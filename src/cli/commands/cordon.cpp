@@ -8,7 +8,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/client/client.hpp"
-#include "cli/client/names.hpp"
+#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
@@ -54,7 +54,7 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
 /// machine off then.
 Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId node,
                           Clock::time_point end) {
-  asked.timeout = std::min(asked.timeout, goose_question_max);
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   const bool is_json = call.values.has_flag(Opt::json);
   Clock::time_point silent_until = Clock::now() + silence_max;
@@ -66,8 +66,8 @@ Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId no
       const bool may_answer_later = code == exit_code::try_again || code == exit_code::nobody;
       if (!may_answer_later) return exit_code::success;  // a release without names
       if (!is_over) continue;
-      return refuse(exit_code::try_again,
-                    "nobody says which names are still there: " + names.error().message);
+      return refuse(exit_code::try_again, "nobody says which names are still there: {}",
+                    names.error().message);
     }
     const auto left = leaving(*names, node);
     if (left.empty()) {
@@ -78,8 +78,8 @@ Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId no
     }
     const std::string what = few_of(left) + (left.size() == 1 ? " is" : " are") + " still there";
     if (is_over) {
-      return refuse(exit_code::try_again,
-                    what + ", because " + why_still_there(asked, *names, node));
+      return refuse(exit_code::try_again, "{}, because {}", what,
+                    why_still_there(asked, *names, node));
     }
     if (!is_quiet && !is_json && Clock::now() >= silent_until) {
       print_line(what + ". This waits until the command has ended");
@@ -108,7 +108,7 @@ struct Held {
   std::string address;
 };
 std::vector<Held> held_by(TargetNode asked, NodeId node) {
-  asked.timeout = std::min(asked.timeout, goose_question_max);
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
   std::vector<Held> held;
   const auto add = [&](const std::string& name, const std::optional<wire::GooseStatus>& holder) {
     if (holder && holder->id == node) held.push_back({name, place_of(*holder)});
@@ -123,19 +123,12 @@ std::vector<Held> held_by(TargetNode asked, NodeId node) {
 }  // namespace
 
 Expected<int> run_cordon(const ParsedCommand& call) {
-  const auto asked = node_asked(call.values, call.command.timeout);
+  const auto asked = target_node(call.values, call.command.timeout);
   if (!asked) return std::unexpected(asked.error());
   const Clock::time_point end = Clock::now() + asked->timeout;
-  NodeId node{};
-  if (const std::string& word = call.arguments.front(); !word.empty()) {
-    const auto id = find_node(call.values, *asked, word);
-    if (!id) return std::unexpected(id.error());
-    node = *id;
-  } else {
-    const auto own = ask_status(*asked);
-    if (!own) return std::unexpected(own.error());
-    node = own->status.id;
-  }
+  const auto id = node_in_argument(call, *asked);
+  if (!id) return std::unexpected(id.error());
+  const NodeId node = *id;
   const auto by_operator = as_operator(call.values, *asked);
   if (!by_operator) return std::unexpected(by_operator.error());
   const std::string body = wire::to_json(wire::CordonRequest{.node = wire::to_text(node)});

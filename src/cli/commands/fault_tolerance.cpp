@@ -6,7 +6,7 @@
 
 namespace duckduckgoose::cli {
 
-FaultTolerance survival_without(const wire::Status& status, NodeId gone) {
+FaultTolerance tolerance_without(const wire::Status& status, NodeId gone) {
   const std::uint64_t before = status.tolerates.value_or(0);
   const wire::MemberStatus* const member = status.find(gone);
   std::uint64_t voters = status.voters.value_or(0);
@@ -29,13 +29,13 @@ bool is_risky(const wire::Status& status, NodeId gone) {
   const wire::MemberStatus* const member = status.find(gone);
   const bool is_last = status.voters.value_or(0) == 1 && status.observers.value_or(0) == 0;
   const bool is_voter = member != nullptr && member->voter;
-  return is_voter && !is_last && survival_without(status, gone).after == 0;
+  return is_voter && !is_last && tolerance_without(status, gone).after == 0;
 }
 
 std::string warning_of(const wire::Status& status, NodeId gone) {
   const wire::MemberStatus* const member = status.find(gone);
   const std::string name = member == nullptr ? "this node" : member->address;
-  const std::uint64_t before = survival_without(status, gone).before;
+  const std::uint64_t before = tolerance_without(status, gone).before;
   const std::string without =
       before == 0 ? " survives no failure, with or without " + name
                   : " survives " + failures_text(before) + " now, and without " + name + " none";
@@ -43,8 +43,8 @@ std::string warning_of(const wire::Status& status, NodeId gone) {
          ": the next host that is lost may take the cluster with it.";
 }
 
-std::string to_text(const FaultTolerance& survival) {
-  const auto [before, after] = survival;
+std::string to_text(const FaultTolerance& tolerance) {
+  const auto [before, after] = tolerance;
   if (before == after) return "The cluster survives " + failures_text(after) + ", as before.";
   return "The cluster survived " + failures_text(before) + " before, and survives " +
          (after == 0 ? "none" : std::to_string(after)) + " now.";

@@ -14,19 +14,21 @@ struct FaultTolerance {
   bool operator==(const FaultTolerance&) const = default;
 };
 
-/// The effect of removing `gone`. `status` must be from the goose, because only the goose knows all
-/// observers. This follows the rules by which the goose chooses the voters (docs/membership.md):
-/// their number is odd, and an observer takes the place of a removed voter.
-[[nodiscard]] FaultTolerance survival_without(const wire::Status& status, NodeId gone);
+/// Estimates the effect of removing `gone`. `status` must be from the goose, because only the goose
+/// knows all observers. The estimate follows two rules by which the goose chooses the voters
+/// (docs/membership.md): their number is odd, and an observer takes the place of a removed voter.
+/// membership::reconcile() has all rules, but needs the leader's view of each peer, which no status
+/// has.
+[[nodiscard]] FaultTolerance tolerance_without(const wire::Status& status, NodeId gone);
 
 /// True if no voter may fail any more after the removal. False for the last node, because the goose
 /// refuses to remove it anyway.
 [[nodiscard]] bool is_risky(const wire::Status& status, NodeId gone);
 
-/// One sentence for the user who asks for such a removal.
+/// The warning for a user who asks for a removal that is_risky().
 [[nodiscard]] std::string warning_of(const wire::Status& status, NodeId gone);
 
-/// "The cluster survived 2 failures before, and survives 1 now."
-[[nodiscard]] std::string to_text(const FaultTolerance& survival);
+/// A sentence such as "The cluster survived 2 failures before, and survives 1 now."
+[[nodiscard]] std::string to_text(const FaultTolerance& tolerance);
 
 }  // namespace duckduckgoose::cli

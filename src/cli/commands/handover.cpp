@@ -6,7 +6,6 @@
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/commands/record_commands.hpp"
 #include "wire/ids.hpp"
 #include "wire/rules.hpp"
 
@@ -15,7 +14,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr Duration poll_interval = std::chrono::milliseconds{100};
+constexpr Duration handover_poll_interval = std::chrono::milliseconds{100};
 
 /// Says which node has taken over, as a node does that has waited for it.
 Expected<net::ClientResponse> outcome(const std::string& name, const wire::HandoverRequest& request,
@@ -23,26 +22,25 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
   const std::string where = place_of(*now.goose);
   const std::string is_there = name.empty() ? where + " is the goose" : name + " is on " + where;
   if (before.goose && before.goose->id == now.goose->id) {
-    return refuse(exit_code::no, "no other machine has taken over: " + is_there + " again");
+    return refuse(exit_code::no, "no other machine has taken over: {} again", is_there);
   }
   if (name.empty() && request.to && *request.to != wire::to_text(now.goose->id)) {
-    return refuse(exit_code::no, "the wanted node did not take over: " + is_there);
+    return refuse(exit_code::no, "the wanted node did not take over: {}", is_there);
   }
   return net::ClientResponse{.status = 200,
                              .body = wire::to_json(wire::Done{.detail = is_there + "."})};
 }
 
-}  // namespace
-
-Expected<net::ClientResponse> hand_over(TargetNode asked, const wire::NameStatus& before,
-                                        const wire::HandoverRequest& request) {
+/// Sends the request. If the node only accepts it, polls until the token has grown.
+Expected<net::ClientResponse> request_and_wait(TargetNode asked, const wire::NameStatus& before,
+                                               const wire::HandoverRequest& request) {
   const Clock::time_point end = Clock::now() + asked.timeout;
   const std::string& name = before.name;
   auto answer = ask(asked, "POST", only_for(asked, wire::target_of(name, "/handover")),
                     wire::to_json(request));
   if (!answer || answer->status != http_accepted) return answer;
-  asked.timeout = std::min(asked.timeout, goose_question_max);
-  for (; Clock::now() < end; std::this_thread::sleep_for(poll_interval)) {
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
     const auto now = ask_status(asked, name);
     const bool is_over = now && now->status.goose && now->status.token > before.token;
     if (is_over) return outcome(name, request, before, now->status);
@@ -50,18 +48,25 @@ Expected<net::ClientResponse> hand_over(TargetNode asked, const wire::NameStatus
   return answer;
 }
 
+}  // namespace
+
+Expected<int> hand_over(const Values& values, const TargetNode& asked,
+                        const wire::NameStatus& before, const wire::HandoverRequest& request,
+                        const JudgeHandover& judge) {
+  auto done = judge(request_and_wait(asked, before, request));
+  if (!done || !before.goose) return done;
+  const auto undone = check_on_duck_hook(values, place_of(*before.goose), before.name);
+  return undone ? done : std::unexpected(undone.error());
+}
+
 Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
                                   const std::string& name) {
-  const auto asked = asked_at(values, address, goose_question_max);
-  const auto there = asked ? ask_status(*asked, name) : std::unexpected(asked.error());
+  const auto there = ask_status_at(values, address, goose_query_timeout, name);
   if (!there || !there->status.on_duck_failure) return {};
-  return refuse(
-      exit_code::no,
-      "the on-duck hook " + (name.empty() ? "" : "of " + name + " ") + "has failed on " + address +
-          " (" + *there->status.on_duck_failure +
-          "), and the next machine has begun all the same. What the hook undoes may be on "
-          "both machines now: look at " +
-          address + " at once");
+  return refuse(exit_code::no,
+                "the on-duck hook {0}has failed on {1} ({2}), and the next machine has begun all "
+                "the same. What the hook undoes may be on both machines now: look at {1} at once",
+                name.empty() ? "" : "of " + name + " ", address, *there->status.on_duck_failure);
 }
 
 Expected<int> run_handover(const ParsedCommand& call) {
@@ -78,8 +83,8 @@ Expected<int> run_handover(const ParsedCommand& call) {
   }
   wire::HandoverRequest request;
   if (const auto because = call.values.find(Opt::because)) request.because = because->text;
-  if (const auto flaw = wire::flaw_in(request)) return refuse(exit_code::usage, "--" + *flaw);
-  const auto asked = node_asked(call.values, call.command.timeout);
+  if (const auto flaw = wire::flaw_in(request)) return refuse(exit_code::usage, "--{}", *flaw);
+  const auto asked = target_node(call.values, call.command.timeout);
   if (!asked) return std::unexpected(asked.error());
   if (to) {
     const auto id = find_node(call.values, *asked, to->text);
@@ -89,12 +94,11 @@ Expected<int> run_handover(const ParsedCommand& call) {
   const auto by_operator = as_operator(call.values, *asked);
   if (!by_operator) return std::unexpected(by_operator.error());
   const auto before = ask_status(*by_operator, name->value_or(""));
-  if (!before) return show_change(call, *by_operator, std::unexpected(before.error()));
-  auto done = show_change(call, *by_operator, hand_over(*by_operator, before->status, request));
-  const auto& former = before->status.goose;
-  if (!done || !former) return done;
-  const auto undone = check_on_duck_hook(call.values, place_of(*former), before->status.name);
-  return undone ? done : std::unexpected(undone.error());
+  const auto show = [&](const Expected<net::ClientResponse>& answer) {
+    return show_change(call, *by_operator, answer);
+  };
+  if (!before) return show(std::unexpected(before.error()));
+  return hand_over(call.values, *by_operator, before->status, request, show);
 }
 
 }  // namespace duckduckgoose::cli

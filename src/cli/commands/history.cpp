@@ -1,25 +1,21 @@
-#include "cli/commands/history.hpp"
-#include "os/text_file.hpp"
-#include "wire/limits.hpp"
+#include "cli/commands/commands.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
-#include <ctime>
-#include <iterator>
 #include <utility>
 
 #include "cli/client/client.hpp"
-#include "cli/client/parallel.hpp"
 #include "cli/client/status_text.hpp"
-#include "cli/commands/commands.hpp"
-#include "cli/config/own_data.hpp"
+#include "cli/config/node_files.hpp"
 #include "cli/doctor/merged_history.hpp"
-#include "cli/doctor/survey.hpp"
-#include "membership/words.hpp"
+#include "cli/doctor/status_all.hpp"
 #include "net/loop.hpp"
 #include "node/history/history.hpp"
+#include "os/text_file.hpp"
+#include "raft/text.hpp"
+#include "wire/limits.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -51,17 +47,17 @@ std::string gap_text(const wire::PastTenure& tenure) {
          wire::format_duration(milliseconds{*tenure.gap_ms});
 }
 
-/// Asks with an operator's certificate if this user can read the secret. Strangers do not get the
-/// reasons that operators have given.
+/// Asks with an operator's certificate if this user can read the secret. Other callers do not get
+/// the reasons that operators have given.
 Expected<wire::History> ask_history(const Values& values, const std::string& address,
                                     Duration timeout, const std::string& name) {
-  const auto asked = asked_at(values, address, timeout);
+  const auto asked = target_at(values, address, timeout);
   if (!asked) return std::unexpected(asked.error());
   const auto by_operator = as_operator(values, *asked);
   if (!by_operator) return std::unexpected(by_operator.error());
-  auto told = ask_for(*by_operator, wire::target_of(name, "/history"), wire::parse_history);
-  if (!told) return std::unexpected(told.error());
-  return by_clock_of_reader(std::move(told->second), wall_now());
+  auto response = ask_for(*by_operator, wire::target_of(name, "/history"), wire::parse_history);
+  if (!response) return std::unexpected(response.error());
+  return by_clock_of_reader(std::move(response->second), wall_now());
 }
 
 /// Asks all nodes, and prints those that have not answered. `name`: empty for the history of the
@@ -74,7 +70,7 @@ std::vector<SeenBy> ask_all(const ParsedCommand& call, const TargetNode& asked,
     addresses.push_back(it.id == status.id ? asked.address : it.address);
   }
   std::vector<std::optional<wire::History>> answers(addresses.size());
-  ask_at_once(addresses, [&](std::size_t i) {
+  ask_in_parallel(addresses, [&](std::size_t i) {
     if (auto history = ask_history(call.values, addresses[i], asked.timeout, name)) {
       answers[i] = *std::move(history);
     }
@@ -89,22 +85,23 @@ std::vector<SeenBy> ask_all(const ParsedCommand& call, const TargetNode& asked,
     }
   }
   if (!silent.empty()) {
-    print_error("without the history of " + membership::joined(silent) + ", which did not answer");
+    print_error("without the history of " + joined(silent) + ", which did not answer");
   }
   return seen;
 }
 
 /// Asks the node that the user means. If that is the one of this machine and it does not answer,
-/// asks another one of its cluster: who looks for the reason of a crash sits at that machine.
+/// asks another one of its cluster: an operator who investigates a crash sits at the crashed
+/// machine.
 Expected<StatusAnswer> ask_any_status(const ParsedCommand& call, TargetNode& asked) {
   auto answer = ask_status(asked);
   const bool is_silent = !answer && (answer.error().exit_code == exit_code::nobody ||
                                      answer.error().exit_code == exit_code::try_again);
-  const auto door = is_silent ? other_door(call) : std::nullopt;
-  if (!door) return answer;
-  auto other = asked_at(call.values, *door, asked.timeout);
+  const auto seed = is_silent ? other_seed(call) : std::nullopt;
+  if (!seed) return answer;
+  auto other = target_at(call.values, *seed, asked.timeout);
   if (!other) return answer;
-  print_error(asked.address + " does not answer, so " + *door + " was asked");
+  print_error(asked.address + " does not answer, so " + *seed + " was asked");
   asked = *std::move(other);
   return ask_status(asked);
 }
@@ -157,7 +154,7 @@ std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenu
   for (const wire::PastTenure& it : tenures) {
     const bool is_present = now && !it.until;
     const std::string why = it.cause + (it.because ? ": " + *it.because : "");
-    table.add({{.text = place_of(it.goose), .look = is_present ? Style::green : Style::plain},
+    table.add({{.text = place_of(it.goose), .style = is_present ? Style::green : Style::plain},
                {.text = std::to_string(it.token.value)},
                {.text = from_text(it)},
                {.text = length_text(it, now)},
@@ -168,14 +165,14 @@ std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenu
 }
 
 Expected<int> run_history(const ParsedCommand& call) {
-  const auto count = call.values.find(Opt::limit);
-  const auto limit = count ? whole_number(count->text, 1, tenures_max) : tenures_default;
-  if (!limit) return refuse_value(*count, "is not a number from 1 to 100");
+  const auto limit = call.values.number(Opt::limit, 1, tenures_max, tenures_default,
+                                        "is not a number from 1 to 100");
+  if (!limit) return std::unexpected(limit.error());
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
   const auto since = call.values.duration(Opt::since);
   if (!since) return std::unexpected(since.error());
-  auto asked = node_asked(call.values, call.command.timeout, call.arguments.front());
+  auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
   if (!asked) return std::unexpected(asked.error());
   const auto answer = ask_any_status(call, *asked);
   const auto kept = answer || *name ? std::nullopt : kept_history(call);
@@ -197,9 +194,7 @@ Expected<int> run_history(const ParsedCommand& call) {
   std::erase_if(tenures, [&](const wire::PastTenure& it) {
     return *since && it.until && *it.until < now - **since;
   });
-  if (tenures.size() > static_cast<std::size_t>(*limit)) {
-    tenures.resize(static_cast<std::size_t>(*limit));
-  }
+  tenures.resize(std::min(tenures.size(), static_cast<std::size_t>(*limit)));
   if (call.values.has_flag(Opt::json)) {
     print_line(wire::to_json(wire::History{status.cluster_id.value_or(ClusterId{}), tenures}));
     return code;

@@ -17,7 +17,7 @@
 #include "cli/args/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "cli/config/job.hpp"
-#include "cli/config/secret_file.hpp"
+#include "cli/config/node_files.hpp"
 #include "net/address.hpp"
 #include "net/loop.hpp"
 #include "os/descriptor.hpp"
@@ -34,10 +34,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration first_question_max = 5s;
-constexpr Duration delay_after_refusal = 20ms;
-/// The clocks of two machines, and so the starts of their cron jobs, differ by less.
-constexpr Duration moment = 1s;
+constexpr Duration first_query_timeout = 5s;
+constexpr Duration renew_retry_delay = 20ms;
+/// The clocks of two machines, and so the starts of their cron jobs, differ by less than this.
+constexpr Duration cron_skew_max = 1s;
 
 /// The caller may not ask for a hold, or asks the wrong node. Asking again does not help.
 bool is_final(unsigned http_status) { return http_status == 403 || http_status == 421; }
@@ -52,9 +52,9 @@ class Hold {
   /// Error: the node does not answer, has no contact with a goose, or is the goose and gives no
   /// hold. Then perhaps no machine runs the program. This does not wait for a goose: if the program
   /// started late here, it might already have run on another machine.
-  Expected<bool> take() {
+  Expected<bool> acquire() {
     const auto not_run = [&](const std::string& why) {
-      return refuse(exit_code::try_again, why + ", so the command was not run here");
+      return refuse(exit_code::try_again, "{}, so the command was not run here", why);
     };
     const auto first = ask_status(asked_, name_);
     if (!first && !name_.empty() && first.error().exit_code == exit_code::no) {
@@ -79,7 +79,7 @@ class Hold {
       return std::unexpected(not_understood(asked_, "its status has no promise_ms"));
     }
     const bool is_held = renew(asked_.timeout);
-    if (refusal_) return std::unexpected(*refusal_);
+    if (final_error_) return std::unexpected(*final_error_);
     if (!is_held) {
       return not_run(status_.address +
                      (name_.empty()
@@ -96,12 +96,12 @@ class Hold {
     const auto answer = ask({asked_.address, timeout, asked_.credentials}, "POST",
                             only_for(asked_, wire::target_of(name_, "/hold")),
                             wire::to_json(wire::HoldRequest{wanted}));
-    if (answer && is_final(answer->status)) refusal_ = refusal_in(asked_, *answer);
+    if (answer && is_final(answer->status)) final_error_ = error_in(asked_, *answer);
     const auto held =
         answer ? wire::parse_status_of(name_, answer->body) : std::unexpected(wire::WireError{});
     if (!held || held->token != status_.token || held->held_for_ms.value_or(0) == 0) return false;
     // A longer promise counts from the next hold on, which is asked for with it.
-    pace_ = std::chrono::milliseconds{std::min(wanted, held->promise_ms.value_or(wanted))};
+    promise_ = std::chrono::milliseconds{std::min(wanted, held->promise_ms.value_or(wanted))};
     status_.promise_ms = held->promise_ms.value_or(wanted);
     until_ = std::max(until_, sent + std::chrono::milliseconds{*held->held_for_ms});
     return true;
@@ -109,8 +109,7 @@ class Hold {
 
   [[nodiscard]] Instant until() const { return until_; }
   /// The promise that the last hold was asked for with, or a shorter one since.
-  [[nodiscard]] Duration promise() const { return pace_; }
-  [[nodiscard]] const wire::Status& status() const { return status_; }
+  [[nodiscard]] Duration promise() const { return promise_; }
   [[nodiscard]] std::vector<std::string> variables() const {
     std::vector<std::string> variables = wire::variables_of(status_);
     if (!name_.empty()) variables.push_back("DUCK_NAME=" + name_);
@@ -122,7 +121,7 @@ class Hold {
   /// and n1 is one already, neither runs it. Only n1 can know that.
   void warn_of_change() const {
     const auto ago = status_.was_goose_ms;
-    if (!ago || std::chrono::milliseconds{*ago} >= moment) return;
+    if (!ago || std::chrono::milliseconds{*ago} >= cron_skew_max) return;
     const std::string what = name_.empty() ? "was the goose" : "had " + name_;
     print_error(status_.address + " " + what + " until " + std::to_string(*ago) + " ms ago. If " +
                 status_.goose->address.value_or("the next goose") + " was asked before it " + what +
@@ -132,20 +131,20 @@ class Hold {
   TargetNode asked_;
   std::string name_;  ///< Empty: the leadership of the cluster is held.
   wire::NameStatus status_;
-  Duration pace_{0};
+  Duration promise_{0};
   Instant until_;
-  std::optional<CliError> refusal_;  ///< Set if asking again does not help.
+  std::optional<CliError> final_error_;  ///< Set if asking again does not help.
 };
 
-/// The program that `only` runs, from its start until all its processes are dead. A standby kills
-/// them at the end of the hold, if this process was killed or stopped.
+/// The program that `only` runs, from its start until all its processes are dead. A watchdog
+/// process kills them at the end of the hold, if this process was killed or stopped.
 class Run {
  public:
   Run(os::Containment containment, Descriptor signals, const Hold& hold,
       std::span<char* const> main_words)
       : containment_{std::move(containment)},
         signals_{std::move(signals)},
-        standby_{containment_, last_moment(hold), main_words} {}
+        watchdog_{containment_, watchdog_deadline(hold), main_words} {}
   ~Run() { containment_.end(); }
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
@@ -157,11 +156,12 @@ class Run {
   }
 
   /// To be called after each renewal of the hold.
-  void may_go_on(const Hold& hold) const { standby_.put_off(last_moment(hold)); }
+  void extend_watchdog(const Hold& hold) const { watchdog_.put_off(watchdog_deadline(hold)); }
 
-  /// The standby has killed the program, because this process was late.
+  /// True if the watchdog has killed the program, because this process was late.
   [[nodiscard]] bool was_late(const Hold& hold) const {
-    return exit_code_ == exit_code::signalled + SIGKILL && net::Loop::now() >= last_moment(hold);
+    return exit_code_ == exit_code::signalled + SIGKILL &&
+           net::Loop::now() >= watchdog_deadline(hold);
   }
 
   /// Waits until the program has ended or `time` has come, and passes signals on. True: it has
@@ -180,13 +180,13 @@ class Run {
   }
 
   void end() {
-    is_told_to_end_ = true;
+    is_terminating_ = true;
     os::Containment::signal(process_, SIGTERM);
   }
   /// The program has ended by itself, and processes that it has started still live.
   [[nodiscard]] bool has_left_others() const {
-    return !is_told_to_end_ &&
-           (containment_.has_others({standby_.id()}) || containment_.left_others(process_));
+    return !is_terminating_ &&
+           (containment_.has_others({watchdog_.id()}) || containment_.left_others(process_));
   }
   /// Kills all processes of the program. They are dead when this returns, if the kernel can kill
   /// them.
@@ -199,24 +199,24 @@ class Run {
   }
   [[nodiscard]] std::optional<int> exit_code() const { return exit_code_; }
   /// The signal by which an operator ends the program. It then has time until the hold ends.
-  [[nodiscard]] std::optional<int> told_to_stop_by() const { return told_to_stop_by_; }
+  [[nodiscard]] std::optional<int> stop_signal() const { return stop_signal_; }
 
  private:
-  /// A little later than this process kills the program itself.
-  [[nodiscard]] static Instant last_moment(const Hold& hold) {
+  /// When the watchdog kills the program: a little later than this process would.
+  [[nodiscard]] static Instant watchdog_deadline(const Hold& hold) {
     return hold.until() - keeper::kill_margin(hold.promise()) / 2;
   }
 
   /// A shell dies of SIGTERM at once. The programs that it has started need their time to finish.
   [[nodiscard]] bool has_ended() const {
-    return exit_code_ && !(is_told_to_end_ && os::Containment::has_group(process_));
+    return exit_code_ && !(is_terminating_ && os::Containment::has_group(process_));
   }
   void read_signals() {
     signalfd_siginfo signal{};
     while (read(signals_.get(), &signal, sizeof signal) == sizeof signal) {
       const int number = static_cast<int>(signal.ssi_signo);
       if (number == SIGTERM || number == SIGINT) {
-        told_to_stop_by_ = told_to_stop_by_.value_or(number);
+        stop_signal_ = stop_signal_.value_or(number);
         end();
       } else if (number != SIGCHLD) {
         kill(process_, number);
@@ -234,20 +234,12 @@ class Run {
 
   os::Containment containment_;
   Descriptor signals_;
-  os::WatchdogProcess standby_;
+  os::WatchdogProcess watchdog_;
   pid_t process_ = 0;
   std::optional<int> exit_code_;
-  bool is_told_to_end_ = false;
-  std::optional<int> told_to_stop_by_;
+  bool is_terminating_ = false;
+  std::optional<int> stop_signal_;
 };
-
-Expected<int> exit_code_on_duck(const Values& values) {
-  constexpr int exit_code_max = 255;
-  const auto given = values.find(Opt::exit_code);
-  if (!given) return 0;
-  if (const auto number = whole_number(given->text, 0, exit_code_max)) return *number;
-  return refuse_value(*given, "is no exit code: 0 to 255");
-}
 
 enum class End { by_itself, survived_signal, hold_is_over };
 
@@ -262,16 +254,16 @@ End run_while_held(Run& run, Hold& hold) {
     if (run.ends_before(std::min(ends_at, now + grace / 2))) return End::by_itself;
     if (now >= ends_at) break;
     const Duration left = ends_at - net::Loop::now();
-    if (left <= 0us || run.told_to_stop_by()) continue;
+    if (left <= 0us || run.stop_signal()) continue;
     const bool is_renewed = hold.renew(left);
-    run.may_go_on(hold);
-    const Instant next = std::min(ends_at, net::Loop::now() + delay_after_refusal);
+    run.extend_watchdog(hold);
+    const Instant next = std::min(ends_at, net::Loop::now() + renew_retry_delay);
     if (!is_renewed && run.ends_before(next)) return End::by_itself;
   }
-  const bool is_told = run.told_to_stop_by().has_value();
-  if (!is_told) run.end();
+  const bool is_signalled = run.stop_signal().has_value();
+  if (!is_signalled) run.end();
   const bool has_ended = run.ends_before(hold.until() - keeper::kill_margin(hold.promise()));
-  if (!is_told) return End::hold_is_over;
+  if (!is_signalled) return End::hold_is_over;
   return has_ended || run.exit_code() ? End::by_itself : End::survived_signal;
 }
 
@@ -291,23 +283,22 @@ bool ignores_secret(const Values& values, TargetNode asked) {
 
 /// The node to ask. Error: somebody else could answer in its place.
 Expected<TargetNode> trusted_node(const Values& values) {
-  auto asked = node_asked(values, first_question_max);
+  auto asked = target_node(values, first_query_timeout);
   if (!asked) return std::unexpected(asked.error());
-  const auto is_lab = values.is_on(Opt::insecure);
-  if (!is_lab) return std::unexpected(is_lab.error());
-  if (!*is_lab && !ignores_secret(values, *asked)) {
+  const auto is_insecure = values.is_on(Opt::insecure);
+  if (!is_insecure) return std::unexpected(is_insecure.error());
+  if (!*is_insecure && !ignores_secret(values, *asked)) {
     asked = inside_tls(values, *std::move(asked));
   }
   if (!asked) return std::unexpected(asked.error());
-  if (!*is_lab && !asked->credentials && !is_on_this_machine(*asked)) {
+  if (!*is_insecure && !asked->credentials && !is_on_this_machine(*asked)) {
     const bool is_here = net::is_here(wire::parse_address(asked->address)->host);
-    return refuse(
-        exit_code::unauthorised,
-        fmt::format("{} is {}, and without the secret its answer could be forged: run `only` as a "
-                    "user who can read the secret file, or {}; --insecure is for closed labs",
-                    asked->address, is_here ? "no loopback address" : "on another machine",
-                    is_here ? "let the node listen on all addresses (DUCK_LISTEN=::)"
-                            : "ask the node on this machine"));
+    return refuse(exit_code::unauthorised,
+                  "{} is {}, and without the secret its answer could be forged: run `only` as a "
+                  "user who can read the secret file, or {}; --insecure is for closed labs",
+                  asked->address, is_here ? "no loopback address" : "on another machine",
+                  is_here ? "let the node listen on all addresses (DUCK_LISTEN=::)"
+                          : "ask the node on this machine");
   }
   return asked;
 }
@@ -315,7 +306,7 @@ Expected<TargetNode> trusted_node(const Values& values) {
 }  // namespace
 
 Expected<int> run_only(const ParsedCommand& call) {
-  const auto on_duck = exit_code_on_duck(call.values);
+  const auto on_duck = call.values.number(Opt::exit_code, 0, 255, 0, "is no exit code: 0 to 255");
   if (!on_duck) return std::unexpected(on_duck.error());
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
@@ -323,7 +314,7 @@ Expected<int> run_only(const ParsedCommand& call) {
   auto asked = trusted_node(call.values);
   if (!asked) return std::unexpected(asked.error());
   Hold hold{*std::move(asked), name->value_or("")};
-  const auto is_held = hold.take();
+  const auto is_held = hold.acquire();
   if (!is_held) return std::unexpected(is_held.error());
   if (!*is_held) return refuse(*on_duck, {});
 
@@ -342,8 +333,8 @@ Expected<int> run_only(const ParsedCommand& call) {
   Run run{*std::move(containment), Descriptor{signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC)}, hold,
           call.main_words};
   if (net::Loop::now() >= hold.until() - keeper::kill_margin(hold.promise())) {
-    return refuse(exit_code::try_again, "the hold was over before " + call.program.front() +
-                                            " could be started: try again");
+    return refuse(exit_code::try_again, "the hold was over before {} could be started: try again",
+                  call.program.front());
   }
   // The program is in the background of a terminal, which would stop it at its first read.
   if (!run.start({.words = call.program,
@@ -355,18 +346,16 @@ Expected<int> run_only(const ParsedCommand& call) {
   const bool has_left_others = end == End::by_itself && run.has_left_others();
   run.kill_all();
   if (has_left_others && !run.was_late(hold)) {
-    print_error(
-        call.program.front() +
-        " has left processes in the background, which were killed, because another machine "
-        "may run the command next. Let it wait for them: `wait` in a shell, `sendmail -odf` "
-        "for a mail");
+    print_error(fmt::format(
+        "{} has left processes in the background, which were killed, because another machine may "
+        "run the command next. Let it wait for them: `wait` in a shell, `sendmail -odf` for a mail",
+        call.program.front()));
   }
   if (end == End::survived_signal) {
-    const int number = *run.told_to_stop_by();
+    const int number = *run.stop_signal();
     return refuse(exit_code::signalled + number,
-                  fmt::format("{} did not end after signal {} before the hold was over: it was "
-                              "killed",
-                              call.program.front(), number));
+                  "{} did not end after signal {} before the hold was over: it was killed",
+                  call.program.front(), number);
   }
   if (end == End::hold_is_over || run.was_late(hold)) {
     return refuse(exit_code::try_again,

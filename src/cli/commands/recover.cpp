@@ -1,5 +1,7 @@
 #include "cli/commands/commands.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -8,15 +10,13 @@
 #include <utility>
 #include <vector>
 
-#include "cli/args/confirm.hpp"
 #include "cli/args/terminal.hpp"
 #include "cli/client/client.hpp"
-#include "cli/client/parallel.hpp"
-#include "cli/config/own_data.hpp"
+#include "cli/config/node_files.hpp"
 #include "membership/bootstrap.hpp"
-#include "membership/words.hpp"
 #include "names/messages.hpp"
 #include "net/loop.hpp"
+#include "raft/text.hpp"
 #include "store/directory.hpp"
 #include "store/system_files.hpp"
 #include "wire/ids.hpp"
@@ -24,7 +24,7 @@
 namespace duckduckgoose::cli {
 namespace {
 
-constexpr Duration question_time = std::chrono::seconds{1};
+constexpr Duration voter_query_timeout = std::chrono::seconds{1};
 
 /// The answers of the other nodes.
 struct Poll {
@@ -58,11 +58,11 @@ StatusAnswers ask_at_all(const Record& record) {
     if (it.id != record.node.id) addresses.push_back(it.address);
   }
   std::ranges::sort(addresses);
-  const auto twice = std::ranges::unique(addresses);
-  addresses.erase(twice.begin(), twice.end());
+  addresses.erase(std::ranges::unique(addresses).begin(), addresses.end());
   std::vector<std::optional<Expected<StatusAnswer>>> answers(addresses.size());
-  ask_at_once(addresses,
-              [&](std::size_t i) { answers[i] = ask_status({addresses[i], question_time}); });
+  ask_in_parallel(addresses, [&](std::size_t i) {
+    answers[i] = ask_status({addresses[i], voter_query_timeout});
+  });
   StatusAnswers found;
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     found.emplace(addresses[i], *std::move(answers[i]));
@@ -70,9 +70,9 @@ StatusAnswers ask_at_all(const Record& record) {
   return found;
 }
 
-/// The sentence without its advice, which is for a node that should answer.
-std::string reason_in(const CliError& refusal) {
-  return refusal.no_answer.empty() ? refusal.message : refusal.no_answer;
+/// Why a node has not answered, without the advice for a node that is expected to run.
+std::string reason_in(const CliError& error) {
+  return error.no_answer.empty() ? error.message : error.no_answer;
 }
 
 Poll ask_others(const Record& record) {
@@ -152,7 +152,7 @@ void wait_for_grants(Instant asked) {
 
 std::unexpected<CliError> no_record(const std::string& path) {
   return refuse(exit_code::configuration,
-                "there is no record in " + path + ": name another directory with --data");
+                "there is no record in {}: name another directory with --data", path);
 }
 
 }  // namespace
@@ -177,16 +177,14 @@ Expected<int> run_recover(const ParsedCommand& call) {
   const std::string& name = record.cluster.name;
   const std::size_t voters = record.config.members.size();
   print_line("Cluster " + name + " (" + wire::to_text(record.cluster.id) + ") has " +
-             std::to_string(voters) + " voters: this one, " + membership::joined(poll.voters) +
-             ".");
-  print_line("If you go on, this node becomes a new cluster " + name +
-             " of its own, with higher tokens.");
-  print_line("The other nodes join it if their --join leads here. A node that does not join needs");
-  print_line(
-      "`duckduckgoose reset`. If a node that this machine cannot reach still runs, there may");
-  print_line(
-      "be two geese. If the cluster goes on elsewhere, do not recover: put one of its nodes");
-  print_line("into --join, and start this one.");
+             std::to_string(voters) + " voters: this one, " + joined(poll.voters) + ".");
+  print_line(fmt::format(
+      "If you go on, this node becomes a new cluster {} of its own, with higher tokens.\n"
+      "The other nodes join it if their --join leads here. A node that does not join needs\n"
+      "`duckduckgoose reset`. If a node that this machine cannot reach still runs, there may\n"
+      "be two geese. If the cluster goes on elsewhere, do not recover: put one of its nodes\n"
+      "into --join, and start this one.",
+      name));
   if (const auto sure = confirm(call.values, name, "not recovered"); !sure) {
     return std::unexpected(sure.error());
   }

@@ -7,19 +7,19 @@
 #include <csignal>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
-#include "cli/args/complain.hpp"
+#include "cli/args/error_output.hpp"
 #include "cli/args/terminal.hpp"
+#include "cli/client/installed_node.hpp"
+#include "cli/config/elector_store.hpp"
 #include "cli/config/job.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
-#include "cli/config/run_elector.hpp"
 #include "cli/config/unit.hpp"
 #include "cli/config/unit_notes.hpp"
 #include "log/log.hpp"
@@ -49,12 +49,12 @@ Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
     const std::string flag{spec_of(opt).flag};
     if (has_elector) {
       return refuse(exit_code::usage,
-                    flag + " is about a node, and with --elector no node runs: leave it out");
+                    "{} is about a node, and with --elector no node runs: leave it out", flag);
     }
     return refuse(exit_code::usage,
-                  flag +
-                      " is an option of a node, and `run --name` uses the node that runs on this "
-                      "machine: leave it out here, and give it to `duckduckgoose`");
+                  "{} is an option of a node, and `run --name` uses the node that runs on this "
+                  "machine: leave it out here, and give it to `duckduckgoose`",
+                  flag);
   }
   if (!call.values.has_flag(Opt::on_change)) return {};
   return refuse(exit_code::usage,
@@ -89,27 +89,6 @@ std::vector<std::string> folders_for_notes(const Values& values, const std::stri
   }
   if (!data.empty()) folders.push_back(data + "/names/" + name);
   return folders;
-}
-
-/// The unit of the node with this port. That of a second cluster has its settings and its data
-/// under its own name (docs/services.md): /etc/default/report and /var/lib/report. Files of more
-/// than 64 KiB are not read.
-std::string unit_of_node(std::uint16_t port) {
-  if (port == wire::port_default) return "duckduckgoose";
-  constexpr std::uintmax_t bytes_max = 65536;
-  const std::string wanted = "DUCK_PORT=" + std::to_string(port);
-  std::error_code error;
-  for (const auto& it : std::filesystem::directory_iterator{"/etc/default", error}) {
-    const std::string name = it.path().filename();
-    const bool has_data = std::filesystem::exists("/var/lib/" + name, error);
-    if (!has_data || it.file_size(error) > bytes_max) continue;
-    std::ifstream file{it.path()};
-    for (std::string line; std::getline(file, line);) {
-      std::erase_if(line, [](char c) { return std::string_view{" \t\r\"'"}.contains(c); });
-      if (line == wanted) return name;
-    }
-  }
-  return "duckduckgoose";
 }
 
 /// Where the node with this port may listen. Only the usual unit may write to /run/duckduckgoose.
@@ -196,13 +175,13 @@ Expected<Unit> unit_in(const NameFile& file, const std::string& name, bool has_e
   const std::string place = std::string{names_folder} + "/" + name + ": UNIT=" + file.unit;
   if (has_elector) {
     return refuse(exit_code::configuration,
-                  place + " needs a node on this machine, and --elector has none: write CMD=");
+                  "{} needs a node on this machine, and --elector has none: write CMD=", place);
   }
   if (geteuid() == 0) return find_unit(file.unit, name);
-  return refuse(exit_code::configuration, place +
-                                              " needs a runner of root. The service keeps its own "
-                                              "user: leave out User= in duckduckgoose@" +
-                                              name);
+  return refuse(exit_code::configuration,
+                "{} needs a runner of root. The service keeps its own user: leave out User= in "
+                "duckduckgoose@{}",
+                place, name);
 }
 
 /// The processes of a unit are no descendants of this one, so the keeper has to know of them. If it
@@ -213,9 +192,9 @@ Expected<void> end_with_name(const Unit& unit, const Values& values, bool has_ru
   os::Job& job = settings.job;
   if (job.warm || job.containment.level() == os::Level::pidns) {
     return refuse(exit_code::configuration,
-                  std::string{job.warm ? "--warm" : "--contain pidns"} +
-                      " does not go with UNIT=, because systemd starts " + unit.name +
-                      ", and only with the name: leave it out, or write CMD=");
+                  "{} does not go with UNIT=, because systemd starts {}, and only with the name: "
+                  "leave it out, or write CMD=",
+                  job.warm ? "--warm" : "--contain pidns", unit.name);
   }
   // The first runner since the boot may find a service that ran before it belonged to a name.
   if (!has_run) static_cast<void>(systemctl("stop " + shell_word(unit.name), stop_seconds_max));
@@ -238,34 +217,35 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   // As for a node: neither a log that nobody reads nor a limit for files may end this process.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
-  // Runners of other users look there, too. So this makes it: the store makes private folders.
+  // Runners of other users use this folder too. The store would make it private, so it is made
+  // here.
   const std::filesystem::path shared = std::filesystem::path{settings.notes.front()}.parent_path();
   std::error_code ignored;  // the runner names the reason, or takes another folder
   std::filesystem::create_directories(shared, ignored);
-  Log words = last_words(settings.log);
+  Log log = exit_log(settings.log);
   if (!has_terminal() && !settings.job->has_command()) {
-    settings.ignore = [&words](int signal) {
-      words.info("signal", std::string{signal == SIGHUP ? "SIGHUP" : "SIGUSR1"} +
-                               " does nothing to a runner without a command; SIGTERM stops it");
+    settings.ignore = [&log](int signal) {
+      log.info("signal", std::string{signal == SIGHUP ? "SIGHUP" : "SIGUSR1"} +
+                             " does nothing to a runner without a command; SIGTERM stops it");
     };
   }
-  const auto be_runner = [&](int line, os::SharedLiveness liveness) {
+  const auto runner_main = [&](int channel, os::SharedLiveness liveness) {
     os::show_as(names::runner_process, call.main_words);
-    settings.keeper = line;
+    settings.keeper = channel;
     settings.liveness = std::move(liveness);
     std::optional<UnitWatcher> watcher;  // Its thread begins after the fork.
     if (unit) settings.present_warnings = [&it = watcher.emplace(*unit)] { return it.notes(); };
-    return note_end(settings.log, runner::run(settings));
+    return log_exit(settings.log, runner::run(settings));
   };
-  const auto say = [&words](const std::string& message) { words.error("keeper", message); };
+  const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
   const int exit_code =
-      keeper::keep(settings.job->job, say, be_runner, settings.ignore,
+      keeper::keep(settings.job->job, log_error, runner_main, settings.ignore,
                    {.child = "the runner",
                     .owner = settings.name,
                     .told = elector ? "its record is freed" : "its node was told",
                     .not_told = elector ? "its record was not freed" : "its node was not reached"});
   if (elector) {
-    elector->free_record(*settings.store, settings.job->job.containment.run_id(), say);
+    elector->free_record(*settings.store, settings.job->job.containment.run_id(), log_error);
   }
   return exit_code;
 }
@@ -309,16 +289,15 @@ Expected<int> run_name(const ParsedCommand& call) {
     program = {program_of_units(), "unit", "follow", unit->name, unit->group};
   }
   for (const std::string& it : file.warnings) {
-    complain(&call.command, call.values, LogLevel::warn, it);
+    report(&call.command, call.values, LogLevel::warn, it);
   }
   const ParsedCommand whole{.command = call.command,
                             .values = call.values.in(environment_for(call, file.settings)),
-                            .arguments = {},
                             .program = std::move(program),
                             .main_words = call.main_words};
   if (!*elector) elector = Elector::in(whole);  // it may stand in the file
   if (!elector) return std::unexpected(with_place(elector.error(), file, name));
-  if (*elector) (*elector)->take_variables_of(file.store);
+  if (*elector) (*elector)->add_variables_of(file.store);
   auto settings = settings_of(whole, name, *elector);
   if (!settings) return std::unexpected(with_place(settings.error(), file, name));
   if (unit) {
@@ -327,7 +306,7 @@ Expected<int> run_name(const ParsedCommand& call) {
     if (!can) return std::unexpected(can.error());
   }
   const int exit_code = run(*settings, whole, *elector, unit);
-  if (exit_code != 0) return std::unexpected(CliError{exit_code, {}});  // the runner has logged why
+  if (exit_code != 0) return refuse(exit_code, {});  // the runner has logged why
   return exit_code::success;
 }
 

@@ -2,19 +2,17 @@
 #include <functional>
 #include <utility>
 
-#include "cli/args/complain.hpp"
+#include "cli/args/error_output.hpp"
 #include "cli/args/terminal.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/config/ignored_settings.hpp"
 #include "cli/config/job.hpp"
-#include "cli/config/lost_settings.hpp"
 #include "cli/config/node_settings.hpp"
 #include "log/log.hpp"
 #include "node/node.hpp"
 #include "os/process/change_hook.hpp"
 #include "os/process/command_line.hpp"
-#include "store/format.hpp"
 #include "store/fresh.hpp"
-#include "store/version.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "wire/ids.hpp"
 
@@ -24,7 +22,7 @@ namespace {
 /// A node without a terminal ignores os::for_services. logrotate may send SIGHUP to the nodes of
 /// all machines in the same minute. If that ended them, systemd would not start them again, because
 /// their exit code would be 0. With a terminal SIGHUP is the end of its session.
-std::function<void(int)> ignore_into(Log& log) {
+std::function<void(int)> log_ignored_signals(Log& log) {
   return [&log](int signal) {
     const std::string name = signal == SIGHUP ? "SIGHUP" : "SIGUSR1";
     log.info("signal", name + " does nothing to a node without a terminal; SIGTERM stops it");
@@ -37,13 +35,13 @@ Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const 
   if (!command || command->text.empty()) return std::nullopt;
   const auto run_id = store::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
-  auto line = os::start_change_hook(
+  auto hook = os::start_change_hook(
       {.command = command->text,
        .run_id = wire::hex_text(*run_id),
        .say = [&log](const std::string& message) { Log{log}.warn("hook", message); },
        .main_words = call.main_words});
-  if (!line) return refuse(exit_code::try_again, "cannot run the on-change hook: " + line.error());
-  return line->release();
+  if (!hook) return refuse(exit_code::try_again, "cannot run the on-change hook: {}", hook.error());
+  return hook->release();
 }
 
 }  // namespace
@@ -54,11 +52,15 @@ Expected<int> run_node(const ParsedCommand& call) {
   if (has_elector || call.values.has_flag(Opt::name)) return run_name(call);
   auto settings = node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
-  const auto is_alone = call.values.is_on(Opt::no_keeper);
-  if (!is_alone) return std::unexpected(is_alone.error());
-  if (*is_alone && wants_job(call)) return std::unexpected(needs_keeper());
-  const auto on_change = start_change_hook(
-      call, settings->log);  // must be started before job_in() chooses a containment
+  const auto has_no_keeper = call.values.is_on(Opt::no_keeper);
+  if (!has_no_keeper) return std::unexpected(has_no_keeper.error());
+  if (*has_no_keeper && wants_job(call)) {
+    return refuse(exit_code::usage,
+                  "--no-keeper does not go with --vip, a command, a hook or a health command, "
+                  "because only the keeper can end them in time");
+  }
+  // The hook's process must start before job_in() chooses a containment.
+  const auto on_change = start_change_hook(call, settings->log);
   if (!on_change) return std::unexpected(on_change.error());
   settings->on_change = *on_change;
   auto job = job_in(call);
@@ -68,20 +70,22 @@ Expected<int> run_node(const ParsedCommand& call) {
   // reaches the limit for its size. The second now makes a save fail.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
-  const auto be_node = [&](std::optional<int> line, os::SharedLiveness liveness) {
-    if (line) os::show_as("ddg-node", call.main_words);  // the keeper keeps the name of the program
-    settings->keeper = line;
+  const auto node_main = [&](std::optional<int> channel, os::SharedLiveness liveness) {
+    // The keeper keeps the name of the program.
+    if (channel) os::show_as("ddg-node", call.main_words);
+    settings->keeper = channel;
     settings->liveness = std::move(liveness);
-    return note_end(settings->log, node::run(*settings));
+    return log_exit(settings->log, node::run(*settings));
   };
-  Log words = last_words(settings->log);
-  const auto say = [&words](const std::string& message) { words.error("keeper", message); };
-  if (!has_terminal() && call.program.empty()) settings->ignore = ignore_into(words);
+  Log log = exit_log(settings->log);
+  const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
+  if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
   std::optional<os::Job> kept;
   if (settings->job) kept = settings->job->job;
-  const int exit_code =
-      *is_alone ? be_node({}, {}) : keeper::keep(std::move(kept), say, be_node, settings->ignore);
-  if (exit_code != 0) return std::unexpected(CliError{exit_code, {}});  // the node has logged why
+  const int exit_code = *has_no_keeper
+                            ? node_main({}, {})
+                            : keeper::keep(std::move(kept), log_error, node_main, settings->ignore);
+  if (exit_code != 0) return refuse(exit_code, {});  // the node has logged why
   return exit_code::success;
 }
 

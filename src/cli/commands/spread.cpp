@@ -5,7 +5,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/client/client.hpp"
-#include "cli/client/names.hpp"
+#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
@@ -46,8 +46,7 @@ std::map<NodeId, Share> shares_of(const NameList& names) {
 /// priority of a runner. If it cannot be asked from here, it has the usual one.
 std::uint64_t priority_of(const Values& values, const wire::WaitingNode& node,
                           const std::string& name) {
-  const auto asked = asked_at(values, place_of(node), goose_question_max);
-  const auto answer = asked ? ask_status(*asked, name) : std::unexpected(asked.error());
+  const auto answer = ask_status_at(values, place_of(node), goose_query_timeout, name);
   const bool is_it = answer && answer->status.id == node.id;
   return is_it ? answer->status.priority.value_or(names::priority_default)
                : names::priority_default;
@@ -57,24 +56,26 @@ std::uint64_t priority_of(const Values& values, const wire::WaitingNode& node,
 Expected<NameList> carry_out(const Values& values, const TargetNode& asked, const Move& move) {
   const auto before = ask_status(asked, move.name);
   if (!before) return std::unexpected(before.error());
-  const auto answer = hand_over(asked, before->status, {.to = wire::to_text(move.to.id)});
-  const bool is_late =
-      answer ? answer->status == http_accepted : answer.error().exit_code == exit_code::try_again;
-  if (is_late) {
-    return refuse(exit_code::try_again,
-                  move.name + " is still on " + place_of(move.from) +
-                      ": its command has not ended yet. `duckduckgoose status --name " + move.name +
-                      "` shows when it has moved. Type the same command again then");
-  }
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->status != 200) return std::unexpected(refusal_in(asked, *answer));
-  const auto undone = check_on_duck_hook(values, place_of(move.from), move.name);
-  return undone ? ask_names(asked) : std::unexpected(undone.error());
+  const auto judge = [&](const Expected<net::ClientResponse>& answer) -> Expected<int> {
+    if (answer ? answer->status == http_accepted
+               : answer.error().exit_code == exit_code::try_again) {
+      return refuse(exit_code::try_again,
+                    "{0} is still on {1}: its command has not ended yet. `duckduckgoose status "
+                    "--name {0}` shows when it has moved. Type the same command again then",
+                    move.name, place_of(move.from));
+    }
+    if (!answer) return std::unexpected(answer.error());
+    if (answer->status != 200) return std::unexpected(error_in(asked, *answer));
+    return exit_code::success;
+  };
+  const auto done =
+      hand_over(values, asked, before->status, {.to = wire::to_text(move.to.id)}, judge);
+  return done ? ask_names(asked) : std::unexpected(done.error());
 }
 
 }  // namespace
 
-std::optional<Move> next_move(const NameList& names, const Barred& barred) {
+std::optional<Move> next_move(const NameList& names, const BarredMoves& barred) {
   const auto shares = shares_of(names);
   std::optional<Move> best;
   int most = 1;  // a smaller difference stays as it is
@@ -96,18 +97,18 @@ std::string shares_text(const NameList& names) {
   for (const auto& [id, share] : shares_of(names)) shares.push_back(share);
   std::ranges::sort(shares, {}, &Share::machine);
   return joined(shares, [](const Share& it) {
-    return it.machine + " has " + std::to_string(it.names) + (it.names == 1 ? " name" : " names");
+    return it.machine + " has " + count_text(static_cast<std::uint64_t>(it.names), "name");
   });
 }
 
 Expected<int> run_spread(const ParsedCommand& call) {
-  const auto asked = node_asked(call.values, call.command.timeout);
+  const auto asked = target_node(call.values, call.command.timeout);
   if (!asked) return std::unexpected(asked.error());
   const auto by_operator = as_operator(call.values, *asked);
   if (!by_operator) return std::unexpected(by_operator.error());
   auto names = ask_names(*by_operator);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
-  Barred barred;
+  BarredMoves barred;
   while (names) {
     if (const auto why = why_no_names(*names)) return refuse(exit_code::try_again, *why);
     const auto move = next_move(*names, barred);

@@ -10,25 +10,27 @@
 
 namespace duckduckgoose::cli {
 
-/// Moves one name to a machine with fewer names.
+/// One step of `spread`: the name moves from a machine with many names to one with fewer.
 struct Move {
   std::string name;
   wire::WaitingNode from;
   wire::WaitingNode to;
   bool operator==(const Move&) const = default;
 };
-/// What `spread` must not do.
-struct Barred {
+/// The moves that `spread` must not make.
+struct BarredMoves {
   std::set<std::string> moved{};  ///< These names have moved already, and stay where they are.
-  /// The runners on these machines have another priority than those that have the names.
+  /// Pairs of a name and a node that must not get that name. The runner on that node has another
+  /// --priority than the runner that has the name, and `spread` respects that choice.
   std::set<std::pair<std::string, NodeId>> preferred{};
 };
-/// The next step on the way to machines whose numbers of names differ by one at most. None: there
-/// is nothing left to do.
+/// Chooses the next move, until the numbers of names on the machines differ by one at most. None:
+/// no allowed move makes them more even.
 [[nodiscard]] std::optional<Move> next_move(const std::vector<wire::SharedName>& names,
-                                            const Barred& barred);
+                                            const BarredMoves& barred);
 
-/// "a:4001 has 3 names, b:4001 has 2". With all machines that have or want a name.
+/// A summary such as "a:4001 has 3 names, b:4001 has 2 names", with all machines that have a name
+/// or wait for one.
 [[nodiscard]] std::string shares_text(const std::vector<wire::SharedName>& names);
 
 }  // namespace duckduckgoose::cli

@@ -25,7 +25,7 @@ supervise::OnExit on_exit_of(std::string_view word) {
   return word == "stop" ? supervise::OnExit::stop : supervise::OnExit::restart;
 }
 
-/// A limit, because each node tells the others all of its addresses.
+/// The most addresses in --vip. There is a limit because each node sends them to all others.
 constexpr std::size_t addresses_max = 16;
 
 /// Refuses --join with the virtual address: it leads to the present goose, and not always to the
@@ -36,27 +36,27 @@ Expected<void> check_join(const Values& values, const os::VirtualAddress& addres
   if (!nodes || std::ranges::find(*nodes, address.text, &wire::Address::host) == nodes->end()) {
     return {};
   }
-  return std::unexpected(bad_value(
-      *join, address.text + " is an address of --vip, which leads to another node after each "
-                            "change of the goose: name the addresses that the nodes keep"));
+  return bad_value(*join, address.text +
+                              " is an address of --vip, which leads to another node after each "
+                              "change of the goose: name the addresses that the nodes keep");
 }
 
 Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values) {
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
   if (words->size() > addresses_max) {
-    return std::unexpected(bad_value(
+    return bad_value(
         *values.find(Opt::vip),
         std::to_string(words->size()) + " addresses are more than " +
             std::to_string(addresses_max) +
-            ": give the others to a second service, or route their network to one of these"));
+            ": give the others to a second service, or route their network to one of these");
   }
   std::vector<os::VirtualAddress> addresses;
   for (const std::string& word : *words) {
     const SettingValue given = *values.find(Opt::vip);
     auto address = os::parse_virtual_address(word);
     if (!address) {
-      return std::unexpected(bad_value(given, wire::quoted(word) + " " + address.error()));
+      return bad_value(given, wire::quoted(word) + " " + address.error());
     }
     if (const auto can = check_join(values, *address); !can) return std::unexpected(can.error());
     const auto refuse_address = [&](int code, const std::string& why) {
@@ -85,12 +85,10 @@ void signal_only_first_process(supervise::JobSettings& settings) {
       "are killed: write `exec` before the last program, as in CMD=cd /srv && exec celery worker");
 }
 
-/// Sets up a standby, or says why this command cannot be one.
+/// Sets up the command for --warm, or says why that is not possible.
 Expected<void> make_warm(supervise::JobSettings& settings, const Values& values) {
   os::Job& job = settings.job;
-  const auto refused = [](const std::string& why) {
-    return refuse(exit_code::usage, "--warm " + why);
-  };
+  const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
   if (!settings.has_command()) return refused("needs a command, which runs all the time");
   if (!values.find(Opt::name) && !values.find(Opt::elector)) {
     return refused("needs --name, because the command has to survive a restart of its node");
@@ -118,7 +116,7 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
 Expected<void> check_program(const std::string& word) {
   auto can = os::check_program(word);
   if (can) return {};
-  return std::unexpected(CliError{can.error().exit_code, std::move(can.error().message)});
+  return refuse(can.error().exit_code, std::move(can.error().message));
 }
 
 Expected<os::Containment> containment_in(const Values& values) {
@@ -130,17 +128,9 @@ Expected<os::Containment> containment_in(const Values& values) {
   auto containment = os::Containment::choose(wanted, wire::hex_text(*run_id));
   if (containment) return *std::move(containment);
   if (!wanted) return refuse(exit_code::configuration, std::move(containment.error()));
-  return refuse(exit_code::configuration, "--contain " + **word +
-                                              " does not work here: " + containment.error() +
-                                              "; choose another, or leave --contain out");
-}
-
-CliError needs_keeper() {
-  return {
-      .exit_code = exit_code::usage,
-      .message =
-          "--no-keeper does not go with --vip, a command, a hook or a health command, because only "
-          "the keeper can end them in time"};
+  return refuse(exit_code::configuration,
+                "--contain {} does not work here: {}; choose another, or leave --contain out",
+                **word, containment.error());
 }
 
 bool wants_job(const ParsedCommand& call) {

@@ -10,8 +10,9 @@
 #include <system_error>
 #include <utility>
 
-#include "cli/args/closest.hpp"
+#include "cli/args/did_you_mean.hpp"
 #include "cli/args/option.hpp"
+#include "cli/args/terminal.hpp"
 #include "cli/args/values.hpp"
 #include "os/text_file.hpp"
 #include "wire/error.hpp"
@@ -63,29 +64,29 @@ std::string_view without_comment(std::string_view value, bool is_command) {
 /// The lines of a text with their numbers. A backslash at the end joins a line to the next one.
 std::vector<std::pair<int, std::string>> lines_of(std::string_view text) {
   std::vector<std::pair<int, std::string>> lines;
-  bool goes_on = false;
-  for (int number = 1; !text.empty(); ++number) {
-    const auto end = std::min(text.find('\n'), text.size());
-    std::string line{trimmed(text.substr(0, end))};
-    text.remove_prefix(std::min(end + 1, text.size()));
+  bool continues = false;
+  int number = 0;
+  for (const std::string_view untrimmed : lines_in(text)) {
+    ++number;
+    std::string line{trimmed(untrimmed)};
     // Also between joined lines, where somebody has taken out one of several options. A shell may
     // have a line there that begins with ';'.
-    const bool is_comment = line.starts_with('#') || (!goes_on && line.starts_with(';'));
-    if (is_comment && goes_on) goes_on = line.ends_with('\\');
-    if (is_comment || (line.empty() && !goes_on)) continue;
+    const bool is_comment = line.starts_with('#') || (!continues && line.starts_with(';'));
+    if (is_comment && continues) continues = line.ends_with('\\');
+    if (is_comment || (line.empty() && !continues)) continue;
     const bool joins = line.ends_with('\\');
     if (joins) line.back() = ' ';
-    if (goes_on) {
+    if (continues) {
       lines.back().second += line;
     } else {
       lines.emplace_back(number, std::move(line));
     }
-    goes_on = joins;
+    continues = joins;
   }
   return lines;
 }
 
-/// Which settings say what a name runs here, and how.
+/// True for the DUCK_* variables that have an effect in the file of a name.
 bool is_for_names(std::string_view variable) {
   const auto has = [variable](std::span<const Opt> options) {
     return std::ranges::any_of(options,
@@ -98,7 +99,7 @@ bool is_for_names(std::string_view variable) {
 
 constexpr std::string_view duck_prefix = "DUCK_";
 
-/// One of them says what kind of thing the name is.
+/// The keys that say what a name runs. A file needs exactly one of them.
 constexpr std::array<std::string_view, 3> words{"CMD", "UNIT", "HOLD"};
 
 /// The setting that somebody means by `typed`: DUCK_VIP for VIP, VPI or DUCKVIP, and CMD for
@@ -134,17 +135,10 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
     return key + " is no setting: " + (meant.empty() ? "ignored" : "write " + meant) +
            ". A variable of the command belongs into its unit";
   }
-  return key + " is no setting of this version: ignored" +
-         (meant.empty() ? "" : "; did you mean " + meant + "?");
+  return Environment::UnknownVariable{key, meant}.warning();
 }
 
-bool is_key(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-  });
-}
-
-/// A shell runs the value of this setting.
+/// True if a shell runs the value of this setting.
 bool is_command(std::string_view key) {
   return key == "CMD" ||
          std::ranges::any_of(hook_options(), [key](Opt it) { return spec_of(it).variable == key; });
@@ -158,15 +152,16 @@ struct Setting {
   std::string variable;  ///< The key in the letters that were typed, as curl needs https_proxy.
 };
 
-/// None: the line is no setting.
+/// Parses one line. None: the line is no setting.
 std::optional<Setting> setting_in(std::string_view line) {
   if (line.starts_with("export ") || line.starts_with("export\t")) line = trimmed(line.substr(7));
-  const auto mark = line.find('=');
-  std::string variable{trimmed(line.substr(0, mark))};
+  const auto parts = key_and_value(line);
+  if (!parts) return std::nullopt;
+  std::string variable{trimmed(parts->first)};
   std::ranges::replace(variable, '-', '_');
   std::string key = wire::to_upper(variable);
-  if (mark == std::string_view::npos || !is_key(key)) return std::nullopt;
-  std::string value = unquoted(without_comment(trimmed(line.substr(mark + 1)), is_command(key)));
+  if (!is_made_of(key, "_")) return std::nullopt;
+  std::string value = unquoted(without_comment(trimmed(parts->second), is_command(key)));
   return Setting{std::move(key), std::move(value), std::move(variable)};
 }
 
@@ -199,13 +194,10 @@ std::string cannot_be_read(const std::string& path, int error) {
   return path + " cannot be read (" + why + ")";
 }
 
-/// As systemctl(1) takes it: "nginx" is nginx.service. Empty: no unit can have this name.
+/// Completes the name of a unit as systemctl(1) does: "nginx" is nginx.service. Empty: no unit can
+/// have this name.
 std::string unit_of(const std::string& value) {
-  const bool is_unit = !value.empty() && std::ranges::all_of(value, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view{":-_.\\@"}.contains(c);
-  });
-  if (!is_unit || value.front() == '-') return {};
+  if (!is_made_of(value, ":-_.\\@") || value.front() == '-') return {};
   return value.ends_with(".service") ? value : value + ".service";
 }
 
@@ -236,9 +228,9 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
     const std::string place = "line " + std::to_string(number) + " of " + path;
     const auto setting = setting_in(line);
     if (!setting) {
-      return refuse(exit_code::configuration, place + " is no setting: it begins with " +
-                                                  wire::quoted(line.substr(0, line.find(' '))) +
-                                                  ", and not like " + std::string{example});
+      return refuse(exit_code::configuration,
+                    "{} is no setting: it begins with {}, and not like {}", place,
+                    wire::quoted(line.substr(0, line.find(' '))), example);
     }
     const auto& [key, value, variable] = *setting;
     const bool is_for_script = file.store.variables.contains(variable);
@@ -253,14 +245,14 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
       file.unit = unit_of(value);
       if (file.unit.empty() && !value.empty()) {
         return refuse(exit_code::configuration,
-                      place + ": UNIT is " + wire::quoted(value) +
-                          "; it must be one service of systemd, such as nginx.service");
+                      "{}: UNIT is {}; it must be one service of systemd, such as nginx.service",
+                      place, wire::quoted(value));
       }
     } else if (key == "HOLD") {
       const auto holds = value.empty() ? false : yes_or_no(value);
       if (!holds) {
-        return refuse(exit_code::configuration,
-                      place + ": HOLD is " + wire::quoted(value) + "; it must be yes or no");
+        return refuse(exit_code::configuration, "{}: HOLD is {}; it must be yes or no", place,
+                      wire::quoted(value));
       }
       only_holds = *holds;
     } else if (is_for_names(key)) {
@@ -273,19 +265,17 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
   const int kinds = int{has_command} + int{!file.unit.empty()} + int{only_holds};
   if (kinds > 1) {
     return refuse(exit_code::configuration,
-                  path +
-                      " has two of CMD, UNIT and HOLD=yes: a name runs a command or a service of "
-                      "systemd, or the machine only has the name. So leave one of them out");
+                  "{} has two of CMD, UNIT and HOLD=yes: a name runs a command or a service of "
+                  "systemd, or the machine only has the name. So leave one of them out",
+                  path);
   }
   if (kinds == 0) {
     // It may be a misspelt CMD, or the ExecStart= of a unit.
     const std::string ignored = file.warnings.empty() ? "" : "; " + file.warnings.front();
-    return refuse(exit_code::configuration, path + " names no command: write " +
-                                                std::string{example} +
-                                                ", UNIT=nginx.service for a service of systemd, or "
-                                                "HOLD=yes if the machine is only to have the "
-                                                "name" +
-                                                ignored);
+    return refuse(exit_code::configuration,
+                  "{} names no command: write {}, UNIT=nginx.service for a service of systemd, or "
+                  "HOLD=yes if the machine is only to have the name{}",
+                  path, example, ignored);
   }
   file.command = command.value_or("");
   return file;
@@ -296,13 +286,12 @@ Expected<NameFile> read_name_file(const std::string& name, const std::string& fo
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file) {
     return refuse(exit_code::configuration,
-                  "there is no command for " + name + ": " + cannot_be_read(path, file.error()) +
-                      "; write " + std::string{example} + " into it, or type a command after --");
+                  "there is no command for {}: {}; write {} into it, or type a command after --",
+                  name, cannot_be_read(path, file.error()), example);
   }
   if (file->is_cut) {
     return refuse(exit_code::configuration,
-                  path + " is longer than 1 MiB: it should have a few lines, such as " +
-                      std::string{example});
+                  "{} is longer than 1 MiB: it should have a few lines, such as {}", path, example);
   }
   return parse_name_file(file->text, path);
 }

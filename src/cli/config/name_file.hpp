@@ -10,15 +10,17 @@
 
 namespace duckduckgoose::cli {
 
-/// Has one file for each name that this machine may have.
+/// The folder with one file for each name that this machine may have.
 inline constexpr std::string_view names_folder = "/etc/duckduckgoose/names.d";
 
-/// The store that the file of a name has in DUCK_ELECTOR.
+/// The external store that the file of a name chooses with DUCK_ELECTOR.
 struct NamedStore {
-  std::string place;  ///< "script:/etc/duckduckgoose/etcd.sh". Empty: the file names no store.
-  std::string lease;  ///< DUCK_LEASE, or empty.
-  /// "PGHOST" and its value: all variables that are not ours. They may be passwords, so only the
-  /// script of this store gets them.
+  /// The value of DUCK_ELECTOR, such as "script:/etc/duckduckgoose/etcd.sh". Empty: the file names
+  /// no store.
+  std::string place;
+  std::string lease;  ///< The value of DUCK_LEASE. Empty: the file does not set it.
+  /// All variables in the file that are no settings of this program, such as PGHOST. They may be
+  /// passwords, so only the script of this store gets them.
   Environment::Variables variables;
 };
 
@@ -27,32 +29,35 @@ struct NamedStore {
 ///     CMD=/usr/local/bin/mailer --queue mail
 ///     DUCK_VIP=10.0.0.7@eth0
 struct NameFile {
-  std::string command;              ///< For a shell. Without it and a unit: only the name.
-  std::string unit;                 ///< A service of systemd: "nginx.service".
-  Environment::Variables settings;  ///< "DUCK_VIP" and its value.
-  NamedStore store;
-  std::vector<std::string> warnings;  ///< One sentence for each setting that means nothing here.
+  /// The shell command in CMD. If both this and `unit` are empty, the file has HOLD=yes: the
+  /// machine only holds the name, and runs no command.
+  std::string command;
+  std::string unit;  ///< The systemd service in UNIT: "nginx.service". Empty: there is none.
+  Environment::Variables settings;  ///< The DUCK_* settings for this name, such as DUCK_VIP.
+  NamedStore store;  ///< The store of DUCK_ELECTOR, with the variables for its script.
+  std::vector<std::string> warnings;  ///< One sentence for each line that is ignored.
 };
 
-/// Reads the text of such a file as people and their editors write it: with blanks around `=`,
-/// quotes, `export`, comments, line ends of Windows, and in UTF-8 or UTF-16. `path` is for the
-/// errors, which name the line. Error: 78.
+/// Parses the file of a name as people and their editors write it: with blanks around `=`, quotes,
+/// `export`, comments, line ends of Windows, and in UTF-8 or UTF-16. An error has exit code 78, and
+/// names `path` and the line.
 [[nodiscard]] Expected<NameFile> parse_name_file(std::string_view text, const std::string& path);
 
-/// The service of systemd in such a file, also if the rest of it is wrong. Empty: there is none.
+/// The systemd service in the text of a name's file, even if other lines are wrong. Empty: the text
+/// has no valid UNIT.
 [[nodiscard]] std::string unit_in_name_file(std::string_view text);
 
-/// The same for the file at `path`. A file that is too long counts up to os::settings_bytes_max, so
-/// that its unit still does not start without the name.
+/// Calls unit_in_name_file() for the file at `path`. A file that is too long counts up to
+/// os::settings_bytes_max, so that its unit still does not start without the name.
 [[nodiscard]] std::string unit_in_name_file_at(const std::string& path);
 
-/// The store in the file of a name, for a command such as `status`, also if the rest of the file is
-/// wrong. That command runs the script with the rights of its caller. So the file must belong to
-/// root or to the caller. Error: a sentence about a file that may name a store, and is not used.
+/// Reads the store from the file of a name, even if other lines are wrong. A command such as
+/// `status` runs the store's script with the rights of its caller. So the file must belong to root
+/// or to the caller. The error says why a file that may name a store is not used.
 [[nodiscard]] std::expected<NamedStore, std::string> read_trusted_store(
     const std::string& name, const std::string& folder = std::string{names_folder});
 
-/// Error: 78 with the path, and what to write there.
+/// Reads and parses the file of `name`. An error has exit code 78, and says what to write there.
 [[nodiscard]] Expected<NameFile> read_name_file(const std::string& name,
                                                 const std::string& folder = std::string{
                                                     names_folder});

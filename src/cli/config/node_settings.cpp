@@ -12,9 +12,8 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/config/lost_settings.hpp"
-#include "cli/config/own_data.hpp"
-#include "cli/config/secret_file.hpp"
+#include "cli/config/ignored_settings.hpp"
+#include "cli/config/node_files.hpp"
 #include "net/address.hpp"
 #include "node/context/preflight.hpp"
 #include "os/text_file.hpp"
@@ -94,7 +93,7 @@ Expected<std::vector<std::string>> join_addresses(const Values& values) {
   const auto given = values.find(Opt::join);
   if (!given) return join;
   const auto addresses = wire::parse_addresses(given->text);
-  if (!addresses) return std::unexpected(bad_value(*given, addresses.error().reason));
+  if (!addresses) return bad_value(*given, addresses.error().reason);
   for (const wire::Address& address : *addresses) join.push_back(wire::to_text(address));
   return join;
 }
@@ -123,7 +122,7 @@ Expected<std::optional<std::string>> cluster_name(const Values& values) {
   const auto given = values.find(Opt::cluster);
   if (!given) return std::nullopt;
   auto name = wire::parse_cluster_name(given->text);
-  if (!name) return std::unexpected(bad_value(*given, name.error().reason));
+  if (!name) return bad_value(*given, name.error().reason);
   return *std::move(name);
 }
 
@@ -227,11 +226,8 @@ Expected<LogSettings> log_settings_in(const Values& values) {
 }
 
 Expected<int> priority_in(const Values& values) {
-  const auto given = values.find(Opt::priority);
-  if (!given) return membership::priority_default;
-  const auto number = whole_number(given->text, membership::priority_min, membership::priority_max);
-  if (number) return *number;
-  return refuse_value(*given, "is no number from 1 to 255");
+  return values.number(Opt::priority, membership::priority_min, membership::priority_max,
+                       membership::priority_default, "is no number from 1 to 255");
 }
 
 Expected<node::Settings> node_settings(const Values& values) {
@@ -277,8 +273,8 @@ Expected<node::Settings> node_settings(const Values& values) {
     // read_secret_file() refuses a secret in place of its file, without showing it.
     const bool is_secret = trust::is_secret_itself(secret_file->text);
     if (!flaw.empty() && !is_secret && !std::filesystem::exists(secret_file->text, error)) {
-      return refuse(exit_code::configuration,
-                    secret_file->source + ": " + wire::quoted(secret_file->text) + " " + flaw);
+      return refuse(exit_code::configuration, "{}: {} {}", secret_file->source,
+                    wire::quoted(secret_file->text), flaw);
     }
     settings.secret_file = secret_file->text;
   }

@@ -10,8 +10,9 @@ namespace duckduckgoose::cli {
 /// a value that breaks a rule; 78 if there is no place for the data.
 [[nodiscard]] Expected<node::Settings> node_settings(const Values& values);
 
-/// Those that a runner has as well.
+/// Reads --log-level and --log-format, for a node or a runner.
 [[nodiscard]] Expected<LogSettings> log_settings_in(const Values& values);
+/// Reads --priority, for a node or a runner.
 [[nodiscard]] Expected<int> priority_in(const Values& values);
 
 }  // namespace duckduckgoose::cli

@@ -25,12 +25,12 @@ std::string without_quotes(const std::string& word) {
 
 }  // namespace
 
-Reply systemctl(const std::string& words, int seconds) {
+SystemctlResult systemctl(const std::string& words, int seconds) {
   const std::string command =
       "exec timeout --signal=KILL " + std::to_string(seconds) + " systemctl " + words;
   FILE* const pipe = popen(command.c_str(), "re");
   if (pipe == nullptr) return {};
-  Reply reply;
+  SystemctlResult reply;
   std::array<char, 4096> part{};
   while (reply.output.size() <= reply_bytes_max) {
     const std::size_t bytes = std::fread(part.data(), 1, part.size(), pipe);
@@ -70,16 +70,15 @@ std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
   // systemctl takes "-.mount" for an option, unless "--" stands before it.
   std::string words = units.size() == 1 && !units.front().starts_with('-') ? "show" : "show --";
   for (const std::string& unit : units) words += " " + shell_word(unit);
-  const Reply reply = systemctl(words);
+  const SystemctlResult reply = systemctl(words);
   if (!reply.is_ok) return std::nullopt;
   std::vector<UnitProperties> all(1);
-  std::istringstream lines{reply.output};
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string_view line : lines_in(reply.output)) {
     if (line.empty()) all.emplace_back();
-    const std::size_t mark = line.find('=');
-    if (mark == std::string::npos) continue;
-    std::string& value = all.back()[line.substr(0, mark)];
-    value += (value.empty() ? "" : "\n") + line.substr(mark + 1);
+    const auto property = key_and_value(line);
+    if (!property) continue;
+    std::string& value = all.back()[property->first];
+    value += (value.empty() ? "" : "\n") + property->second;
   }
   return all;
 }

@@ -7,31 +7,32 @@
 #include <string_view>
 #include <vector>
 
-/// Asks systemd, by systemctl(1). All calls block until it answers, or their time is over.
+/// Asks systemd through systemctl(1). Each call blocks until systemd answers or the call times out.
 namespace duckduckgoose::cli {
 
-/// How systemctl has ended.
-struct Reply {
-  bool is_ok = false;
-  bool is_late = false;  ///< It was killed, because its time was over.
-  std::string output;
+/// The result of one run of systemctl.
+struct SystemctlResult {
+  bool is_ok = false;    ///< True if systemctl has exited with 0, and `output` is complete.
+  bool is_late = false;  ///< True if systemctl has timed out and was killed.
+  std::string output;    ///< The standard output of systemctl.
 };
-/// `words` are for a shell. An output of more than 16 MiB is a failure.
-[[nodiscard]] Reply systemctl(const std::string& words, int seconds = 3);
+/// Runs systemctl for at most `seconds`. A shell parses `words`, so the caller must quote them. An
+/// output of more than 16 MiB is a failure.
+[[nodiscard]] SystemctlResult systemctl(const std::string& words, int seconds = 3);
 
-/// The properties of a unit, as systemd tells them: "ActiveState" and its value. A property that
-/// systemd tells several times, such as "ExecStopPost", has a line for each.
+/// The properties of a unit by their names, such as "ActiveState", as `systemctl show` prints them.
+/// If a property is printed several times, such as "ExecStopPost", its value has a line for each.
 using UnitProperties = std::map<std::string, std::string, std::less<>>;
 
-/// Empty: the unit has no such property.
+/// The value of one property. Empty: the unit has no such property.
 [[nodiscard]] std::string value_of(const UnitProperties& unit, std::string_view key);
-/// The words of properties that are lists, such as "Wants".
+/// All items of the properties `keys`, which are lists, such as "Wants".
 [[nodiscard]] std::vector<std::string> words_of(const UnitProperties& unit,
                                                 std::initializer_list<std::string_view> keys);
 
-/// None: systemd does not answer.
+/// Asks for the properties of a unit. None: systemd does not answer.
 [[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit);
-/// The same for several units, in one call.
+/// Asks for the properties of several units in one call. None: systemd does not answer.
 [[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
     const std::vector<std::string>& units);
 

@@ -32,7 +32,7 @@ std::string chosen(const UnitProperties& unit, std::string_view key, auto is_wan
 constexpr std::string_view drop_in = "/zz-duckduckgoose-";  ///< The last one by its name wins.
 
 /// The drop-in files of names that systemd has read for this unit.
-std::string guards_of(const UnitProperties& unit) {
+std::string drop_ins_of(const UnitProperties& unit) {
   return chosen(unit, "DropInPaths", [](const auto& it) { return it.contains(drop_in); });
 }
 
@@ -42,7 +42,7 @@ std::string run_folder_of(std::string_view name) {
   return "/run/duckduckgoose-names/" + std::string{name};
 }
 
-bool belongs_to_name(const UnitProperties& unit) { return !guards_of(unit).empty(); }
+bool belongs_to_name(const UnitProperties& unit) { return !drop_ins_of(unit).empty(); }
 
 Duration stop_timeout_in(const std::string& text) {
   std::istringstream parts{text};
@@ -106,23 +106,23 @@ Expected<Unit> find_unit(const std::string& unit, const std::string& name) {
   auto found = ask_systemd(unit);
   const std::string why_not = found ? why_no_unit_for_names(*found) : "";
   const std::string file = std::string{names_folder} + "/" + name;
-  if (!why_not.empty()) return refuse(exit_code::configuration, file + ": " + why_not);
-  if (found && !guards_of(*found).ends_with(drop_in_of(name))) {
+  if (!why_not.empty()) return refuse(exit_code::configuration, "{}: {}", file, why_not);
+  if (found && !drop_ins_of(*found).ends_with(drop_in_of(name))) {
     // The file of the name is newer than what systemd has read.
     static_cast<void>(systemctl("daemon-reload", reload_seconds_max));
     found = ask_systemd(unit);
   }
   if (!found) return refuse(exit_code::try_again, "systemd does not answer (`systemctl show`)");
-  const std::string guards = guards_of(*found);
-  if (guards.empty()) {
+  const std::string drop_ins = drop_ins_of(*found);
+  if (drop_ins.empty()) {
     return refuse(exit_code::configuration,
-                  "systemd would start " + unit + " also without " + name +
-                      ": make the link /etc/systemd/system-generators/duckduckgoose to " +
-                      program_of_units() +
-                      ". If there is one, `journalctl -b -g duckduckgoose` says why it has failed");
+                  "systemd would start {} also without {}: make the link "
+                  "/etc/systemd/system-generators/duckduckgoose to {}. If there is one, "
+                  "`journalctl -b -g duckduckgoose` says why it has failed",
+                  unit, name, program_of_units());
   }
-  if (guards.contains(' ')) {
-    return refuse(exit_code::configuration, unit + " belongs to several names (" + guards +
+  if (drop_ins.contains(' ')) {
+    return refuse(exit_code::configuration, unit + " belongs to several names (" + drop_ins +
                                                 "): leave UNIT= in one file of names.d");
   }
   return Unit{

@@ -8,7 +8,6 @@
 #include <cstddef>
 #include <map>
 #include <set>
-#include <sstream>
 #include <system_error>
 #include <tuple>
 #include <utility>
@@ -22,9 +21,9 @@ namespace {
 using UnitsById = std::map<std::string, UnitProperties>;
 
 constexpr std::size_t walked_units_max = 2000;
-constexpr std::size_t units_of_one_call = 40;  ///< A slow machine tells so many within the limit.
+constexpr std::size_t units_of_one_call = 40;  ///< A slow machine lists so many in time.
 constexpr std::size_t named_units_max = 6;
-constexpr int seconds_between_looks_max = 60;
+constexpr int poll_seconds_max = 60;
 
 /// The units that systemd starts together with this one. See systemd.unit(5).
 std::vector<std::string> pulled_in_by(const UnitProperties& unit) {
@@ -60,15 +59,6 @@ bool stays_behind(const UnitProperties& unit) {
          value_of(unit, "Perpetual") != "yes" && !belongs_to_name(unit);
 }
 
-std::string list_of_units(const std::vector<std::string>& units) {
-  std::string text;
-  for (std::size_t i = 0; i < std::min(units.size(), named_units_max); ++i) {
-    text += (i == 0 ? "" : ", ") + units[i];
-  }
-  if (units.size() <= named_units_max) return text;
-  return fmt::format("{} and {} more", text, units.size() - named_units_max);
-}
-
 /// The advice that keeps the boot from starting the unit. `starters`: the units of the boot that
 /// pull it in. Empty: the boot does not start it.
 std::string how_to_disable(const UnitProperties& unit, const std::vector<std::string>& starters) {
@@ -88,10 +78,11 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
     return fmt::format(
         "is enabled for {} by a link below /run/systemd: type `systemctl disable --runtime --now "
         "{}`, or switch off the generator that makes the link",
-        list_of_units(words_of(unit, {"WantedBy", "RequiredBy"})), shell_word(id));
+        few_of(words_of(unit, {"WantedBy", "RequiredBy"}), named_units_max), shell_word(id));
   }
   if (starters.empty()) return {};
-  return "is started at boot by " + list_of_units(starters) + ": take it out of their dependencies";
+  return "is started at boot by " + few_of(starters, named_units_max) +
+         ": take it out of their dependencies";
 }
 
 /// Differs when the file or the folder has been made anew.
@@ -117,7 +108,7 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   if (!pulled) return std::nullopt;
   std::erase_if(*pulled, [](const auto& it) { return !stays_behind(it.second); });
 
-  // The boot has hundreds of units, and most services need no look at them.
+  // The boot has hundreds of units, and for most services they need not be read.
   auto starters = words_of(unit, {"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"});
   std::vector<std::string> roots;
   if (!pulled->empty() || !starters.empty()) {
@@ -139,7 +130,7 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
                     "without duckduckgoose");
   }
   if (!others.empty()) {
-    notes.push_back(id + " pulls in " + list_of_units(others) +
+    notes.push_back(id + " pulls in " + few_of(others, named_units_max) +
                     ". They stay when the name moves, and may start on machines that only wait: "
                     "make sure that they may run on all machines at once");
   }
@@ -148,14 +139,14 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
 
 std::string note_on_main_process(const UnitProperties& unit, const std::string& groups) {
   const std::string id = value_of(unit, "Id");
-  std::istringstream lines{groups};
-  for (std::string line; std::getline(lines, line);) {
-    if (!line.starts_with("0::") || (line + "/").contains("/" + id + "/")) continue;
+  for (const std::string_view line : lines_in(groups)) {
+    if (!line.starts_with("0::") || fmt::format("{}/", line).contains("/" + id + "/")) continue;
     const bool has_session = unit.contains("PAMName");
-    return "the main process of " + id + " is in another control group (" +
-           line.substr(line.rfind('/') + 1) +
-           "), so it is not killed in time, and may run beside the next machine: " +
-           (has_session ? "take PAMName= out of the unit" : "let it stay in the group of its unit");
+    return fmt::format(
+        "the main process of {} is in another control group ({}), so it is not killed in time, and "
+        "may run beside the next machine: {}",
+        id, line.substr(line.rfind('/') + 1),
+        has_session ? "take PAMName= out of the unit" : "let it stay in the group of its unit");
   }
   return {};
 }
@@ -193,14 +184,15 @@ void UnitWatcher::watch(const std::stop_token& stop) {
     if (is_new || left <= 0) {
       knows_dependencies = poll(!knows_dependencies, stop) || knows_dependencies;
       left = backoff;
-      backoff = std::min(2 * backoff, seconds_between_looks_max);
+      backoff = std::min(2 * backoff, poll_seconds_max);
     }
     std::unique_lock lock{mutex_};
-    delay_.wait_for(lock, stop, std::chrono::seconds{1}, [] { return false; });
+    sleep_.wait_for(lock, stop, std::chrono::seconds{1}, [] { return false; });
   }
 }
 
-/// True: it has learnt the dependencies. If systemd does not answer, the notes stay as they are.
+/// Returns true if the dependencies were read. If systemd does not answer, the notes stay as they
+/// are.
 bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
   const auto unit = ask_systemd(unit_.name);
   if (!unit) return false;

@@ -14,7 +14,7 @@
 
 namespace duckduckgoose::cli {
 
-/// As ask_systemd_for_all().
+/// A function that works like ask_systemd_for_all(). Tests pass a fake.
 using AskForUnits =
     std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)>;
 
@@ -23,18 +23,18 @@ using AskForUnits =
 [[nodiscard]] std::optional<std::vector<std::string>> notes_on_dependencies(
     const UnitProperties& unit, const AskForUnits& ask);
 
-/// A sentence if the main process of the unit is not in its control group. `groups` is the text of
-/// /proc/PID/cgroup for that process. Empty: it is there, or has ended.
+/// A warning if the main process of the unit is not in the unit's control group. `groups` is the
+/// text of /proc/PID/cgroup for that process. Empty: the process is in the group, or has ended.
 [[nodiscard]] std::string note_on_main_process(const UnitProperties& unit,
                                                const std::string& groups);
 
-/// Keeps the notes about a unit up to date. A thread of its own asks systemd, because systemd may
-/// hang, and the runner must not.
+/// Keeps the notes about a unit up to date: the risks that `status --all` prints. A separate thread
+/// asks systemd, because systemd may hang, and the runner must not.
 class UnitWatcher {
  public:
   explicit UnitWatcher(Unit unit);
 
-  /// Returns at once.
+  /// The notes of the last poll. This never waits for systemd.
   [[nodiscard]] std::vector<std::string> notes() const;
 
  private:
@@ -42,10 +42,11 @@ class UnitWatcher {
   [[nodiscard]] bool poll(bool at_dependencies, const std::stop_token& stop);
 
   Unit unit_;
-  mutable std::mutex mutex_;  ///< For the next three.
-  std::condition_variable_any delay_;
-  std::vector<std::string> on_dependencies_;
-  std::string on_main_process_;
+  mutable std::mutex mutex_;  ///< Protects `on_dependencies_` and `on_main_process_`.
+  /// The thread sleeps on this, so that a stop request wakes it.
+  std::condition_variable_any sleep_;
+  std::vector<std::string> on_dependencies_;  ///< The last result of notes_on_dependencies().
+  std::string on_main_process_;               ///< The last result of note_on_main_process().
   std::jthread thread_;
 };
 

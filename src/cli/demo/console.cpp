@@ -5,7 +5,6 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <csignal>
@@ -22,7 +21,7 @@ void put(std::string_view text) {
   std::fflush(stdout);
 }
 
-Descriptor take_signals() {
+Descriptor block_signals() {
   sigset_t taken;
   sigemptyset(&taken);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) sigaddset(&taken, signal);
@@ -35,7 +34,7 @@ Descriptor take_signals() {
 
 }  // namespace
 
-Console::Console(bool draws, const Colorizer& paint) : paint_{paint}, signals_{take_signals()} {
+Console::Console(bool draws, const Colorizer& paint) : paint_{paint}, signals_{block_signals()} {
   termios now{};
   if (!draws || !is_terminal(STDIN_FILENO) || !is_terminal(STDOUT_FILENO) ||
       tcgetattr(STDIN_FILENO, &now) != 0) {
@@ -56,8 +55,7 @@ Console::~Console() {
 Size Console::size() {
   winsize window{};
   if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) != 0 || window.ws_col == 0) return {};
-  constexpr std::size_t columns_min = 40;
-  return {.columns = std::max<std::size_t>(window.ws_col, columns_min), .rows = window.ws_row};
+  return {.columns = columns_of(STDOUT_FILENO), .rows = window.ws_row};
 }
 
 void Console::draw(const std::vector<std::string>& lines) {

@@ -11,8 +11,9 @@
 
 namespace duckduckgoose::cli::demo {
 
-/// The input and output of the demo. With a terminal it draws there and reads single keys;
-/// otherwise it prints lines and reads the bytes of the input. The destructor resets the terminal.
+/// The input and output of the demo. On a terminal the console draws a full screen and reads single
+/// keys. Otherwise it prints lines and reads the bytes of the input. The destructor restores the
+/// terminal.
 class Console {
  public:
   /// SIGINT, SIGTERM, SIGHUP and SIGQUIT no longer end this process; wait() reports them instead.
@@ -38,8 +39,9 @@ class Console {
 
  private:
   Colorizer paint_;
-  Descriptor signals_;
-  std::optional<termios> saved_;  ///< The terminal's settings before the demo changed them.
+  Descriptor signals_;  ///< A signalfd for the signals that end the demo.
+  /// The terminal's settings before the demo changed them. None: the console does not draw.
+  std::optional<termios> saved_;
   bool input_has_ended_ = false;
 };
 

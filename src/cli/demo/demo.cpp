@@ -3,42 +3,284 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <fstream>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
+#include "cli/args/cli_error.hpp"
 #include "cli/args/terminal.hpp"
 #include "cli/demo/console.hpp"
 #include "cli/demo/demo_cluster.hpp"
-#include "cli/demo/demo_ui.hpp"
+#include "cli/demo/view.hpp"
+#include "wire/duration.hpp"
 
 namespace duckduckgoose::cli {
+namespace demo {
 namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration status_timeout = 200ms;  ///< A node that takes longer counts as silent.
+constexpr Duration idle_interval = 100ms;   ///< The time between two polls while there is a goose.
+/// The time between two polls while there is no goose.
+constexpr Duration gap_interval = 10ms;
+/// The time between two polls while the gap without a goose is measured.
+constexpr Duration measure_interval = 1ms;
+constexpr Duration start_max = 60s;      ///< The timeout until all nodes vote.
+constexpr Duration election_max = 30s;   ///< The timeout until there is a next goose.
+constexpr std::size_t events_max = 200;  ///< No screen shows more.
+constexpr int voters_max = 5;            ///< The default of Limits::voters.
+
+CliError ended_by(int signal) {
+  return {.exit_code = exit_code::signalled + signal,
+          .message = "ended by signal " + std::to_string(signal) + "; nothing is left behind"};
+}
+
+/// How many of `nodes` vote when all is well. The number is odd.
+std::uint64_t voters_among(int nodes) {
+  const int odd = nodes % 2 == 0 ? nodes - 1 : nodes;
+  return static_cast<std::uint64_t>(std::min(odd, voters_max));
+}
+
+bool all_vote(std::span<const DemoNode> nodes, int count) {
+  const DemoNode* const goose = goose_among(nodes);
+  return goose != nullptr && goose->status->voters == voters_among(count) &&
+         goose->status->voters_connected == goose->status->voters;
+}
 
 /// With fewer nodes only one is a voter, and no other node can become the goose.
 constexpr int nodes_for_once_min = 3;
 
+/// Runs the demo: carries out the keys, and shows what happens to the nodes.
+class DemoUi {
+ public:
+  DemoUi(TemporaryFolder folder, Console& console)
+      : cluster_{std::move(folder)}, console_{console} {}
+
+  /// Starts `count` nodes, and handles keys until `q` or a signal.
+  [[nodiscard]] Expected<int> live(int count) {
+    if (auto started = start(count); !started) return std::unexpected(started.error());
+    if (!console_.draws()) log_event("keys, from the input: " + std::string{keys_text});
+    while (!is_over_) {
+      poll();
+      const Console::Input input =
+          console_.wait(narrator_.has_goose() ? idle_interval : gap_interval);
+      if (input.signal) return std::unexpected(ended_by(*input.signal));
+      for (const char key : input.keys) on_key(key);
+    }
+    return exit_code::success;
+  }
+
+  /// Starts `count` nodes, kills the goose, and prints which node is the next goose and how long
+  /// that took.
+  [[nodiscard]] Expected<int> once(int count) {
+    if (auto started = start(count); !started) return std::unexpected(started.error());
+    const auto ready = poll_until([&] { return all_vote(cluster_.nodes(), count); }, gap_interval,
+                                  start_max, "that all nodes vote");
+    if (!ready) return std::unexpected(ready.error());
+    print_table();
+
+    const int old_goose = goose_among(cluster_.nodes())->number;
+    cluster_.signal(old_goose, SIGKILL);
+    const Duration killed = now();
+    log_event("node " + std::to_string(old_goose) + ", the goose, gets a kill -9");
+    const auto replaced = poll_until(
+        [&] {
+          const DemoNode* const goose = goose_among(cluster_.nodes());
+          return goose != nullptr && goose->number != old_goose;
+        },
+        measure_interval, election_max, "that another node becomes the goose");
+    if (!replaced) return std::unexpected(replaced.error());
+    const Duration gap = now() - killed;
+    print_table();
+    log_event(fmt::format("from the kill -9 of node {} to node {} being the goose: {} ms",
+                          old_goose, goose_among(cluster_.nodes())->number, gap / 1ms));
+    return exit_code::success;
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  [[nodiscard]] Expected<void> start(int count) {
+    for (int i = 0; i < count; ++i) {
+      const auto number = cluster_.add();
+      if (!number) return refuse(exit_code::disk, "cannot start a node: {}", number.error());
+      const DemoNode& node = cluster_.nodes().back();
+      log_event(fmt::format("node {} starts: localhost:{}, process {}", *number, node.port,
+                            node.process));
+    }
+    return {};
+  }
+
+  void on_key(char key) {
+    const DemoNode node = cluster_.nodes()[static_cast<std::size_t>(chosen_) - 1];
+    const std::string name = "node " + std::to_string(chosen_);
+    const bool lives = node.state != NodeState::dead;
+    if (key >= '1' && key <= '9') {
+      if (key - '0' <= static_cast<int>(cluster_.nodes().size())) chosen_ = key - '0';
+      return;
+    }
+    switch (key) {
+      case 'g':
+        if (const DemoNode* const goose = goose_among(cluster_.nodes())) chosen_ = goose->number;
+        return;
+      case 'k':
+        if (!lives) return;
+        cluster_.signal(chosen_, SIGKILL);
+        log_event(name + " gets a kill -9");
+        return;
+      case 's':
+        if (node.state != NodeState::running) return;
+        cluster_.signal(chosen_, SIGSTOP);
+        log_event(name + " is stopped (SIGSTOP): it lives, and does nothing");
+        return;
+      case 'c':
+        if (node.is_cut) return;
+        cluster_.cut(chosen_, true);
+        log_event(name + " is cut off: nothing passes between it and the others");
+        return;
+      case 't':
+        if (node.state != NodeState::running) return;
+        cluster_.signal(chosen_, SIGTERM);
+        log_event(name + " is asked to end (SIGTERM)");
+        return;
+      case 'b':
+        bring_back(node);
+        return;
+      case 'a':
+        if (cluster_.nodes().size() >= DemoCluster::nodes_max) return;
+        if (auto added = start(1); !added) log_event(added.error().message);
+        return;
+      case 'q':
+        is_over_ = true;
+        return;
+      default:
+        return;
+    }
+  }
+
+  void bring_back(const DemoNode& node) {
+    const int number = node.number;
+    const std::string name = "node " + std::to_string(number);
+    if (node.is_cut) {
+      cluster_.cut(number, false);
+      log_event(name + ": its cable is put back");
+    }
+    if (node.state == NodeState::stopped) {
+      cluster_.signal(number, SIGCONT);
+      log_event(name + " goes on (SIGCONT)");
+    }
+    if (node.state != NodeState::dead) return;
+    const auto started = cluster_.restart(number);
+    log_event(started ? name + " starts again, with what it had on disk"
+                      : name + " cannot be started: " + started.error());
+  }
+
+  void poll() {
+    log_exits();
+    cluster_.ask_all(status_timeout);
+    for (const std::string& news : narrator_.narrate(cluster_.nodes(), now())) log_event(news);
+    if (console_.draws()) {
+      console_.draw(picture(cluster_.nodes(), chosen_, events_, Console::size(), console_.paint()));
+    }
+  }
+
+  void log_event(const std::string& event) {
+    const auto passed = now() / 1ms;
+    const std::string line = fmt::format("{:3}.{:03} s  {}", passed / 1000, passed % 1000, event);
+    if (!console_.draws()) print_line(line);
+    events_.push_back(line);
+    if (events_.size() > events_max) events_.erase(events_.begin());
+  }
+
+  void log_exits() {
+    for (const Ended& ended : cluster_.reap()) {
+      std::string text = "node " + std::to_string(ended.number) + " " + ended.how;
+      if (!ended.was_wanted) {
+        died_ = ended.number;
+        const std::string last = last_log_line(ended.number);
+        if (!last.empty()) text += "; its last words: " + last;
+      }
+      log_event(text);
+    }
+  }
+
+  void print_table() {
+    for (const std::string& line : node_lines(cluster_.nodes(), 0, console_.paint()))
+      print_line(line);
+  }
+
+  [[nodiscard]] Duration now() const {
+    return std::chrono::duration_cast<Duration>(Clock::now() - begin_);
+  }
+
+  [[nodiscard]] std::string last_log_line(int number) const {
+    std::ifstream log{cluster_.log_of(number)};
+    std::string last;
+    for (std::string line; std::getline(log, line);) {
+      if (!line.empty()) last = line;
+    }
+    return last;
+  }
+
+  /// Polls the nodes every `interval` until `is_so` returns true. Errors: 75 after `limit`, with
+  /// the message that `what` did not happen; 128 + n after signal n.
+  template <class Predicate>
+  [[nodiscard]] Expected<void> poll_until(Predicate is_so, Duration interval, Duration limit,
+                                          std::string_view what) {
+    const Duration end = now() + limit;
+    while (true) {
+      poll();
+      if (is_so()) return {};
+      if (died_) {
+        return refuse(exit_code::try_again, "node {} ended by itself: {}", *died_,
+                      last_log_line(*died_));
+      }
+      if (now() > end) {
+        return refuse(exit_code::try_again, "{} did not happen in {}", what,
+                      wire::format_duration(limit));
+      }
+      const Console::Input input = console_.wait(interval);
+      if (input.signal) return std::unexpected(ended_by(*input.signal));
+    }
+  }
+
+  DemoCluster cluster_;
+  Console& console_;
+  ChangeNarrator narrator_;
+  Clock::time_point begin_ = Clock::now();
+  std::vector<std::string> events_;
+  int chosen_ = 1;  ///< The number of the node that the keys act on.
+  bool is_over_ = false;
+  std::optional<int> died_;  ///< The number of a node that has ended by itself. None: no node has.
+};
+
 Expected<int> number_of_nodes(const Values& values) {
-  const auto given = values.find(Opt::nodes);
-  if (!given) return 3;
   const int min = values.has_flag(Opt::show_once) ? nodes_for_once_min : 1;
-  if (const auto count = whole_number(given->text, min, demo::DemoCluster::nodes_max))
-    return *count;
-  return refuse_value(*given,
-                      fmt::format("is no number from {} to {}{}", min, demo::DemoCluster::nodes_max,
-                                  min > 1 ? ": --once kills one of the nodes" : ""));
+  const std::string flaw = fmt::format("is no number from {} to {}{}", min, DemoCluster::nodes_max,
+                                       min > 1 ? ": --once kills one of the nodes" : "");
+  return values.number(Opt::nodes, min, DemoCluster::nodes_max, 3, flaw);
 }
 
 }  // namespace
+}  // namespace demo
 
 Expected<int> run_demo(const ParsedCommand& call) {
-  const auto count = number_of_nodes(call.values);
+  const auto count = demo::number_of_nodes(call.values);
   if (!count) return std::unexpected(count.error());
   const bool once = call.values.has_flag(Opt::show_once);
   demo::Console console{!once, Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
-  auto cluster = demo::DemoCluster::make();
-  if (!cluster)
-    return refuse(exit_code::disk, "cannot make a place for the demo: " + cluster.error());
-  demo::DemoUi show{*std::move(cluster), console};
-  return once ? show.once(*count) : show.live(*count);
+  auto folder = demo::TemporaryFolder::make();
+  if (!folder)
+    return refuse(exit_code::disk, "cannot make a place for the demo: {}", folder.error());
+  demo::DemoUi ui{*std::move(folder), console};
+  return once ? ui.once(*count) : ui.live(*count);
 }
 
 }  // namespace duckduckgoose::cli

@@ -1,19 +1,84 @@
 #include "cli/demo/demo_cluster.hpp"
 
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <csignal>
-#include <memory>
+#include <thread>
 #include <utility>
 
-#include "cli/demo/process.hpp"
 #include "cli/demo/sockets.hpp"
 #include "net/exchange.hpp"
+#include "os/descriptor.hpp"
+#include "os/process/processes.hpp"
 #include "os/process/program.hpp"
 
 namespace duckduckgoose::cli::demo {
 namespace {
+
+constexpr const char* own_program = "/proc/self/exe";
+
+/// Without the DUCK_* settings and without the wish for another data directory.
+std::vector<std::string> environment_for_node() {
+  std::vector<std::string> variables = os::environment_with({});
+  std::erase_if(variables, [](const std::string& it) {
+    return it.starts_with("DUCK_") || it.starts_with("STATE_DIRECTORY=");
+  });
+  return variables;
+}
+
+/// Starts this program again with the arguments `words`, in a new process group, without input and
+/// without our DUCK_* variables. Its standard error goes to the file `log`. The kernel kills it
+/// when the calling thread ends.
+std::expected<pid_t, std::string> start_own_program(const std::vector<std::string>& words,
+                                                    const std::string& log) {
+  std::vector<std::string> all{"duckduckgoose"};
+  all.insert(all.end(), words.begin(), words.end());
+  std::vector<std::string> variables = environment_for_node();
+  const std::vector<char*> argv = os::pointers_to(all);
+  const std::vector<char*> envp = os::pointers_to(variables);
+  const Descriptor nothing{open("/dev/null", O_RDWR | O_CLOEXEC)};
+  const Descriptor file{open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)};
+  if (!nothing.is_open()) return std::unexpected(os::last_error("open /dev/null"));
+  if (!file.is_open()) return std::unexpected(os::last_error("open " + log));
+
+  const pid_t parent = getpid();
+  const pid_t child = fork();
+  if (child < 0) return std::unexpected(os::last_error("fork"));
+  if (child > 0) return child;
+
+  // From here on only calls that are safe after fork() in a process with threads.
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != parent) _exit(exit_code::not_found);  // the parent died before prctl()
+  setpgid(0, 0);
+  sigset_t none;
+  sigemptyset(&none);
+  pthread_sigmask(SIG_SETMASK, &none, nullptr);
+  ::signal(SIGPIPE, SIG_DFL);
+  dup2(nothing.get(), STDIN_FILENO);
+  dup2(nothing.get(), STDOUT_FILENO);
+  dup2(file.get(), STDERR_FILENO);
+  execve(own_program, argv.data(), envp.data());
+  _exit(exit_code::not_found);
+}
+
+/// Waits for the first child of a process: the node of a keeper. 0: there is none after a second,
+/// or `parent` has ended.
+pid_t child_of(pid_t parent) {
+  constexpr int polls_max = 1000;
+  for (int attempt = 0; attempt < polls_max; ++attempt) {
+    const auto children = os::children_of(parent);
+    if (!children.empty()) return children.front();
+    if (kill(parent, 0) != 0) return 0;
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }
+  return 0;
+}
 
 /// The keeper's exit code says how its node ended: the node's exit code, or 128 and the number of
 /// the signal that killed it.
@@ -22,27 +87,24 @@ std::string how_it_ended(int wait_status) {
   return (code > exit_code::signalled ? "was killed (" : "ended (") + os::how_ended(code) + ")";
 }
 
-std::string numeric(std::uint16_t port) { return "127.0.0.1:" + std::to_string(port); }
-
 }  // namespace
 
-DemoCluster::DemoCluster(TemporaryFolder folder)
-    : folder_{std::move(folder)}, relay_{std::make_unique<Relay>()} {}
+std::string relay_address(const DemoNode& node) {
+  return fmt::format("127.0.0.1:{}", node.relay_port);
+}
 
-std::expected<DemoCluster, std::string> DemoCluster::make() {
-  auto folder = TemporaryFolder::make();
-  if (!folder) return std::unexpected(std::move(folder.error()));
-  return DemoCluster{*std::move(folder)};
+std::string DemoCluster::log_of(int number) const {
+  return fmt::format("{}/node-{}.log", folder_.path(), number);
 }
 
 DemoCluster::~DemoCluster() {
   for (const DemoNode& node : nodes_) {
-    if (node.plight == NodeFault::dead) continue;
+    if (node.state == NodeState::dead) continue;
     if (node.process != 0) kill(node.process, SIGKILL);
     kill(node.keeper, SIGKILL);
   }
   for (const DemoNode& node : nodes_) {
-    if (node.plight == NodeFault::dead) continue;
+    if (node.state == NodeState::dead) continue;
     while (waitpid(node.keeper, nullptr, 0) < 0 && errno == EINTR) continue;
   }
 }
@@ -50,14 +112,14 @@ DemoCluster::~DemoCluster() {
 std::vector<std::string> DemoCluster::words_for(const DemoNode& node) const {
   const std::string name = "node-" + std::to_string(node.number);
   std::vector<std::string> words{"--port",       std::to_string(node.port),
-                                 "--advertise",  numeric(node.relay_port),
+                                 "--advertise",  relay_address(node),
                                  "--data",       folder_.path() + "/" + name,
                                  "--cluster",    "demo",
                                  "--log-format", "terminal"};
   std::string others;
   for (const DemoNode& other : nodes_) {
     if (other.number == node.number) continue;
-    others += (others.empty() ? "" : ",") + numeric(other.relay_port);
+    others += (others.empty() ? "" : ",") + relay_address(other);
   }
   // The first node founds the cluster. A node that has data resumes its cluster and ignores --join.
   if (node.number > 1) words.insert(words.end(), {"--join", others});
@@ -70,7 +132,7 @@ std::expected<int, std::string> DemoCluster::add() {
   if (!reserved) return std::unexpected(std::move(reserved.error()));
   const std::uint16_t port = port_of(*reserved);
   ports_.push_back(std::move(*reserved));
-  auto relay_port = relay_->add(number, port);
+  auto relay_port = relay_.add(number, port);
   if (!relay_port) return std::unexpected(std::move(relay_port.error()));
   nodes_.push_back({.number = number, .port = port, .relay_port = *relay_port});
   if (auto started = restart(number); !started) return std::unexpected(started.error());
@@ -79,47 +141,47 @@ std::expected<int, std::string> DemoCluster::add() {
 
 std::expected<void, std::string> DemoCluster::restart(int number) {
   DemoNode& node = at(number);
-  const std::string log = folder_.path() + "/node-" + std::to_string(number) + ".log";
-  const auto keeper = start_ourselves(words_for(node), log);
+  const auto keeper = start_own_program(words_for(node), log_of(number));
   if (!keeper) return std::unexpected(keeper.error());
   node.keeper = *keeper;
   node.process = child_of(*keeper);
-  node.plight = NodeFault::running;
-  node.shall_end = false;
-  relay_->runs_as(number, node.process);
+  node.state = NodeState::running;
+  node.is_exit_wanted = false;
+  relay_.runs_as(number, node.process);
   return {};
 }
 
 void DemoCluster::signal(int number, int signal) {
   DemoNode& node = at(number);
-  if (node.plight == NodeFault::dead) return;
+  if (node.state == NodeState::dead) return;
   const bool to_node = signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT;
   if (to_node && node.process != 0) kill(node.process, signal);
   if (signal != SIGKILL || node.process == 0) kill(node.keeper, signal);
-  node.shall_end = node.shall_end || signal == SIGKILL || signal == SIGTERM;
-  if (signal == SIGSTOP) node.plight = NodeFault::stopped;
-  if (signal == SIGCONT) node.plight = NodeFault::running;
+  node.is_exit_wanted = node.is_exit_wanted || signal == SIGKILL || signal == SIGTERM;
+  if (signal == SIGSTOP) node.state = NodeState::stopped;
+  if (signal == SIGCONT) node.state = NodeState::running;
   if (signal == SIGSTOP || signal == SIGKILL) node.status.reset();
 }
 
 void DemoCluster::cut(int number, bool is_cut) {
   at(number).is_cut = is_cut;
-  relay_->cut(number, is_cut);
+  relay_.cut(number, is_cut);
 }
 
 std::vector<Ended> DemoCluster::reap() {
   std::vector<Ended> ended;
   for (DemoNode& node : nodes_) {
     int wait_status = 0;
-    if (node.plight == NodeFault::dead ||
+    if (node.state == NodeState::dead ||
         waitpid(node.keeper, &wait_status, WNOHANG) != node.keeper) {
       continue;
     }
-    node.plight = NodeFault::dead;
+    node.state = NodeState::dead;
     node.status.reset();
-    relay_->runs_as(node.number, 0);
-    ended.push_back(
-        {.number = node.number, .how = how_it_ended(wait_status), .was_wanted = node.shall_end});
+    relay_.runs_as(node.number, 0);
+    ended.push_back({.number = node.number,
+                     .how = how_it_ended(wait_status),
+                     .was_wanted = node.is_exit_wanted});
   }
   return ended;
 }
@@ -127,7 +189,7 @@ std::vector<Ended> DemoCluster::reap() {
 void DemoCluster::ask_all(Duration limit) {
   for (DemoNode& node : nodes_) {
     node.status.reset();
-    if (node.plight != NodeFault::running) continue;
+    if (node.state != NodeState::running) continue;
     const std::string address = "localhost:" + std::to_string(node.port);
     const auto answer = net::exchange({.address = address, .target = "/status"}, limit);
     if (!answer) continue;

@@ -19,7 +19,7 @@ namespace duckduckgoose::cli::demo {
 /// cut one off. Then no bytes pass to or from that node, and neither side is told. The bytes wait,
 /// as in a real network, and arrive late when the node is connected again.
 ///
-/// It runs in a thread of its own. All members may be called from any thread.
+/// The relay runs in a thread of its own. All public functions may be called from any thread.
 class Relay {
  public:
   Relay();
@@ -27,16 +27,18 @@ class Relay {
   Relay(const Relay&) = delete;
   Relay& operator=(const Relay&) = delete;
 
-  /// Opens a port through which the others reach node `number`, which listens on `port`. Returns
-  /// that port. Error: the call that failed, and why.
+  /// Opens a port of the relay that leads to node `number`, which listens on `port`. Returns the
+  /// relay's port. The error names the system call that failed, and why.
   [[nodiscard]] std::expected<std::uint16_t, std::string> add(int number, std::uint16_t port);
 
-  /// Tells the process of node `number`. With it the relay finds out which node has dialled.
+  /// Sets the process id of node `number`, or 0 if the node is dead. The relay needs the id to find
+  /// out which node has opened a connection.
   void runs_as(int number, pid_t process);
 
   void cut(int number, bool is_cut);
 
  private:
+  /// A node, and the relay's listening socket that leads to it.
   struct Node {
     int number = 0;
     std::uint16_t port = 0;
@@ -46,16 +48,17 @@ class Relay {
   };
   /// The bytes of one direction of a connection.
   struct Flow {
-    std::string waiting;
-    bool has_ended = false;
+    std::string waiting;     ///< The bytes that were read, and are not yet passed on.
+    bool has_ended = false;  ///< True after the sender has closed, or the receiver is gone.
   };
+  /// One TCP connection through the relay.
   struct Connection {
-    int from = 0;  ///< The node that dialled. 0: another process.
-    int to = 0;
+    int from = 0;  ///< The number of the node that dialled. 0: another process dialled.
+    int to = 0;    ///< The number of the node that was dialled.
     Descriptor dialler;
     Descriptor target;
-    Flow there;
-    Flow back;
+    Flow there;  ///< The direction from the dialler to the target.
+    Flow back;   ///< The direction from the target to the dialler.
   };
   /// The owner of an entry for poll(): a listener, or one end of a connection.
   struct Watched {
@@ -73,10 +76,11 @@ class Relay {
   [[nodiscard]] int number_of_dialler(const Node& target, std::uint16_t port) const;
   [[nodiscard]] bool passes(const Connection& connection) const;
 
-  std::mutex mutex_;  ///< The thread holds it except while it waits for events.
+  /// Protects `nodes_` and `connections_`. The thread holds it except while it waits for events.
+  std::mutex mutex_;
   std::map<int, Node> nodes_;
   std::list<Connection> connections_;
-  Descriptor wake_up_;
+  Descriptor wake_up_;  ///< An eventfd that interrupts the thread's poll().
   std::jthread thread_;
 };
 

@@ -81,7 +81,7 @@ std::uint64_t asked_of_kernel(std::uint16_t local, std::uint16_t remote) {
   return found.idiag_inode;
 }
 
-/// The same from the list of all.
+/// Finds the inode of a socket in the list of all sockets. 0: there is no such socket.
 std::uint64_t found_in_table(std::uint16_t local, std::uint16_t remote) {
   std::ifstream table{"/proc/net/tcp"};
   // The addresses stand there in the byte order of the machine.

@@ -11,25 +11,28 @@
 /// The functions for TCP on loopback that the demo needs.
 namespace duckduckgoose::cli::demo {
 
-/// Listens on 127.0.0.1 at any free port, without blocking. Error: the call that failed, and why.
+/// Listens on 127.0.0.1 at any free port, without blocking. The error names the system call that
+/// failed, and why.
 [[nodiscard]] std::expected<Descriptor, std::string> listen_anywhere();
 
-/// The port of this side of a socket, or of the other side. 0: it has none.
+/// The port of this side of a socket, or of the other side. 0: that side has no port.
 [[nodiscard]] std::uint16_t port_of(const Descriptor& socket);
 [[nodiscard]] std::uint16_t peer_port_of(const Descriptor& socket);
 
-/// Begins to connect to 127.0.0.1:`port`, without blocking. Not open: it failed at once.
+/// Begins to connect to 127.0.0.1:`port`, without blocking. The result is not open if the attempt
+/// has failed at once.
 [[nodiscard]] Descriptor begin_connect(std::uint16_t port);
 
 /// A socket at a port that is free on all loopback addresses. As long as it is open, a node can
 /// listen there, but the system gives the port to nobody who asks for any port.
 [[nodiscard]] std::expected<Descriptor, std::string> reserve_port();
 
-/// The socket that is bound to 127.0.0.1:`local` and connected to 127.0.0.1:`remote`, with its name
-/// in /proc/PID/fd: "socket:[INODE]". Empty: there is none. Source: sock_diag(7), proc(5).
+/// Finds the socket that is bound to 127.0.0.1:`local` and connected to 127.0.0.1:`remote`. Returns
+/// its name in /proc/PID/fd, "socket:[INODE]", or "" if there is none. Source: sock_diag(7),
+/// proc(5).
 [[nodiscard]] std::string socket_between(std::uint16_t local, std::uint16_t remote);
 
-/// The process has the file `wanted` open. Source: proc(5), /proc/PID/fd.
+/// True if the process has the file `wanted` open. Source: proc(5), /proc/PID/fd.
 [[nodiscard]] bool has_open(pid_t process, const std::string& wanted);
 
 }  // namespace duckduckgoose::cli::demo

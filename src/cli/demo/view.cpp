@@ -1,23 +1,17 @@
 #include "cli/demo/view.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cctype>
 #include <utility>
 
-#include "wire/duration.hpp"
+#include "cli/client/status_text.hpp"
 
 namespace duckduckgoose::cli::demo {
 namespace {
 
-std::string relay_address(const DemoNode& node) {
-  return "127.0.0.1:" + std::to_string(node.relay_port);
-}
-
 std::string name_of(const DemoNode& node) { return "node " + std::to_string(node.number); }
-
-std::string milliseconds(Duration duration) {
-  return std::to_string(duration / std::chrono::milliseconds{1}) + " ms";
-}
 
 std::string cut_to(std::string text, std::size_t columns) {
   if (text.size() > columns) {
@@ -27,13 +21,13 @@ std::string cut_to(std::string text, std::size_t columns) {
   return text;
 }
 
-std::string plight_of(const DemoNode& node) {
-  switch (node.plight) {
-    case NodeFault::running:
+std::string state_text(const DemoNode& node) {
+  switch (node.state) {
+    case NodeState::running:
       return node.is_cut ? "cut off" : "runs";
-    case NodeFault::stopped:
+    case NodeState::stopped:
       return node.is_cut ? "stopped, cut off" : "stopped (SIGSTOP)";
-    case NodeFault::dead:
+    case NodeState::dead:
       return "dead";
   }
   std::unreachable();
@@ -42,7 +36,7 @@ std::string plight_of(const DemoNode& node) {
 /// Whether `node` hears `other`. A link stays open for a while after a node was cut off or stopped,
 /// but nothing comes over it.
 bool hears(const DemoNode& node, const DemoNode& other) {
-  if (!node.status || node.is_cut || other.is_cut || other.plight != NodeFault::running)
+  if (!node.status || node.is_cut || other.is_cut || other.state != NodeState::running)
     return false;
   return std::ranges::any_of(node.status->members, [&](const wire::MemberStatus& member) {
     return member.address == relay_address(other) && member.connected;
@@ -62,8 +56,8 @@ std::string heard_by(const DemoNode& node, std::span<const DemoNode> nodes) {
   return text;
 }
 
-Style look_of(const DemoNode& node) {
-  if (node.plight != NodeFault::running || node.is_cut) return Style::red;
+Style style_of(const DemoNode& node) {
+  if (node.state != NodeState::running || node.is_cut) return Style::red;
   return node.status && node.status->mode == wire::Mode::goose ? Style::green : Style::plain;
 }
 
@@ -91,10 +85,7 @@ std::string heading(std::span<const DemoNode> nodes) {
   if (goose == nullptr) return "no goose";
   std::string text = "the goose is " + name_of(*goose);
   if (goose->status->term) text += ", term " + std::to_string(goose->status->term->value);
-  if (goose->status->since_ms) {
-    text += ", for " + wire::format_duration(std::chrono::milliseconds{
-                           static_cast<std::int64_t>(*goose->status->since_ms)});
-  }
+  if (goose->status->since_ms) text += ", for " + time_text(*goose->status->since_ms);
   if (goose->status->voters && goose->status->voters_connected) {
     text += "; " + std::to_string(*goose->status->voters_connected) + " of " +
             std::to_string(*goose->status->voters) + " voters";
@@ -105,12 +96,12 @@ std::string heading(std::span<const DemoNode> nodes) {
 /// Why there is this goose, or none: as the goose says it, or else a node that has noticed the
 /// change.
 std::string because(std::span<const DemoNode> nodes) {
-  const DemoNode* teller = goose_among(nodes);
+  const DemoNode* source = goose_among(nodes);
   for (const DemoNode& node : nodes) {
-    if (teller == nullptr && node.status && !node.status->goose && !node.is_cut) teller = &node;
+    if (source == nullptr && node.status && !node.status->goose && !node.is_cut) source = &node;
   }
-  if (teller == nullptr) return {};
-  return with_names(teller->status->cause, nodes);
+  if (source == nullptr) return {};
+  return with_names(source->status->cause, nodes);
 }
 
 }  // namespace
@@ -144,16 +135,16 @@ std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
                                     const Colorizer& paint) {
   Table table{{"  #", "USERS ASK AT", "IS", "TERM", "HEARS", "PROCESS", "STATE"}};
   for (const DemoNode& node : nodes) {
-    const Style look = look_of(node);
+    const Style style = style_of(node);
     const bool has_term = node.status && node.status->term;
     table.add({{.text = (node.number == chosen ? "> " : "  ") + std::to_string(node.number),
-                .look = look},
+                .style = style},
                {.text = "localhost:" + std::to_string(node.port)},
-               {.text = role_of(node), .look = look},
+               {.text = role_of(node), .style = style},
                {.text = has_term ? std::to_string(node.status->term->value) : "-"},
                {.text = heard_by(node, nodes)},
-               {.text = node.plight == NodeFault::dead ? "-" : std::to_string(node.process)},
-               {.text = plight_of(node), .look = look}});
+               {.text = node.state == NodeState::dead ? "-" : std::to_string(node.process)},
+               {.text = state_text(node), .style = style}});
   }
   return table.lines(paint);
 }
@@ -185,7 +176,7 @@ std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
 std::string ChangeNarrator::arrival(const DemoNode& goose, std::span<const DemoNode> nodes) const {
   std::string text = name_of(goose) + " is the goose";
   if (goose.status->term) text += ", term " + std::to_string(goose.status->term->value);
-  if (gap_) text += ", after " + milliseconds(*gap_) + " without one";
+  if (gap_) text += fmt::format(", after {} ms without one", *gap_ / std::chrono::milliseconds{1});
   return text + ": " + with_names(goose.status->cause, nodes);
 }
 
@@ -196,12 +187,12 @@ std::vector<std::string> ChangeNarrator::narrate(std::span<const DemoNode> nodes
     if (goose_ != 0) {
       lost_at_ = now;
       goose_ = 0;
-      said_why_none_ = false;
+      has_reported_gap_ = false;
     }
     const std::string why = because(nodes);
-    if (lost_at_ && !said_why_none_ && !why.empty()) {
+    if (lost_at_ && !has_reported_gap_ && !why.empty()) {
       news.push_back("no goose: " + why);
-      said_why_none_ = true;
+      has_reported_gap_ = true;
     }
     return news;
   }

@@ -10,26 +10,25 @@
 #include "cli/args/terminal.hpp"
 #include "cli/demo/demo_cluster.hpp"
 
+/// The picture of the demo, computed from the nodes' answers alone, without a terminal or a clock.
 namespace duckduckgoose::cli::demo {
 
-/// The picture of the demo. It is computed from the nodes' answers alone, without a terminal or a
-/// clock.
-
-/// `text` with "node N", the demo's name, in place of each address of the relay.
+/// Replaces each address of the relay in `text` by the demo's name for that node, "node N".
 [[nodiscard]] std::string with_names(std::string text, std::span<const DemoNode> nodes);
 
-/// The node that says that it is the goose. The answers may be from different moments, so of
-/// several the one with the highest term counts.
+/// The node that says that it is the goose, or null. The answers may be from different moments, so
+/// of several such nodes the one with the highest term counts.
 [[nodiscard]] const DemoNode* goose_among(std::span<const DemoNode> nodes);
 
 /// One row for each node: its name, its state, and the nodes that it hears.
 [[nodiscard]] std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
                                                   const Colorizer& paint);
 
+/// The line that explains the keys.
 inline constexpr std::string_view keys_text =
     "choose 1-9 g(oose); k(ill -9) s(top) c(ut off) b(ring back) t(erm) a(dd) q(uit)";
 
-/// The size of the screen.
+/// The size of the screen, in characters.
 struct Size {
   std::size_t columns = 80;
   std::size_t rows = 24;
@@ -41,13 +40,13 @@ struct Size {
                                                std::span<const std::string> events, Size size,
                                                const Colorizer& paint);
 
-/// Finds what has changed between two looks at the nodes.
+/// Describes what has changed between two polls of the nodes, for the demo's list of events.
 class ChangeNarrator {
  public:
   /// One sentence for each change. `now` may count from any beginning.
   [[nodiscard]] std::vector<std::string> narrate(std::span<const DemoNode> nodes, Duration now);
 
-  /// How long there was no goose before the present one.
+  /// How long there was no goose before the present one. None: no poll has seen a gap.
   [[nodiscard]] std::optional<Duration> gap() const { return gap_; }
   [[nodiscard]] bool has_goose() const { return goose_ != 0; }
 
@@ -55,11 +54,12 @@ class ChangeNarrator {
   [[nodiscard]] std::string arrival(const DemoNode& goose, std::span<const DemoNode> nodes) const;
 
   int goose_ = 0;  ///< The number of the goose. 0: there is none.
-  Term term_;
+  Term term_;      ///< The term of the last goose that was reported.
+  /// When a poll first found the goose gone. None: there is a goose, or there never was one.
   std::optional<Duration> lost_at_;
   std::optional<Duration> gap_;
-  std::string votes_;
-  bool said_why_none_ = false;
+  std::string votes_;  ///< The last sentence about the voters, so that it is not repeated.
+  bool has_reported_gap_ = false;  ///< True once the reason for the present gap was reported.
 };
 
 }  // namespace duckduckgoose::cli::demo

@@ -1,10 +1,9 @@
-#include "cli/dispatch/completion.hpp"
+#include "cli/dispatch/dispatch.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "cli/commands/commands.hpp"
-#include "cli/dispatch/table.hpp"
 #include "wire/error.hpp"
 
 namespace duckduckgoose::cli {
@@ -17,7 +16,7 @@ std::string flags_of(const Command& command) {
 }
 
 /// So that the text can stand between single quotes.
-std::string without_quotes(std::string_view text) {
+std::string without_apostrophes(std::string_view text) {
   std::string rest{text};
   std::erase(rest, '\'');
   return rest;
@@ -74,13 +73,13 @@ std::string bash_script() {
 /// One option for _arguments; see zshcompsys(1).
 std::string zsh_option(const OptionSpec& spec) {
   std::string summary;
-  for (const char c : without_quotes(spec.summary)) {
+  for (const char c : without_apostrophes(spec.summary)) {
     if (c == '[' || c == ']' || c == ':') summary += '\\';
     summary += c;
   }
   std::string text = "'" + std::string{spec.flag} + "[" + summary + "]";
   if (spec.has_value()) {
-    text += ":" + without_quotes(spec.flag.substr(2)) + ":";
+    text += ":" + without_apostrophes(spec.flag.substr(2)) + ":";
     if (spec.opt == Opt::data) text += "_files -/";
     if (spec.opt == Opt::secret_file) text += "_files";
     if (!spec.words.empty()) text += "(" + std::string{spec.words} + ")";
@@ -93,8 +92,7 @@ std::string zsh_arguments(const Command& command) {
   for (const Opt opt : options_of(command)) text += " \\\n        " + zsh_option(spec_of(opt));
   for (std::size_t place = 0; place < command.arguments.size(); ++place) {
     const Argument& it = command.arguments[place];
-    text += " \\\n        '" + std::to_string(place + 1) + ":" + std::string{it.name} + ":(" +
-            std::string{it.words} + ")'";
+    text += fmt::format(" \\\n        '{}:{}:({})'", place + 1, it.name, it.words);
   }
   return text;
 }
@@ -104,8 +102,7 @@ std::string zsh_script() {
   std::string cases;
   for (const Command& command : all_commands()) {
     if (command.name.empty()) continue;
-    described +=
-        "    '" + std::string{command.name} + ":" + without_quotes(command.summary) + "'\n";
+    described += fmt::format("    '{}:{}'\n", command.name, without_apostrophes(command.summary));
     cases += "    " + std::string{command.name} + ")\n      shift words; (( CURRENT-- ))\n      " +
              zsh_arguments(command) + " ;;\n";
   }
@@ -131,7 +128,7 @@ std::string fish_script() {
     const std::string name{command.name};
     if (!name.empty()) {
       text += fmt::format("{} -n __fish_use_subcommand -a {} -d '{}'\n", begin, name,
-                          without_quotes(command.summary));
+                          without_apostrophes(command.summary));
     }
     const std::string when = name.empty() ? " -n __fish_use_subcommand"
                                           : " -n '__fish_seen_subcommand_from " + name + "'";
@@ -143,7 +140,7 @@ std::string fish_script() {
       if (!spec.words.empty()) text += " -a '" + std::string{spec.words} + "'";
       if (spec.opt == Opt::data) text += " -a '(__fish_complete_directories)'";
       if (spec.opt == Opt::secret_file) text += " -F";
-      text += " -d '" + without_quotes(spec.summary) + "'\n";
+      text += " -d '" + without_apostrophes(spec.summary) + "'\n";
     }
     for (const Argument& it : command.arguments) {
       if (!it.words.empty()) text += begin + when + " -a '" + std::string{it.words} + "'\n";
@@ -164,9 +161,8 @@ std::optional<std::string> completion_script(std::string_view shell) {
 Expected<int> run_completion(const ParsedCommand& call) {
   auto script = completion_script(call.arguments.front());
   if (!script) {
-    return refuse(exit_code::usage,
-                  wire::quoted(call.arguments.front()) +
-                      " is no shell with completions here: give bash, zsh or fish");
+    return refuse(exit_code::usage, "{} is no shell with completions here: give bash, zsh or fish",
+                  wire::quoted(call.arguments.front()));
   }
   std::fputs(script->c_str(), stdout);
   return exit_code::success;

@@ -1,5 +1,4 @@
-#include "cli/dispatch/help.hpp"
-#include "cli/dispatch/table.hpp"
+#include "cli/dispatch/dispatch.hpp"
 
 #include <fmt/format.h>
 

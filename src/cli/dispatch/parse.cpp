@@ -1,4 +1,4 @@
-#include "cli/dispatch/parse.hpp"
+#include "cli/dispatch/dispatch.hpp"
 
 #include <fmt/format.h>
 
@@ -11,9 +11,8 @@
 #include <optional>
 #include <utility>
 
-#include "cli/args/closest.hpp"
+#include "cli/args/did_you_mean.hpp"
 #include "cli/args/terminal.hpp"
-#include "cli/dispatch/table.hpp"
 #include "wire/address.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
@@ -61,8 +60,8 @@ std::string flag_meant(const Command& command, std::string_view typed) {
 
 /// Chats, wikis and word processors change the dashes and quotes of a command that is copied there.
 /// The shell then gives an option as an argument, and a text as several words.
-std::optional<CliError> why_not_typed(const Command& command,
-                                      const std::vector<std::string>& words) {
+std::optional<CliError> word_processor_error(const Command& command,
+                                             const std::vector<std::string>& words) {
   bool is_text = false;  // Whether the word is the value of an option that takes any text.
   for (const std::string& word : words) {
     const std::size_t dashes = dashes_of(word);
@@ -171,9 +170,9 @@ CliError not_expected(const Command& command, const std::string& word,
 
 /// CLI11 with the options of one command. It only collects the words. Values checks them, because
 /// it can name the source of a bad one.
-class Reader {
+class OptionReader {
  public:
-  explicit Reader(const Command& command) : command_{command} {
+  explicit OptionReader(const Command& command) : command_{command} {
     app_.set_help_flag();
     for (const Opt opt : options_of(command)) {
       const OptionSpec& spec = spec_of(opt);
@@ -197,7 +196,7 @@ class Reader {
     } catch (const CLI::ExtrasError&) {
       return std::unexpected(not_expected(command_, app_.remaining().front(), words));
     } catch (const CLI::ParseError& error) {
-      return std::unexpected(refusal_for(error));
+      return std::unexpected(error_for(error));
     }
     return {};
   }
@@ -206,9 +205,8 @@ class Reader {
     Values::Flags flags;
     for (const auto& [opt, option] : given_) {
       if (option->count() == 0) continue;
-      if (option->count() > 1) {
-        return std::unexpected(usage(std::string{spec_of(opt).flag} + " is given twice"));
-      }
+      const std::string_view flag = spec_of(opt).flag;
+      if (option->count() > 1) return refuse(exit_code::usage, "{} is given twice", flag);
       const auto text = texts_.find(opt);
       flags[opt] = text == texts_.end() ? "" : text->second;
     }
@@ -222,7 +220,7 @@ class Reader {
   }
 
  private:
-  CliError refusal_for(const CLI::ParseError& error) const {
+  CliError error_for(const CLI::ParseError& error) const {
     const std::string text = error.what();
     for (const auto& [opt, option] : given_) {
       const std::string flag{spec_of(opt).flag};
@@ -276,27 +274,24 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& words,
     mine.erase(mine.begin());
   }
   if (command->name == "set") mine = with_one_value(std::move(mine));
-  if (auto why = why_not_typed(*command, mine)) return std::unexpected(*std::move(why));
-  Reader reader{*command};
+  if (auto why = word_processor_error(*command, mine)) return std::unexpected(*std::move(why));
+  OptionReader reader{*command};
   if (auto read = reader.read(mine); !read) return std::unexpected(read.error());
   auto flags = reader.flags();
   if (!flags) return std::unexpected(flags.error());
-  ParsedCommand call{.command = *command,
-                     .values = Values{*std::move(flags), environment},
-                     .arguments = {},
-                     .program = {}};
+  ParsedCommand call{.command = *command, .values = Values{*std::move(flags), environment}};
   if (call.values.has_flag(Opt::help)) return call;
   if (command->takes_program) {
     if (dashes != words.end()) call.program.assign(std::next(dashes), words.end());
     const bool may_be_in_file = command->name == "run" &&
                                 (call.values.has_flag(Opt::name) || call.values.find(Opt::elector));
     if (call.program.empty() && !may_be_in_file) {
-      return std::unexpected(usage("`" + words_of(*command) + "` needs a command after `--`: " +
-                                   words_of(*command) + " -- CMD" + see_help(*command)));
+      return refuse(exit_code::usage, "`{0}` needs a command after `--`: {0} -- CMD{1}",
+                    words_of(*command), see_help(*command));
     }
   } else if (dashes != words.end()) {
-    return std::unexpected(
-        usage("`" + words_of(*command) + "` takes nothing after `--`" + see_help(*command)));
+    return refuse(exit_code::usage, "`{}` takes nothing after `--`{}", words_of(*command),
+                  see_help(*command));
   }
   call.arguments = reader.arguments();
   call.arguments.resize(command->arguments.size());

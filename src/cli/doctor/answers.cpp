@@ -7,7 +7,9 @@
 
 namespace duckduckgoose::cli {
 
-std::string door_of(const NodeAnswer& node) { return node.door.empty() ? node.address : node.door; }
+std::string dial_address_of(const NodeAnswer& node) {
+  return node.dial_address.empty() ? node.address : node.dial_address;
+}
 
 std::vector<const NodeAnswer*> members_in(const Answers& answers) {
   const auto asked = std::ranges::find_if(answers.nodes, [&](const NodeAnswer& it) {
@@ -36,13 +38,13 @@ std::optional<KnownGoose> goose_in(const Answers& answers) {
   KnownGoose goose{
       .id = latest->goose->id,
       .name = wire::parse_address(address) ? address : wire::short_text(latest->goose->id),
-      .witness = latest};
+      .best_status = latest};
   for (const NodeAnswer* const it : members) {
     const wire::Status& status = *it->status;
     if (!status.goose || status.goose->id != goose.id) continue;
     ++goose.named_by;
     if (status.id == goose.id && status.mode == wire::Mode::goose) {
-      goose.status = goose.witness = &status;
+      goose.status = goose.best_status = &status;
     }
   }
   return goose;

@@ -6,67 +6,91 @@
 #include <vector>
 
 #include "base/types.hpp"
+#include "cli/args/values.hpp"
 #include "wire/history.hpp"
 #include "wire/names_status.hpp"
 #include "wire/status.hpp"
 
-/// The things that `status --all` learns from each node.
+/// The data that `status --all` collects from the nodes.
 namespace duckduckgoose::cli {
 
 /// Why a node has not answered.
 enum class NoAnswer : std::uint8_t {
-  refused,       ///< Its machine answers, but no process listens there.
-  silent,        ///< Its machine does not answer, or no route leads there.
-  stuck,         ///< It takes connections, and does not answer in time.
-  other_secret,  ///< Its secret is not that of this machine.
-  strange,       ///< The answer is not that of a node, or the question was refused.
+  refused,       ///< The machine answers, but no process listens on the port.
+  silent,        ///< The machine does not answer, or no route leads there.
+  stuck,         ///< The node accepts connections, but does not answer in time.
+  other_secret,  ///< The node has another secret than this machine.
+  bad_response,  ///< The response is not that of a node, or the node has refused the request.
 };
 
 /// One node, with its answers or the reason why there are none.
 struct NodeAnswer {
-  NodeId id{};                        ///< By which the cluster knows it. 0: nobody has said it.
-  std::string address{};              ///< By which people and the cluster call it.
-  std::string door{};                 ///< Where it was asked, if not there.
-  std::optional<NoAnswer> silence{};  ///< None: `status` is there.
-  std::string error{};                ///< "refused the connection: nobody listens there"
-  std::string body{};                 ///< Its /status, as it was sent.
-  std::optional<wire::Status> status{};
-  wire::Figures figures{};  ///< Empty: its program is older.
-  /// How far its clock is ahead of the one of this machine. Negative: behind. None: unknown.
+  NodeId id{};  ///< The id of the node. 0: neither the node nor a list of members has given it.
+  std::string address{};  ///< The address by which the cluster and the output name the node.
+  /// The address at which this machine asks the node, such as localhost:4001. That may differ from
+  /// `address`, which perhaps works only from other machines. Empty: `address` is used.
+  std::string dial_address{};
+  /// Why the node has not answered. None: the node has answered, and `status` is set.
+  std::optional<NoAnswer> silence{};
+  /// If `silence` is set: the reason in words, to follow the node's address in a sentence, such as
+  /// "refused the connection: nobody listens there".
+  std::string error{};
+  std::string body{};  ///< The JSON of /status exactly as the node sent it, for --json.
+  std::optional<wire::Status> status{};  ///< The parsed `body`. None: the node has not answered.
+  /// The node's measurements, names and notes. Empty if the node runs a release that sends none.
+  wire::Figures figures{};
+  /// How far the node's wall clock is ahead of this machine's. Negative: it is behind. None: the
+  /// difference is unknown.
   std::optional<Duration> clock_ahead{};
-  std::optional<wire::History> history{};  ///< By the clock of this machine.
-  /// Only the settings of this machine name it, and no node does.
+  /// The tenures that the node has seen, with times converted to this machine's clock. None: the
+  /// node has not sent them.
+  std::optional<wire::History> history{};
+  /// True if only this machine's settings or record name the node, and the list of members does
+  /// not.
   bool is_only_expected = false;
 };
 
-/// Where a node is asked: its address may lead there only from other machines.
-[[nodiscard]] std::string door_of(const NodeAnswer& node);
+/// The address at which this machine asks the node.
+[[nodiscard]] std::string dial_address_of(const NodeAnswer& node);
 
 /// The answers of all nodes of a cluster.
 struct Answers {
   std::vector<NodeAnswer> nodes{};
   std::vector<wire::PastTenure> tenures{};  ///< The history of all nodes together.
-  std::vector<wire::SharedName> names{};    ///< Of the cluster. Empty: there are none, or no goose.
-  NodeId asked{};  ///< The node that has named the others. 0: no node has answered.
-  /// The port of the node that systemd starts, if this machine has such a service.
+  /// The names of the cluster. Empty: the cluster has no names, or no goose.
+  std::vector<wire::SharedName> names{};
+  NodeId asked{};  ///< The seed: the node that has listed the members. 0: no node has answered.
+  /// The port of the node that systemd starts on this machine. None: the service is not installed.
   std::optional<std::uint16_t> service_port{};
 };
 
-/// The answers of the nodes that are in the same cluster as the node that has named the others.
+/// The nodes that have answered and are members of the same cluster as the seed, Answers::asked.
 [[nodiscard]] std::vector<const NodeAnswer*> members_in(const Answers& answers);
 
-/// A goose, as the nodes that know one name it.
+/// The goose, according to the nodes that have answered. The pointers point into Answers.
 struct KnownGoose {
   NodeId id{};
-  std::string name{};             ///< Its address, or its id.
-  const wire::Status* status{};   ///< What it says itself. Null: it has not answered.
-  const wire::Status* witness{};  ///< Its own status, or that of a node that knows it.
-  std::size_t named_by = 0;       ///< How many nodes name it, with itself.
+  std::string name{};  ///< The address of the goose, or its short id if no valid address is known.
+  /// The goose's own status. Null: it has not answered as the goose.
+  const wire::Status* status{};
+  /// The best source of facts about the goose: `status` if that is set, or else the status of a
+  /// node that knows the goose. Never null.
+  const wire::Status* best_status{};
+  std::size_t named_by = 0;  ///< How many nodes name this goose, including the goose itself.
 };
-/// The goose with the highest token, because an older one is over. None: no node knows a goose.
+/// Finds the goose with the highest token, because all earlier tenures are over. None: no node
+/// knows a goose.
 [[nodiscard]] std::optional<KnownGoose> goose_in(const Answers& answers);
 
-/// False: the nodes may be about to agree, because an election takes a moment.
+/// True if the goose has answered and all members agree on it. If not, an election may be under
+/// way, and it is worth asking again.
 [[nodiscard]] bool is_settled(const Answers& answers);
+
+/// The amount that probe_all() asks a node for: its status and history, or only its status.
+enum class Depth : std::uint8_t { all, status };
+
+/// Asks all `nodes` in parallel, and stores the answers in them. All requests to one node together
+/// take at most `limit`. With Depth::status, nodes that have failed to answer before are skipped.
+void probe_all(const Values& values, Duration limit, Depth depth, std::vector<NodeAnswer>& nodes);
 
 }  // namespace duckduckgoose::cli

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "cli/client/status_text.hpp"
-#include "cli/doctor/finding_rules.hpp"
 #include "net/address.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
@@ -24,10 +23,8 @@ void Findings::add(std::string_view code, const std::string& node, const std::st
   finding.nodes.push_back(node);
   const bool are_several = finding.nodes.size() > 1;
   finding.what = (are_several ? "each of " : "") + few_of(finding.nodes) + " " + clause;
-  const auto place = wire::parse_address(node);
-  const bool is_here = !place || net::is_loopback(place->host);
-  const bool is_known = place && std::ranges::find(finding.on, place->host) != finding.on.end();
-  if (remedy.is_on_node && !is_here && !is_known) finding.on.push_back(place->host);
+  const auto host = remedy.is_on_node ? remote_host(node) : std::nullopt;
+  if (host && std::ranges::count(finding.on, *host) == 0) finding.on.push_back(*host);
 }
 
 void Findings::blame(const NodeAnswer& node, std::string_view code, const std::string& clause,
@@ -43,8 +40,13 @@ std::optional<std::string> port_by_hand(const Evidence& it, const std::string& a
   return std::to_string(place->port);
 }
 
+std::optional<std::string> remote_host(const std::string& address) {
+  const auto place = wire::parse_address(address);
+  return place && !net::is_loopback(place->host) ? std::optional{place->host} : std::nullopt;
+}
+
 bool is_asked_here(const NodeAnswer& node) {
-  const auto place = wire::parse_address(door_of(node));
+  const auto place = wire::parse_address(dial_address_of(node));
   return place && net::is_loopback(place->host);
 }
 
@@ -82,19 +84,19 @@ Remedy log_of(const Evidence& it, const std::string& address) {
 }
 
 /// Nodes that answer at an address of the cluster, but are not in it.
-Members strangers_in(const Evidence& it) {
-  Members strangers;
+Members outsiders_in(const Evidence& it) {
+  Members outsiders;
   for (const NodeAnswer& node : it.answers.nodes) {
     const bool is_member = std::ranges::find(it.members, &node) != it.members.end();
-    if (node.status && !is_member) strangers.push_back(&node);
+    if (node.status && !is_member) outsiders.push_back(&node);
   }
-  return strangers;
+  return outsiders;
 }
 
-/// Finds strangers that are in another cluster. If one of them is the goose there, it does the same
+/// Finds outsiders that are in another cluster. If one of them is the goose there, it does the same
 /// work as the goose here.
 void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
-  for (const NodeAnswer* const node : strangers_in(it)) {
+  for (const NodeAnswer* const node : outsiders_in(it)) {
     const wire::Status& status = *node->status;
     const bool is_goose = it.goose && status.mode == wire::Mode::goose;
     const bool is_removed = status.role == wire::ShownRole::removed;
@@ -136,14 +138,14 @@ void find_no_goose(const Evidence& it, Findings& found) {
   const auto rank = [&](const NodeAnswer* member) {
     return std::ranges::find(codes, member->status->cause_code) - codes.begin();
   };
-  const NodeAnswer* const witness = *std::ranges::min_element(it.members, {}, rank);
-  const std::string& code = witness->status->cause_code;
-  Remedy remedy = log_of(it, witness->address);
+  const NodeAnswer* const source = *std::ranges::min_element(it.members, {}, rank);
+  const std::string& code = source->status->cause_code;
+  Remedy remedy = log_of(it, source->address);
   if (code == "promised" || code == "electing") remedy = {"duckduckgoose wait"};
   // The nodes that are missing come next, each with its command.
   if (code == "no_majority" || code == "waiting_to_found") remedy = {};
-  found.add("no_goose", witness->address,
-            "knows no goose: " + wire::cause_parts_of(*witness->status).summary, remedy);
+  found.add("no_goose", source->address,
+            "knows no goose: " + wire::cause_parts_of(*source->status).summary, remedy);
 }
 
 /// How much of the work `undone` the node would do as the goose.
@@ -157,8 +159,8 @@ std::size_t does(const wire::Status& status, const std::vector<std::string>& und
 }
 
 void find_undone_work(const Evidence& it, Findings& found) {
-  if (!it.goose || !it.goose->witness->undone) return;
-  const std::vector<std::string>& undone = *it.goose->witness->undone;
+  if (!it.goose || !it.goose->best_status->undone) return;
+  const std::vector<std::string>& undone = *it.goose->best_status->undone;
   const NodeAnswer* best = nullptr;
   for (const NodeAnswer* const member : it.members) {
     const std::size_t done = does(*member->status, undone);
@@ -184,9 +186,9 @@ void find_address_trouble(const Evidence& it, Findings& found) {
   }
 }
 
-void find_strangers(const Evidence& it, Findings& found) {
+void find_outsiders(const Evidence& it, Findings& found) {
   find_other_clusters(it, found, false);
-  for (const NodeAnswer* const node : strangers_in(it)) {
+  for (const NodeAnswer* const node : outsiders_in(it)) {
     const wire::Status& status = *node->status;
     const bool is_removed = status.role == wire::ShownRole::removed;
     if (status.cluster_id && !is_removed) continue;
@@ -198,8 +200,9 @@ void find_strangers(const Evidence& it, Findings& found) {
   }
 }
 
-/// `by` hears the other node now. A link to a machine that has just died still looks healthy. But
-/// the goose hears its voters ten times in a promise, and voters ask silent ones for signs of life.
+/// True if `by` hears the other node now. A link to a machine that has just died still looks
+/// healthy. But the goose hears its voters ten times in a promise, and voters ask silent ones for
+/// signs of life.
 bool hears(const NodeAnswer* by, NodeId other) {
   const wire::Status& status = *by->status;
   const wire::MemberStatus* const it = status.find(other);
@@ -235,7 +238,7 @@ struct Trouble {
 };
 
 /// The node runs, because that of this machine hears it. But new connections fail.
-Trouble on_the_way_in(const Evidence& it, const NodeAnswer& node, const wire::Address& place) {
+Trouble inbound_trouble(const Evidence& it, const NodeAnswer& node, const wire::Address& place) {
   if (node.silence == NoAnswer::stuck) {
     return {node.error +
                 ", although the node here has a link to it: the network is slow, or loses "
@@ -259,14 +262,14 @@ Trouble on_the_way_in(const Evidence& it, const NodeAnswer& node, const wire::Ad
 /// command.
 bool may_still_work(const Evidence& it, NodeId id) {
   const auto& tenures = it.answers.tenures;
-  return it.goose && it.goose->witness->job && tenures.size() > 1 &&
+  return it.goose && it.goose->best_status->job && tenures.size() > 1 &&
          tenures[0].cause_code == "promise_ran_out" && tenures[1].goose.id == id;
 }
 
 Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_alone) {
   const auto place = wire::parse_address(node.address);
-  if (node.silence == NoAnswer::strange) return {node.error, log_of(it, node.address)};
-  if (place && hears_here(it, node.id)) return on_the_way_in(it, node, *place);
+  if (node.silence == NoAnswer::bad_response) return {node.error, log_of(it, node.address)};
+  if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
   if (node.silence == NoAnswer::refused) {
     return {node.error, on_its_machine(it, node.address, "DUCK_PORT={} duckduckgoose",
                                        "systemctl start duckduckgoose")};
@@ -298,18 +301,16 @@ void find_silent(const Evidence& it, Findings& found) {
 }
 
 /// A node names another goose than most, or none.
-void find_dissenters(const Evidence& it, Findings& found) {
+void find_disagreements(const Evidence& it, Findings& found) {
   if (!it.goose) return;
   for (const NodeAnswer* const member : it.members) {
     const auto& known = member->status->goose;
     if ((known && known->id == it.goose->id) || found.blames(member->id)) continue;
     const std::string clause = known ? "names another goose, " + place_of(*known)
                                      : "knows no goose: " + member->status->cause;
-    const auto place = wire::parse_address(it.goose->name);
-    const bool is_elsewhere = place && !net::is_loopback(place->host);
-    found.blame(
-        *member, "disagrees", clause,
-        {is_elsewhere ? "ping " + place->host : "duckduckgoose status " + it.goose->name, true});
+    const auto host = remote_host(it.goose->name);
+    found.blame(*member, "disagrees", clause,
+                {host ? "ping " + *host : "duckduckgoose status " + it.goose->name, true});
   }
 }
 
@@ -364,16 +365,12 @@ void find_no_successor(const Evidence& it, Findings& found) {
     if (!is_cordoned(*member->status)) return;
     cordoned.push_back(member);
   }
+  const char* const clause =
+      it.goose ? "is cordoned, and no other node can follow the goose"
+               : "is cordoned, and only a goose can end that: start the voters that are missing";
   for (const NodeAnswer* const member : cordoned) {
-    if (it.goose) {
-      found.add("no_successor", member->address,
-                "is cordoned, and no other node can follow the goose",
-                {"duckduckgoose uncordon " + member->address});
-    } else {
-      found.add("no_successor", member->address,
-                "is cordoned, and only a goose can end that: start the voters that are missing",
-                Remedy{});
-    }
+    const Remedy uncordon{"duckduckgoose uncordon " + member->address};
+    found.add("no_successor", member->address, clause, it.goose ? uncordon : Remedy{});
   }
 }
 
@@ -388,10 +385,10 @@ std::vector<wire::Finding> findings_in(const Answers& answers) {
   // failure would make worse, then what is only untidy.
   for (const auto rule :
        {rules::find_two_geese, rules::find_no_goose, rules::find_undone_work,
-        rules::find_lost_names, rules::find_address_trouble, rules::find_strangers,
-        rules::find_silent, rules::find_other_secrets, rules::find_dissenters,
-        rules::find_cut_links, rules::find_unhealthy, rules::find_ill_names,
-        rules::find_no_successor, rules::find_lonely_names, rules::find_reconciliation}) {
+        rules::find_lost_names, rules::find_address_trouble, rules::find_outsiders,
+        rules::find_silent, rules::find_other_secrets, rules::find_disagreements,
+        rules::find_cut_links, rules::find_unhealthy, rules::find_unhealthy_names,
+        rules::find_no_successor, rules::find_names_without_failover, rules::find_risks}) {
     rule(it, found);
   }
   return std::move(found).all();

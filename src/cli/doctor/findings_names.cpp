@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/client/status_text.hpp"
-#include "cli/doctor/finding_rules.hpp"
+#include "cli/doctor/findings.hpp"
 
 /// The rules for names.
 namespace duckduckgoose::cli::rules {
@@ -56,7 +56,7 @@ void find_lost_names(const Evidence& it, Findings& found) {
   }
 }
 
-void find_ill_names(const Evidence& it, Findings& found) {
+void find_unhealthy_names(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     const std::string& address = member->status->address;
     for (const std::string& name : member->figures.ill_names) {
@@ -70,7 +70,7 @@ void find_ill_names(const Evidence& it, Findings& found) {
 }
 
 /// A cluster of one node has no other machine for its names.
-void find_lonely_names(const Evidence& it, Findings& found) {
+void find_names_without_failover(const Evidence& it, Findings& found) {
   if (it.members.size() < 2) return;
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
   for (const wire::SharedName& name : it.answers.names) {

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "cli/doctor/finding_rules.hpp"
+#include "cli/doctor/findings.hpp"
 #include "trust/tls.hpp"
 #include "wire/address.hpp"
 
@@ -42,15 +42,15 @@ void find_other_secrets(const Evidence& it, Findings& found) {
                        : "scp -p /etc/duckduckgoose/secret " + there};
   };
   // Most machines are right. A node that is asked on this machine needs no secret to answer.
-  Members strangers;
-  std::ptrdiff_t friends = 0;
+  Members mismatched;
+  std::ptrdiff_t matching = 0;
   for (const NodeAnswer& node : it.answers.nodes) {
-    if (node.silence == NoAnswer::other_secret) strangers.push_back(&node);
-    if (node.status && !is_asked_here(node)) ++friends;
+    if (node.silence == NoAnswer::other_secret) mismatched.push_back(&node);
+    if (node.status && !is_asked_here(node)) ++matching;
   }
-  const bool is_mine_wrong = std::ssize(strangers) > std::max<std::ptrdiff_t>(friends, 1);
-  for (const NodeAnswer* const node : strangers) {
-    const auto place = wire::parse_address(strangers.front()->address);
+  const bool is_mine_wrong = std::ssize(mismatched) > std::max<std::ptrdiff_t>(matching, 1);
+  for (const NodeAnswer* const node : mismatched) {
+    const auto place = wire::parse_address(mismatched.front()->address);
     if (is_mine_wrong && place) {
       found.blame(*node, "other_secret",
                   "has another secret than this machine. So copy theirs, and restart the node here",
@@ -62,11 +62,11 @@ void find_other_secrets(const Evidence& it, Findings& found) {
     }
   }
   for (const NodeAnswer* const member : it.members) {
-    const auto critics =
+    const auto objectors =
         static_cast<std::size_t>(std::ranges::count_if(it.members, [&](const NodeAnswer* other) {
           return sees_other_secret(*other->status, member->id);
         }));
-    if (2 * critics > it.members.size() - 1) {
+    if (2 * objectors > it.members.size() - 1) {
       found.blame(*member, "other_secret", "has another secret than the others", copy_to(*member));
     } else if (!has_secret(member) && 2 * secure > it.members.size()) {
       found.blame(*member, "other_secret", "has no secret, and the others have one",

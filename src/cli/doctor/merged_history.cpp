@@ -159,9 +159,9 @@ std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
   for (auto& [token, views] : all) {
     wire::PastTenure tenure = joined(std::move(views));
     if (tenures.empty()) {
-      const bool goes_on = present && token >= *present;
-      if (goes_on) tenure.until.reset();
-      if (goes_on) tenure.mark_guess("until", false);
+      const bool continues = present && token >= *present;
+      if (continues) tenure.until.reset();
+      if (continues) tenure.mark_guess("until", false);
     } else if (!tenure.until) {
       end_before(tenure, tenures.back());
     } else {

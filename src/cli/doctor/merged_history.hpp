@@ -5,7 +5,7 @@
 
 #include "wire/history.hpp"
 
-/// Makes one history of those of several nodes. The nodes may disagree: their clocks differ, and
+/// Merges the histories of several nodes into one. The nodes may disagree: their clocks differ, and
 /// some of them were off or cut off.
 namespace duckduckgoose::cli {
 
@@ -15,12 +15,13 @@ struct SeenBy {
   wire::History history;
 };
 
-/// The turns of a name, each as all nodes together know it. A node knows what happened while it was
-/// the goose: n1 has seen the name come to b, and n2, the next goose, has seen it go.
+/// Joins the parts of each turn of a name. A turn is the time for which one machine has the name. A
+/// node knows only what happened while it was the goose: n1 has seen the name come to machine b,
+/// and n2, the next goose, has seen it leave.
 [[nodiscard]] SeenBy whole_turns(const std::vector<SeenBy>& seen);
 
-/// The newest tenure comes first. `present` is the token of the present goose; none: there is no
-/// goose.
+/// Merges the tenures of all nodes, the newest first. `present` is the token of the present goose,
+/// or none if there is no goose.
 ///
 /// Each value comes from a node that knows it: the length of a tenure from its goose, and the time
 /// without a goose from the nodes that have elected the next one. If none of these has answered,

@@ -1,4 +1,4 @@
-#include "cli/doctor/node_probe.hpp"
+#include "cli/doctor/answers.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "cli/client/client.hpp"
-#include "cli/client/parallel.hpp"
 #include "net/exchange.hpp"
 #include "net/loop.hpp"
 #include "wire/address.hpp"
@@ -36,7 +35,7 @@ NoAnswer silence_of(const net::DialError& error) {
       return NoAnswer::stuck;
     case Kind::bad_address:
     case Kind::not_a_peer:
-      return NoAnswer::strange;
+      return NoAnswer::bad_response;
   }
   std::unreachable();
 }
@@ -71,8 +70,8 @@ class NodeProbe {
                                 left);
     if (!answer) return std::unexpected(failure_of(answer.error()));
     if (answer->status == 200) return std::move(answer->body);
-    return std::unexpected(
-        Failure{NoAnswer::strange, "refused the question: " + refusal_in(asked_, *answer).message});
+    return std::unexpected(Failure{NoAnswer::bad_response,
+                                   "refused the question: " + error_in(asked_, *answer).message});
   }
 
  private:
@@ -80,23 +79,24 @@ class NodeProbe {
   SteadyClock::time_point end_;
 };
 
-void ask_for_status(const NodeProbe& questions, NodeAnswer& node) {
+void ask_for_status(const NodeProbe& probe, NodeAnswer& node) {
   node.silence.reset();
   node.status.reset();
   const auto fail = [&node](Failure failure) {
     node.silence = failure.silence;
     node.error = std::move(failure.why);
   };
-  auto body = questions.get("/status?figures");
+  auto body = probe.get("/status?figures");
   if (!body) return fail(std::move(body.error()));
   auto status = wire::parse_status(*body);
   if (!status) {
-    return fail({NoAnswer::strange,
+    return fail({NoAnswer::bad_response,
                  "does not answer like a node of this version: " + status.error().reason});
   }
   // It becomes part of commands that somebody types.
   if (!wire::parse_address(status->address)) {
-    return fail({NoAnswer::strange, "says that its address is " + wire::quoted(status->address)});
+    return fail(
+        {NoAnswer::bad_response, "says that its address is " + wire::quoted(status->address)});
   }
   node.id = status->id;  // a host that has lost its data answers under a new id
   node.figures = status->figures.value_or(wire::Figures{});
@@ -104,9 +104,9 @@ void ask_for_status(const NodeProbe& questions, NodeAnswer& node) {
   node.body = *std::move(body);
 }
 
-void ask_for_history(const NodeProbe& questions, NodeAnswer& node) {
+void ask_for_history(const NodeProbe& probe, NodeAnswer& node) {
   const milliseconds before{net::Loop::unix_ms()};
-  const auto body = questions.get("/history");
+  const auto body = probe.get("/history");
   const milliseconds after{net::Loop::unix_ms()};
   if (!body) return;
   auto history = wire::parse_history(*body);
@@ -119,30 +119,29 @@ void ask_for_history(const NodeProbe& questions, NodeAnswer& node) {
   node.history = by_clock_of_reader(*std::move(history), wire::WallTime{after});
 }
 
-/// A node that has told its status is there: it is no trouble if it does not tell the rest.
-void interview(const Values& values, Duration limit, Depth depth, NodeAnswer& node) {
-  auto asked = asked_at(values, door_of(node), limit);
+/// A node that has sent its status counts as alive, even if it does not send its history.
+void probe_node(const Values& values, Duration limit, Depth depth, NodeAnswer& node) {
+  auto asked = target_at(values, dial_address_of(node), limit);
   if (!asked) {
-    node.silence = NoAnswer::strange;
+    node.silence = NoAnswer::bad_response;
     node.error = "cannot be asked: " + asked.error().message;
     return;
   }
-  const NodeProbe questions{*std::move(asked)};
-  ask_for_status(questions, node);
+  const NodeProbe probe{*std::move(asked)};
+  ask_for_status(probe, node);
   if (!node.status || depth == Depth::status) return;
-  ask_for_history(questions, node);
+  ask_for_history(probe, node);
 }
 
 }  // namespace
 
-void interview_all(const Values& values, Duration limit, Depth depth,
-                   std::vector<NodeAnswer>& nodes) {
-  std::vector<std::string> doors;
-  doors.reserve(nodes.size());
-  for (const NodeAnswer& it : nodes) doors.push_back(door_of(it));
-  ask_at_once(doors, [&](std::size_t i) {
+void probe_all(const Values& values, Duration limit, Depth depth, std::vector<NodeAnswer>& nodes) {
+  std::vector<std::string> addresses;
+  addresses.reserve(nodes.size());
+  for (const NodeAnswer& it : nodes) addresses.push_back(dial_address_of(it));
+  ask_in_parallel(addresses, [&](std::size_t i) {
     const bool is_lost = depth == Depth::status && nodes[i].silence;
-    if (!is_lost) interview(values, limit, depth, nodes[i]);
+    if (!is_lost) probe_node(values, limit, depth, nodes[i]);
   });
 }
 

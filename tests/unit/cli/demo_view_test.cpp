@@ -19,7 +19,7 @@ DemoNode node(int number) {
   one.port = static_cast<std::uint16_t>(40000 + number);
   one.relay_port = static_cast<std::uint16_t>(5000 + number);
   one.process = 100 + number;
-  one.plight = NodeFault::running;
+  one.state = NodeState::running;
   one.status = wire::Status{};
   one.status->role = wire::ShownRole::follower;
   one.status->term = Term{2};
@@ -66,7 +66,7 @@ TEST(NodeLines, show_the_state_of_each_node_and_the_nodes_that_it_hears) {
   cut.address = "127.0.0.1:5002";
   nodes[0].status->members = {heard, cut};
   nodes[1].is_cut = true;
-  nodes[3].plight = NodeFault::dead;
+  nodes[3].state = NodeState::dead;
   nodes[3].status.reset();
   EXPECT_THAT(node_lines(nodes, 2, plain),
               ElementsAre("  #  USERS ASK AT     IS     TERM  HEARS  PROCESS  STATE",

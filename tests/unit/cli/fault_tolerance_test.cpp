@@ -27,7 +27,7 @@ wire::Status status_with(std::uint64_t voters, std::uint64_t observers, bool is_
   return status;
 }
 
-struct Evidence {
+struct Case {
   const char* what;
   std::uint64_t voters;
   std::uint64_t observers;
@@ -40,22 +40,22 @@ struct Evidence {
 // As the goose chooses its voters (docs/membership.md): their number is odd, and observers take
 // free places.
 TEST(FaultTolerance, of_a_removal) {
-  for (const Evidence& it : {
-           Evidence{"five without one are three", 5, 0, 2, {2, 1}},
-           Evidence{"an observer takes its place", 5, 1, 2, {2, 2}},
-           Evidence{"three without one are one", 3, 0, 2, {1, 0}, true},
-           Evidence{"not with an observer", 3, 1, 2, {1, 1}},
-           Evidence{"of three with a silent one a live one", 3, 0, 2, {0, 0}, true, true},
-           Evidence{"of three with a silent one that one", 3, 0, silent, {0, 0}, true, true},
-           Evidence{"of five with a silent one that one", 5, 0, silent, {1, 1}, false, true},
-           Evidence{"the only voter hands over to an observer", 1, 1, 1, {0, 0}, true},
-           Evidence{"the last node, which stays", 1, 0, 1, {0, 0}},
-           Evidence{"an observer of one voter", 1, 1, 101, {0, 0}},
-           Evidence{"an observer of three", 3, 1, 101, {1, 1}},
-           Evidence{"a node that was removed before", 3, 0, 77, {1, 1}},
+  for (const Case& it : {
+           Case{"five without one are three", 5, 0, 2, {2, 1}},
+           Case{"an observer takes its place", 5, 1, 2, {2, 2}},
+           Case{"three without one are one", 3, 0, 2, {1, 0}, true},
+           Case{"not with an observer", 3, 1, 2, {1, 1}},
+           Case{"of three with a silent one a live one", 3, 0, 2, {0, 0}, true, true},
+           Case{"of three with a silent one that one", 3, 0, silent, {0, 0}, true, true},
+           Case{"of five with a silent one that one", 5, 0, silent, {1, 1}, false, true},
+           Case{"the only voter hands over to an observer", 1, 1, 1, {0, 0}, true},
+           Case{"the last node, which stays", 1, 0, 1, {0, 0}},
+           Case{"an observer of one voter", 1, 1, 101, {0, 0}},
+           Case{"an observer of three", 3, 1, 101, {1, 1}},
+           Case{"a node that was removed before", 3, 0, 77, {1, 1}},
        }) {
     const wire::Status status = status_with(it.voters, it.observers, it.is_one_silent);
-    EXPECT_EQ(survival_without(status, NodeId{it.gone}), it.expected) << it.what;
+    EXPECT_EQ(tolerance_without(status, NodeId{it.gone}), it.expected) << it.what;
     EXPECT_EQ(is_risky(status, NodeId{it.gone}), it.is_risky) << it.what;
   }
 }

@@ -28,7 +28,7 @@ std::vector<std::string> told(const Answers& answers) {
 /// c does not answer a question from the machine of a.
 Answers asked_on_a(NoAnswer silence, const std::string& error) {
   Answers answers = test::three_nodes();
-  answers.nodes[0].door = "localhost:4001";
+  answers.nodes[0].dial_address = "localhost:4001";
   test::silence(answers.nodes[2], silence, error);
   return answers;
 }

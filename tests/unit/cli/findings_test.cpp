@@ -247,7 +247,7 @@ TEST(Findings, tell_a_dead_machine_from_a_cut_network) {
 TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
   Answers answers = test::three_nodes();
   answers.nodes.pop_back();
-  answers.nodes[0].door = "localhost:4001";
+  answers.nodes[0].dial_address = "localhost:4001";
   answers.nodes[0].status->members.pop_back();
   answers.nodes[0].status->members[1].connected = false;
   test::silence(answers.nodes[1], NoAnswer::silent, "does not answer");
@@ -258,7 +258,7 @@ TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
 
 TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
   Answers answers = test::three_nodes();
-  answers.nodes[0].door = "localhost:4001";
+  answers.nodes[0].dial_address = "localhost:4001";
   answers.nodes[0].status->cause_code = "no_majority";
   answers.nodes[0].status->goose.reset();
   for (const std::size_t i : {1U, 2U}) {
@@ -271,7 +271,7 @@ TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
 
 TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
   Answers answers = test::three_nodes();
-  answers.nodes[0].door = "localhost:4001";
+  answers.nodes[0].dial_address = "localhost:4001";
   for (const std::size_t i : {1U, 2U}) {
     test::silence(answers.nodes[i], NoAnswer::other_secret, "shows another certificate");
   }

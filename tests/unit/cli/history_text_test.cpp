@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <ctime>
 
-#include "cli/commands/history.hpp"
+#include "cli/commands/commands.hpp"
 #include "cli/doctor/merged_history.hpp"
 
 namespace duckduckgoose::cli {

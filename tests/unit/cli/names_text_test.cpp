@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/client/names.hpp"
+#include "cli/client/name_status.hpp"
 #include "cli/commands/spread.hpp"
 
 /// Other tests have machines called a, b and c as well.
@@ -121,7 +121,7 @@ TEST(Cordon, names_what_stays_because_no_other_machine_waits) {
 TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
   std::vector<wire::SharedName> names;
   for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) names.push_back(on(a, name, {b, c}));
-  Barred barred;
+  BarredMoves barred;
   std::vector<std::string> steps;
   while (const auto move = next_move(names, barred)) {
     steps.push_back(move->name + " " + *move->from.address + " " + *move->to.address);

@@ -1,4 +1,4 @@
-#include "cli/dispatch/parse.hpp"
+#include "cli/dispatch/dispatch.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,10 +6,7 @@
 #include <map>
 #include <set>
 
-#include "cli/args/closest.hpp"
-#include "cli/dispatch/completion.hpp"
-#include "cli/dispatch/help.hpp"
-#include "cli/dispatch/table.hpp"
+#include "cli/args/did_you_mean.hpp"
 
 namespace duckduckgoose::cli {
 namespace {

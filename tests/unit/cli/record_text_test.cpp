@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "cli/commands/record_commands.hpp"
+#include "cli/commands/commands.hpp"
 
 namespace duckduckgoose::cli {
 namespace {

@@ -68,6 +68,13 @@ TEST(StatusText, is_the_table_in_the_docs) {
                           "  localhost:4003  c1b2c3d4  duck   yes    9 ms   0.1.0"));
 }
 
+TEST(StatusText, shortens_only_the_cause_of_a_handover) {
+  wire::Status status = example();
+  status.cause = "no contact with the goose b:4001 for 1 s: it cannot connect to localhost:4001";
+  status.cause_code = "promise_ran_out";
+  EXPECT_EQ(status_lines(status, plain).at(1), "because " + status.cause);
+}
+
 TEST(StatusText, of_a_duck_names_the_goose) {
   wire::Status status = example();
   status.mode = wire::Mode::duck;

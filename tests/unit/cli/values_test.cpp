@@ -326,5 +326,15 @@ TEST(Environment, does_not_warn_about_variables_of_other_programs) {
   EXPECT_THAT(environment.unknown(), IsEmpty());
 }
 
+TEST(KeyValueText, is_split_without_trimming) {
+  const std::vector<std::string_view> lines{"A = 1\r", "", "B=x=y"};
+  EXPECT_EQ(lines_in("A = 1\r\n\nB=x=y"), lines);
+  EXPECT_EQ(lines_in("A = 1\r\n\nB=x=y\n"), lines);
+  using Parts = std::pair<std::string, std::string>;
+  EXPECT_EQ(key_and_value(lines[0]), (Parts{"A ", " 1\r"}));
+  EXPECT_EQ(key_and_value(lines[1]), std::nullopt);
+  EXPECT_EQ(key_and_value(lines[2]), (Parts{"B", "x=y"}));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::cli

@@ -1,0 +1,166 @@
+#include "cli/client/installed_node.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <vector>
+
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/config/ignored_settings.hpp"
+#include "net/address.hpp"
+#include "os/text_file.hpp"
+#include "wire/address.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr Duration localhost_timeout = std::chrono::seconds{1};
+
+/// The value that a service gets for the variable from a file of `VARIABLE=value` lines.
+std::optional<std::string> setting_in(const std::filesystem::path& path,
+                                      std::string_view variable) {
+  const std::string text = os::text_of_file(path, os::settings_bytes_max);
+  std::optional<std::string> value;
+  for (const std::string_view line : lines_in(text)) {
+    const auto parts = key_and_value(line);
+    if (parts && wire::normalize(parts->first) == variable) value = wire::normalize(parts->second);
+  }
+  return value;
+}
+
+std::optional<std::uint16_t> port_in(const std::filesystem::path& path) {
+  const auto port = wire::parse_port(setting_in(path, "DUCK_PORT").value_or(""));
+  return port ? std::optional{*port} : std::nullopt;
+}
+
+std::vector<std::filesystem::path> files_in(const char* folder) {
+  std::vector<std::filesystem::path> files;
+  std::error_code error;
+  const std::filesystem::directory_iterator end;
+  for (std::filesystem::directory_iterator it{folder, error}; !error && it != end;
+       it.increment(error)) {
+    files.push_back(it->path());
+  }
+  return files;
+}
+
+/// True if the command asks the node of this machine, and the user has not said where that listens.
+bool needs_port(const ParsedCommand& call) {
+  const bool asks = call.command.takes(Opt::node) ||
+                    (call.command.takes_program && call.values.has_flag(Opt::name));
+  return asks && !call.values.find(Opt::node) && !call.values.find(Opt::port);
+}
+
+bool is_read_only(const Command& command) {
+  constexpr std::array<std::string_view, 4> read_only{"status", "wait", "members", "history"};
+  return command.takes_program || std::ranges::find(read_only, command.name) != read_only.end();
+}
+
+std::string local(std::uint16_t port) { return "localhost:" + std::to_string(port); }
+
+/// Gives the command the port of the service, if that is not the usual one.
+void find_port(ParsedCommand& call) {
+  if (!needs_port(call)) return;
+  const std::uint16_t port = port_of_service();
+  if (port == wire::port_default) return;
+  // If the node of the service is down, a job must not run because that of another cluster answers.
+  const bool is_job = call.command.takes_program;
+  const TargetNode usual{.address = local(wire::port_default), .timeout = localhost_timeout};
+  if (!is_job && ask_status(usual)) return;
+  Environment::Variables settings{{"DUCK_PORT", std::to_string(port)}};
+  if (!is_job) {
+    // `status --all` and `history` search there for the other nodes if this one does not answer.
+    settings.emplace("STATE_DIRECTORY", "/var/lib/duckduckgoose");
+    settings.emplace("DUCK_JOIN", setting_of_service("DUCK_JOIN").value_or(""));
+  }
+  call.values = call.values.in(call.values.environment().changed({}, settings));
+  if (is_read_only(call.command) || call.values.has_flag(Opt::quiet)) return;
+  print_error("asks " + local(port) + ", as " + std::string{settings_file} +
+              " has DUCK_PORT=" + std::to_string(port));
+}
+
+/// A node with DUCK_LISTEN=10.0.0.1 does not answer at localhost. A node that does answer there is
+/// preferred, because it may be that of another cluster.
+void find_host(ParsedCommand& call) {
+  const auto port = call.values.port();
+  if (!call.command.takes(Opt::node) || call.values.find(Opt::node) || !port) return;
+  auto host = call.values.environment().find("DUCK_LISTEN");
+  if (!host && *port == port_of_service()) host = setting_of_service("DUCK_LISTEN");
+  const std::string address =
+      in_brackets(wire::normalize(host.value_or(""))) + ":" + std::to_string(*port);
+  const auto place = wire::parse_address(address);
+  if (!place || place->host == "localhost" || net::is_everywhere(place->host)) return;
+  if (ask_status({.address = local(*port), .timeout = localhost_timeout})) return;
+  // If the node is down, `status --all` and `history` look for the others, unless one is named.
+  const bool may_search = call.command.name == "status" || call.command.name == "history";
+  if (may_search && !ask_status_at(call.values, address, localhost_timeout)) return;
+  call.values = call.values.in(call.values.environment().changed({}, {{"DUCK_NODE", address}}));
+}
+
+}  // namespace
+
+std::optional<std::string> setting_of_service(std::string_view variable) {
+  return setting_in(settings_file, variable);
+}
+
+std::uint16_t port_of_service() { return port_in(settings_file).value_or(wire::port_default); }
+
+std::string unit_of_node(std::uint16_t port) {
+  if (port == wire::port_default) return "duckduckgoose";
+  constexpr std::size_t bytes_max = 65536;  // a longer file is not read
+  const std::string wanted = "DUCK_PORT=" + std::to_string(port);
+  for (const auto& it : files_in("/etc/default")) {
+    std::error_code error;
+    if (!std::filesystem::exists("/var/lib" / it.filename(), error)) continue;
+    auto file = os::read_text_file(it, bytes_max);
+    if (!file || file->is_cut) continue;
+    std::erase_if(file->text, [](char c) { return std::string_view{" \t\r\"'"}.contains(c); });
+    if (std::ranges::count(lines_in(file->text), wanted) > 0) return it.filename();
+  }
+  return "duckduckgoose";
+}
+
+void find_installed_node(ParsedCommand& call) {
+  find_port(call);
+  find_host(call);
+}
+
+std::string other_ports(const ParsedCommand& call) {
+  if (!needs_port(call) || (!call.arguments.empty() && !call.arguments.front().empty())) return {};
+  std::set<std::uint16_t> ports;
+  // A second service has a file of its own there (docs/services.md).
+  for (const auto& it : files_in("/etc/default")) {
+    if (const auto port = port_in(it)) ports.insert(*port);
+  }
+  ports.erase(wire::port_default);
+  std::error_code error;
+  const bool is_closed = std::filesystem::exists(settings_file, error) &&
+                         !std::ifstream{std::string{settings_file}}.is_open();
+  if (ports.empty() && is_closed) {
+    return "; " + std::string{settings_file} +
+           " may have another DUCK_PORT, but this user cannot read it";
+  }
+  // Also a node whose port stands in its unit or in its command line has a socket there. That of a
+  // killed node stays, so there may be many.
+  constexpr std::size_t shown_max = 3;
+  for (const auto& it : files_in("/run/duckduckgoose")) {
+    const auto port = wire::parse_port(it.stem().string());
+    if (port && *port != wire::port_default && ports.size() < shown_max) ports.insert(*port);
+  }
+  std::string text;
+  for (const std::uint16_t it : ports) {
+    text +=
+        (text.empty() ? "; another node of this machine may answer with --node " : " or --node ") +
+        local(it);
+  }
+  return text;
+}
+
+}  // namespace duckduckgoose::cli

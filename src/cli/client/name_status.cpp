@@ -1,0 +1,146 @@
+#include "cli/client/name_status.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/client/status_text.hpp"
+#include "names/messages.hpp"
+#include "wire/duration.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// How long the machine has had the name, as far as the goose knows.
+std::string length_text(std::optional<std::uint64_t> since_ms, std::optional<bool> longer) {
+  if (!since_ms) return "-";
+  return (longer.value_or(false) ? "over " : "") + wire::format_duration(span_of(*since_ms));
+}
+
+/// "a:4001, b:4001 and 3 more wait for it"
+std::string waiting_text(const wire::SharedName& name) {
+  if (name.waiting.empty()) return "no other machine waits for it";
+  std::string text = joined(name.waiting, place_of<wire::WaitingNode>);
+  const bool has_machine = name.goose && !name.free_in_ms;
+  const std::uint64_t waiting = name.runners - std::min<std::uint64_t>(name.runners, has_machine);
+  if (waiting > name.waiting.size()) {
+    text += " and " + std::to_string(waiting - name.waiting.size()) + " more";
+  }
+  return text + (waiting == 1 ? " waits for it" : " wait for it");
+}
+
+/// What an operator should know about the name. Empty: nothing.
+std::string remark_on(const wire::SharedName& name) {
+  const bool leaves = name.goose && name.leaves.value_or(false);
+  const std::string trouble = wire::trouble_with(name);
+  return leaves && trouble.empty()
+             ? "leaves " + place_of(*name.goose) + " as soon as its command there has ended"
+             : trouble;
+}
+
+/// While the machine of a name is silent, nobody knows whether it still has the name.
+Table::Row row_of(const wire::SharedName& name) {
+  const std::string remark = remark_on(name);
+  const bool is_sure = name.goose && !name.free_in_ms;
+  const auto silence = name.goose ? name.goose->heard_ms : std::nullopt;
+  Table::Row row{
+      {.text = "  " + name.name},
+      {.text = is_sure ? place_of(*name.goose) : "-"},
+      {.text = is_sure && name.token ? std::to_string(name.token->value) : "-"},
+      {.text = is_sure ? length_text(name.since_ms, name.longer) : length_text(silence, false)},
+      {.text = std::to_string(name.runners)}};
+  if (!remark.empty()) row.push_back({.text = remark, .style = Style::red});
+  return row;
+}
+
+/// The name of the cluster that `word` is, or else one that differs only in small and capital
+/// letters. None: there is none, or the node does not say.
+std::optional<wire::SharedName> name_like(TargetNode asked, const std::string& word) {
+  if (!names::is_name(word)) return std::nullopt;
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  const auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
+  auto found = std::ranges::find(names, word, &wire::SharedName::name);
+  if (found == names.end()) {
+    found = std::ranges::find_if(
+        names, [&word](const auto& it) { return wire::is_same_name(it.name, word); });
+  }
+  return found == names.end() ? std::nullopt : std::optional{*found};
+}
+
+}  // namespace
+
+Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked) {
+  auto response = ask_for(asked, std::string{wire::names_path}, wire::parse_names);
+  if (!response) return std::unexpected(response.error());
+  return std::move(response->second.names);
+}
+
+std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names) {
+  const auto stuck =
+      std::ranges::find_if(names, [](const auto& it) { return it.cause && it.runners > 0; });
+  return stuck == names.end() ? std::nullopt : stuck->cause;
+}
+
+std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word, CliError why) {
+  const auto found = name_like(std::move(asked), word);
+  if (!found) return std::nullopt;
+  why.message = found->name + " is no node but a name" +
+                (found->goose ? ", which is on " + place_of(*found->goose) : "") +
+                ". Commands take a name behind --name, as in `duckduckgoose status --name " +
+                found->name + "`";
+  return why;
+}
+
+CliError with_other_spelling(TargetNode asked, const std::string& name, CliError why) {
+  const auto found = name_like(std::move(asked), name);
+  if (!found || found->name == name) return why;
+  if (name != wire::to_lower(name)) why.exit_code = exit_code::usage;
+  why.message += " Small and capital letters make different names: type " + found->name + ".";
+  return why;
+}
+
+std::vector<std::string> names_lines(const std::vector<wire::SharedName>& names,
+                                     const Colorizer& paint) {
+  if (names.empty()) return {};
+  std::vector<std::string> titles{"  NAME", "ON", "TOKEN", "FOR", "RUNNERS"};
+  const bool has_trouble =
+      std::ranges::any_of(names, [](const wire::SharedName& it) { return !remark_on(it).empty(); });
+  if (has_trouble) titles.emplace_back("TROUBLE");
+  Table table{titles};
+  for (const wire::SharedName& it : names) table.add(row_of(it));
+  return table.lines(paint);
+}
+
+std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::SharedName* known,
+                                    const Colorizer& paint) {
+  std::string first = status.name;
+  const bool is_unhealthy = status.goose && !status.cause.empty();
+  if (status.goose) {
+    first += " is on " + place_of(*status.goose);
+    if (status.since_ms) first += " for " + length_text(status.since_ms, status.longer);
+    if (status.token) first += ", token " + std::to_string(status.token->value);
+  } else {
+    first += " is on no machine" + (status.cause.empty() ? "" : ": " + status.cause);
+  }
+  std::vector<std::string> lines{paint(Style::plain, first)};
+  if (is_unhealthy) lines.push_back(paint(Style::red, status.address + ": " + status.cause));
+  if (known != nullptr && known->leaves.value_or(false)) {
+    lines.push_back(paint(Style::plain, "it " + remark_on(*known)));
+  }
+  if (known != nullptr) lines.push_back(paint(Style::plain, waiting_text(*known)));
+  return lines;
+}
+
+std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& names,
+                                       NodeId cordoned) {
+  std::vector<std::string> lines;
+  for (const wire::SharedName& it : names) {
+    const bool is_there = it.goose && it.goose->id == cordoned;
+    if (!is_there || !it.waiting.empty() || it.cause) continue;
+    lines.push_back(it.name + " stays on " + place_of(*it.goose) +
+                    ", because no other machine waits for it");
+  }
+  return lines;
+}
+
+}  // namespace duckduckgoose::cli

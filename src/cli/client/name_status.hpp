@@ -1,0 +1,45 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "wire/names_status.hpp"
+
+/// The names of the cluster, as the commands ask for them and print them.
+namespace duckduckgoose::cli {
+
+/// Asks for all names of the cluster, in alphabetical order. The errors are those of ask_for().
+[[nodiscard]] Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked);
+
+/// Why the goose grants no names at present. None: the goose grants them. A name that only the
+/// machines refuse has a cause too, but no runners, and so does not count here.
+[[nodiscard]] std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names);
+
+/// Improves the error `why`, which says that there is no node `word`. Users often type `status
+/// mail` for `status --name mail`. So if `word` is a name of the cluster, the returned error points
+/// to --name. None: `word` is no such name.
+[[nodiscard]] std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word,
+                                                       CliError why);
+
+/// Improves the error `why`, which says that the cluster does not know `name`. If a known name
+/// differs from `name` only in case, the message suggests that name. If `name` also has capital
+/// letters, the exit code becomes 2.
+[[nodiscard]] CliError with_other_spelling(TargetNode asked, const std::string& name, CliError why);
+
+/// The table of names that `status` prints. Empty: the cluster has no names.
+[[nodiscard]] std::vector<std::string> names_lines(const std::vector<wire::SharedName>& names,
+                                                   const Colorizer& paint);
+
+/// The lines that `status --name` prints. `known` is the goose's entry for the name, or null if the
+/// goose could not be asked.
+[[nodiscard]] std::vector<std::string> name_lines(const wire::NameStatus& status,
+                                                  const wire::SharedName* known,
+                                                  const Colorizer& paint);
+
+/// One line for each name that stays on the cordoned node, because no other machine waits for it.
+[[nodiscard]] std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& names,
+                                                     NodeId cordoned);
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,357 @@
+#include "cli/commands/commands.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "cli/args/terminal.hpp"
+#include "cli/client/status_text.hpp"
+#include "cli/config/elector_store.hpp"
+#include "elector/kubernetes.hpp"
+#include "net/loop.hpp"
+#include "store/fresh.hpp"
+#include "wire/duration.hpp"
+#include "wire/error.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// A blocking client for the store of --elector.
+class StoreClient {
+ public:
+  /// The errors are those of Elector. Call this before any thread is started.
+  [[nodiscard]] static Expected<std::unique_ptr<StoreClient>> open(const ParsedCommand& call) {
+    auto elector = Elector::in(call);
+    if (!elector) return std::unexpected(elector.error());
+    std::unique_ptr<StoreClient> client{new StoreClient{*std::move(*elector)}};
+    if (const auto named = read_trusted_store(client->name())) {
+      client->elector_.add_variables_of(*named);
+    }
+    auto settings = client->elector_.start();
+    if (!settings) return std::unexpected(settings.error());
+    client->machine_ = elector::word_of(settings->machine);
+    client->place_ = settings->place;
+    client->store_ = settings->open(
+        client->loop_,
+        {.say = [it = client.get()](const std::string& message) { it->trouble_ = message; },
+         .on_dead = [] {}});  // each request ends in time, also then
+    return client;
+  }
+
+  /// Reads the record. Error 69: the store does not answer.
+  [[nodiscard]] Expected<elector::ReadResult> read() {
+    std::optional<elector::ReadResult> shown;
+    store_->read([this, &shown](const std::optional<elector::ReadResult>& read_result) {
+      shown = read_result;
+      loop_.stop();
+    });
+    loop_.run();
+    if (shown) return *std::move(shown);
+    return refuse(exit_code::nobody, "{} does not answer: {}", place_, trouble_);
+  }
+
+  /// Tries to replace the record. Only the next read shows if that has worked.
+  void swap(const elector::CompareAndSwap& swap) {
+    store_->swap(swap, [this] { loop_.stop(); });
+    loop_.run();
+  }
+
+  [[nodiscard]] const std::string& name() const { return elector_.name(); }
+  /// The name of this machine in a record.
+  [[nodiscard]] const std::string& machine() const { return machine_; }
+  /// The reason of the last failed request. Empty: no request has failed.
+  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+
+ private:
+  explicit StoreClient(Elector elector) : elector_{std::move(elector)} {}
+
+  Elector elector_;
+  std::string machine_;
+  std::string place_;
+  std::string trouble_;
+  net::Loop loop_;
+  std::unique_ptr<elector::Store> store_;
+};
+
+using namespace std::chrono_literals;
+
+constexpr Duration read_interval = 100ms;
+
+/// Refuses an option that would change nothing, because no node is asked.
+Expected<std::unique_ptr<StoreClient>> open_store(const ParsedCommand& call,
+                                                  std::span<const Opt> options) {
+  for (const Opt opt : call.command.options) {
+    if (!call.values.has_flag(opt) || std::ranges::find(options, opt) != options.end()) continue;
+    return refuse(exit_code::usage,
+                  "{} is about nodes, and with --elector none is asked: leave it out",
+                  spec_of(opt).flag);
+  }
+  return StoreClient::open(call);
+}
+
+std::string machine_in(const elector::ReadResult& read_result) {
+  return read_result.record ? std::string{elector::machine_of(read_result.record->holder)} : "";
+}
+
+/// The write that asks the holder to hand over to `to`: see elector::LeaseRecord::asks.
+Expected<elector::CompareAndSwap> handover_write(const elector::ReadResult& read_result,
+                                                 const std::string& to) {
+  const auto nonce = store::random_bits();
+  if (!nonce) return refuse(exit_code::disk, nonce.error().message);
+  elector::CompareAndSwap swap{.version = read_result.version, .record = *read_result.record};
+  swap.record.asks = to;
+  swap.record.nonce = *nonce;
+  return swap;
+}
+
+/// Asks the holder to look for another machine, and waits until that one has the record. `to`: a
+/// machine, or elector::anybody.
+Expected<std::string> hand_over(StoreClient& store, const std::string& to, Duration timeout) {
+  const Instant end = net::Loop::now() + timeout;
+  const std::string& name = store.name();
+  const auto before = store.read();
+  if (!before) return std::unexpected(before.error());
+  const std::string from = machine_in(*before);
+  if (from.empty()) return refuse(exit_code::no, record_text(name, *before));
+  if (from == to) return name + " is on " + to + " already";
+  auto now = before;
+  bool has_begun_to_stop = false;
+  for (bool is_asked = false; net::Loop::now() < end; now = store.read()) {
+    if (!now) return std::unexpected(now.error());
+    const std::string machine = machine_in(*now);
+    const bool is_over = !machine.empty() && now->record->holder != before->record->holder;
+    // After a failed hook the holder frees the record at the end of its time, or the heir is first.
+    const std::string_view why = is_over ? std::string_view{now->record->why} : "";
+    if (why == elector::not_undone || (why == elector::was_silent && has_begun_to_stop)) {
+      return refuse(exit_code::no,
+                    "{0} is on {1}, but {2} has not confirmed its stop. If its on-duck hook has "
+                    "failed, what that undoes may be on both machines: look at {2} at once",
+                    name, machine, from);
+    }
+    has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->heir.empty());
+    if (is_over && (to == elector::anybody || machine == to)) {
+      return fmt::format("{} is on {}", name, machine);
+    }
+    if (is_over) {
+      return refuse(exit_code::no, "{} is on {}, and not on {}", name, machine, to);
+    }
+    if (machine.empty() || !now->record->asks.empty() || !now->record->heir.empty()) {
+      is_asked = true;
+      std::this_thread::sleep_for(read_interval);
+    } else if (is_asked) {  // the holder has found no successor
+      const std::string who = to == elector::anybody ? "no other machine waits for it"
+                                                     : fmt::format("{} does not wait for it", to);
+      return refuse(exit_code::no, "{} stays on {}, because {}", name, from, who);
+    } else {  // also if another write was earlier than the last question
+      const auto swap = handover_write(*now, to);
+      if (!swap) return std::unexpected(swap.error());
+      store.swap(*swap);
+    }
+  }
+  return refuse(exit_code::try_again, "the handover has not ended within {}{}",
+                wire::to_text(timeout), now ? ": " + record_text(name, *now) : "");
+}
+
+/// A script that compares and writes in two steps mostly fails in one of the first five.
+constexpr int races = 30;
+
+elector::LeaseRecord new_record() {
+  return {.holder = "try",
+          .token = Token{net::Loop::unix_ms() * 1000},
+          .nonce = store::random_bits().value_or(0)};
+}
+
+/// One attempt to replace the record, and the read that shows whether it has worked.
+struct SwapAttempt {
+  elector::LeaseRecord written = new_record();
+  Expected<elector::ReadResult> seen{};
+
+  SwapAttempt() = default;
+  SwapAttempt(StoreClient& store, const std::string& version) {
+    store.swap({.version = version, .record = written});
+    seen = store.read();
+  }
+  [[nodiscard]] bool has_won() const { return seen && seen->record == written; }
+};
+
+std::unexpected<CliError> flaw(const std::string& message) {
+  return refuse(exit_code::no, "the script cannot be used: {}", message);
+}
+
+/// `what`: the record that stays as it is.
+std::unexpected<CliError> does_not_write(const StoreClient& store, const std::string& what) {
+  return flaw("`swap` does not replace " + what +
+              (store.trouble().empty() ? "" : ": " + store.trouble()));
+}
+
+Expected<void> race(StoreClient& a, StoreClient& b, std::string version) {
+  bool has_winner = false;
+  for (int i = 0; i < races; ++i) {
+    SwapAttempt other;
+    std::jthread thread{[&] { other = SwapAttempt{b, version}; }};
+    const SwapAttempt mine{a, version};
+    thread.join();
+    if (mine.has_won() && other.has_won()) {
+      return flaw(
+          "two machines have replaced the same record. `swap` must compare and write in one step "
+          "of the store");
+    }
+    const auto now = a.read();
+    if (!now) return std::unexpected(now.error());
+    has_winner = has_winner || now->version != version;
+    version = now->version;
+  }
+  if (!has_winner) return does_not_write(a, "the record if two machines try it at once");
+  return {};
+}
+
+Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
+  const auto before = a.read();
+  if (!before) return std::unexpected(before.error());
+  const Instant began = net::Loop::now();
+  const SwapAttempt first{a, before->version};
+  const Duration took = net::Loop::now() - began;
+  if (!first.seen) return std::unexpected(first.seen.error());
+  for (const elector::ReadResult& read_result : {*before, *first.seen}) {
+    if (read_result.version.empty() || read_result.record) continue;
+    return flaw("`read` must print the record and nothing else, and it prints " +
+                wire::quoted(read_result.version));
+  }
+  if (!first.has_won()) return does_not_write(a, "the record");
+  // The first write may have made the record, and stores do that with another request.
+  const SwapAttempt second{a, first.seen->version};
+  if (!second.seen) return std::unexpected(second.seen.error());
+  if (!second.has_won()) return does_not_write(a, "the record that it has just written");
+  for (const std::string& version : {to_text(new_record()), std::string{}}) {
+    if (!SwapAttempt{a, version}.has_won()) continue;
+    return flaw("`swap` must replace the record only if it is still " +
+                std::string{version.empty() ? "missing, when OLD is empty" : "OLD"});
+  }
+  if (auto good = race(a, b, second.seen->version); !good) return std::unexpected(good.error());
+  return "the script can be used: in " + std::to_string(races) +
+         " races of two machines none has replaced the record of the other. To write and read "
+         "takes " +
+         wire::format_duration(took);
+}
+
+Expected<elector::LeasePlace> lease_in(const ParsedCommand& call) {
+  const std::string& store = call.arguments.front();
+  auto lease = elector::parse_lease_place(store);
+  if (!lease) {
+    return refuse(exit_code::usage,
+                  "{} is no store: type kubernetes:NAMESPACE/NAME, such as kubernetes:default/mail",
+                  wire::quoted(store));
+  }
+  const Environment& environment = call.values.environment();
+  const auto host = environment.find("KUBERNETES_SERVICE_HOST");
+  const auto port = wire::parse_port(environment.find("KUBERNETES_SERVICE_PORT").value_or(""));
+  if (!host || !port) {
+    return refuse(exit_code::configuration,
+                  "this is no pod of Kubernetes: KUBERNETES_SERVICE_HOST and "
+                  "KUBERNETES_SERVICE_PORT do not name its API server");
+  }
+  lease->server = {.host = *host, .port = *port};
+  lease->account = "/var/run/secrets/kubernetes.io/serviceaccount";
+  return *std::move(lease);
+}
+
+}  // namespace
+
+std::string record_text(const std::string& name, const elector::ReadResult& read_result) {
+  if (!read_result.record) {
+    return "the store has no record of " + name +
+           (read_result.version.empty() ? "" : ", but other text") +
+           ": the first `duckduckgoose run --elector` writes one";
+  }
+  const elector::LeaseRecord& record = *read_result.record;
+  const std::string cause = elector::cause_of(record);
+  const std::string because = cause.empty() ? "" : ", because " + cause;
+  if (!record.holder.empty()) {
+    const auto since = std::chrono::milliseconds{record.token.value / 1000};
+    return name + " is on " + machine_in(read_result) + " since " +
+           local_text(wire::WallTime{since}) + because;
+  }
+  if (!record.heir.empty()) {
+    return name + " moves to " + std::string{elector::machine_of(record.heir)} + because;
+  }
+  if (record.wait == Duration{0}) return name + " is on no machine" + because;
+  return "the record of " + name + " is new, so all machines wait for " +
+         wire::format_duration(record.wait) + ": an earlier holder may still run";
+}
+
+Expected<int> run_status_of_record(const ParsedCommand& call) {
+  const auto store = open_store(call, std::array{Opt::elector, Opt::name, Opt::quiet});
+  if (!store) return std::unexpected(store.error());
+  const auto read_result = (*store)->read();
+  if (!read_result) return std::unexpected(read_result.error());
+  const bool is_quiet = call.values.has_flag(Opt::quiet);
+  if (!is_quiet) print_line(record_text((*store)->name(), *read_result));
+  const std::string machine = machine_in(*read_result);
+  if (machine.empty()) return exit_code::try_again;
+  return is_quiet && machine != (*store)->machine() ? exit_code::no : exit_code::success;
+}
+
+Expected<int> run_handover_of_record(const ParsedCommand& call) {
+  const auto store =
+      open_store(call, std::array{Opt::elector, Opt::name, Opt::to, Opt::timeout, Opt::quiet});
+  if (!store) return std::unexpected(store.error());
+  const auto timeout = call.values.duration(Opt::timeout);
+  if (!timeout) return std::unexpected(timeout.error());
+  const auto to = call.values.find(Opt::to);
+  const std::string machine = to ? to->text : call.arguments.front();
+  const auto done = hand_over(
+      **store, machine.empty() ? std::string{elector::anybody} : elector::word_of(machine),
+      timeout->value_or(call.command.timeout));
+  if (!done) return std::unexpected(done.error());
+  if (!call.values.has_flag(Opt::quiet)) print_line(*done);
+  return exit_code::success;
+}
+
+Expected<int> run_try_elector(const ParsedCommand& call) {
+  const std::string& place = call.arguments.front();
+  if (!place.starts_with("script:")) {
+    return refuse(exit_code::usage, "this tries a script: write script:FILE");
+  }
+  const ParsedCommand tried{
+      .command = call.command,
+      .values = Values{{{Opt::elector, place}, {Opt::name, "try"}}, call.values.environment()},
+      .main_words = call.main_words};
+  const auto a = StoreClient::open(tried);
+  if (!a) return std::unexpected(a.error());
+  const auto b = StoreClient::open(tried);
+  if (!b) return std::unexpected(b.error());
+  const auto result = try_script(**a, **b);
+  if (!result) return std::unexpected(result.error());
+  print_line(*result);
+  return exit_code::success;
+}
+
+Expected<int> run_store(const ParsedCommand& call) {
+  const auto place = lease_in(call);
+  if (!place) return std::unexpected(place.error());
+  const std::string& what = call.arguments.at(1);
+  std::expected<void, elector::LeaseError> done;
+  if (what == "read") {
+    const auto record = elector::read_lease(*place);
+    if (record) print_line(*record);
+    if (!record) done = std::unexpected(record.error());
+  } else if (what == "swap") {
+    done = elector::swap_lease(*place, call.arguments.at(2), call.arguments.at(3));
+  } else if (what == "watch") {
+    done = std::unexpected(elector::watch_lease(*place, [] { print_line("changed"); }));
+  } else {
+    return refuse(exit_code::usage, "{} is none of read, swap and watch", wire::quoted(what));
+  }
+  if (!done) return refuse(done.error().exit_code, std::move(done.error().message));
+  return exit_code::success;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,200 @@
+#include "cli/commands/commands.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "cli/args/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "cli/client/name_status.hpp"
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/status_all.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+using namespace std::chrono_literals;
+
+constexpr Duration wait_interval = 50ms;  ///< Between two questions of `wait`.
+/// Longer, because each question costs the node a TLS handshake, some 2 ms.
+constexpr Duration wait_interval_in_tls = 250ms;
+
+Duration since(Clock::time_point begin) {
+  return std::chrono::duration_cast<Duration>(Clock::now() - begin);
+}
+
+/// An operator restarts the nodes one after the other, and waits for each. A voter that may not
+/// vote yet cannot replace the next one, so it is waited for as well. So is a node that was away
+/// for so long that it joins again.
+bool is_waited_for(const wire::Status& status, bool must_be_goose) {
+  if (must_be_goose) return status.mode == wire::Mode::goose;
+  return status.goose && status.role != wire::ShownRole::restarting &&
+         status.role != wire::ShownRole::joining;
+}
+
+/// `name`: none stands for the leadership of the cluster.
+std::string why_not_yet(const wire::Status& status, bool must_be_goose,
+                        const std::optional<std::string>& name) {
+  if (name && !status.goose) return *name + " is on no machine";
+  if (name) return *name + " is not on " + status.address;
+  if (!status.goose) return "there is no goose";
+  if (status.role == wire::ShownRole::joining) return status.address + " has not joined yet";
+  return status.address + (must_be_goose ? " is not the goose" : " may not vote yet");
+}
+
+std::string goose_text(const wire::Status& status, const std::optional<std::string>& name) {
+  std::string text =
+      status.goose && status.goose->address ? *status.goose->address : status.address;
+  if (name) {
+    return *name + " is on " + text +
+           (status.token ? ", token " + std::to_string(status.token->value) : "");
+  }
+  text += " is the goose of cluster " + status.cluster;
+  if (status.term) text += ", term " + std::to_string(status.term->value);
+  return text;
+}
+
+/// The node that was asked has --vip, or knows of a node that has it.
+bool has_cluster_vip(const wire::Status& status) {
+  const auto lacks_it = [](const wire::MemberStatus& it) {
+    return it.lacks && std::ranges::any_of(*it.lacks, [](const std::string& work) {
+             return work.starts_with("vip=");
+           });
+  };
+  return status.has_vip || std::ranges::any_of(status.members, lacks_it);
+}
+
+/// Prints the names of the cluster below its status. A node of an older release has none, and a
+/// cluster without names prints nothing more.
+void print_names(TargetNode asked, const Colorizer& paint) {
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  if (const auto names = ask_names(asked)) print_lines(names_lines(*names, paint));
+}
+
+/// Only the goose finds out that another machine has an address of --vip too. So a duck does not
+/// answer for itself alone.
+void note_trouble_of_goose(const Values& values, const TargetNode& asked,
+                           wire::NameStatus& status) {
+  if (!has_cluster_vip(status) || status.vip_trouble || status.mode == wire::Mode::goose) return;
+  const auto goose = ask_goose(values, asked, status);
+  if (!goose || !goose->status.vip_trouble) return;
+  status.vip_trouble = goose->status.address + ": " + *goose->status.vip_trouble;
+}
+
+}  // namespace
+
+Expected<int> run_status(const ParsedCommand& call) {
+  if (call.values.find(Opt::elector)) return run_status_of_record(call);
+  const auto name = call.values.name();
+  if (!name) return std::unexpected(name.error());
+  if (call.values.has_flag(Opt::all)) {
+    if (!*name) return run_status_of_all(call);
+    return refuse(exit_code::usage, "--all and --name exclude each other; give one of them");
+  }
+  const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
+  if (!asked) return std::unexpected(asked.error());
+  auto answer = ask_status(*asked, name->value_or(""));
+  if (!answer) {
+    CliError& why = answer.error();
+    // No machine has the name or waits for it. 1 would mean that another machine has it.
+    if (*name && why.exit_code == exit_code::no) why.exit_code = exit_code::try_again;
+    if (!*name && why.exit_code == exit_code::nobody) {
+      why.message += "; `duckduckgoose status --all` asks all nodes";
+    }
+    return std::unexpected(why);
+  }
+  wire::NameStatus& status = answer->status;
+  const bool is_quiet = call.values.has_flag(Opt::quiet);
+  const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
+  if (!is_quiet && call.values.has_flag(Opt::json)) {
+    print_body(answer->body);
+  } else if (!is_quiet && *name) {
+    const auto all = ask_names(*asked).value_or(std::vector<wire::SharedName>{});
+    const auto known = std::ranges::find(all, **name, &wire::SharedName::name);
+    print_lines(name_lines(status, known == all.end() ? nullptr : &*known, paint));
+  } else if (!is_quiet) {
+    note_trouble_of_goose(call.values, *asked, status);
+    print_lines(status_lines(status, paint));
+    if (status.goose) print_names(*asked, paint);
+  }
+  if (!status.goose) return exit_code::try_again;
+  return is_quiet && status.mode == wire::Mode::duck ? exit_code::no : exit_code::success;
+}
+
+Expected<int> run_wait(const ParsedCommand& call) {
+  if (call.values.has_flag(Opt::goose) && call.values.has_flag(Opt::any)) {
+    return refuse(exit_code::usage, "--goose and --any exclude each other; give one of them");
+  }
+  const auto name = call.values.name();
+  if (!name) return std::unexpected(name.error());
+  const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
+  if (!asked) return std::unexpected(asked.error());
+  const Duration interval = asked->credentials ? wait_interval_in_tls : wait_interval;
+  const Clock::time_point begin = Clock::now();
+  const bool must_be_goose = call.values.has_flag(Opt::goose);
+  std::optional<wire::NameStatus> last;
+  std::optional<CliError> error;
+  while (since(begin) < asked->timeout) {
+    const Duration left = asked->timeout - since(begin);
+    const auto answer =
+        ask_status({asked->address, std::min(left, goose_query_timeout), asked->credentials},
+                   name->value_or(""));
+    const bool is_cut_short = !answer && since(begin) >= asked->timeout;
+    if (is_cut_short && error) break;  // an earlier error says more than the missing answer
+    if (!answer) {
+      // A node that is still starting does not answer, so `wait` asks again. It ends at once if the
+      // question itself is wrong.
+      error = answer.error();
+      const bool is_too_old = *name && error->exit_code == exit_code::protocol;
+      if (error->exit_code == exit_code::usage || is_too_old) return std::unexpected(*error);
+    } else if (answer->status.role == wire::ShownRole::removed) {
+      return refuse(exit_code::no, "{}: {}", answer->status.address, answer->status.cause);
+    } else if (is_waited_for(answer->status, must_be_goose)) {
+      if (call.values.has_flag(Opt::quiet)) return exit_code::success;
+      if (call.values.has_flag(Opt::json)) {
+        print_body(answer->body);
+      } else {
+        print_line(Colorizer{false}(Style::plain, goose_text(answer->status, *name)));
+      }
+      return exit_code::success;
+    } else {
+      last = answer->status;
+    }
+    std::this_thread::sleep_for(std::clamp(asked->timeout - since(begin), Duration{0}, interval));
+  }
+  if (!last && error && *name && error->exit_code == exit_code::no) {
+    return refuse(exit_code::try_again, "{} This has not changed within {}", error->message,
+                  wire::to_text(asked->timeout));
+  }
+  if (!last && error) return std::unexpected(*error);
+  if (!last)
+    return refuse(exit_code::try_again, "--timeout 0s leaves no time to ask {}", asked->address);
+  const bool has_cause = !last->cause.empty() && (!last->goose || must_be_goose);
+  const std::string why = has_cause ? ": " + last->cause : "";
+  return refuse(exit_code::try_again, "{} after {}{}", why_not_yet(*last, must_be_goose, *name),
+                wire::to_text(asked->timeout), why);
+}
+
+Expected<int> run_members(const ParsedCommand& call) {
+  const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
+  if (!asked) return std::unexpected(asked.error());
+  const auto all = ask_members(call.values, *asked);
+  if (!all) return std::unexpected(all.error());
+  if (call.values.has_flag(Opt::quiet)) return exit_code::success;
+  if (call.values.has_flag(Opt::json)) {
+    for (const std::string& body : all->bodies) print_body(body);
+  } else {
+    print_lines(member_lines(all->members, all->asked,
+                             Colorizer::for_output(STDOUT_FILENO, call.values.environment())));
+  }
+  if (!all->incomplete.empty()) print_error(all->incomplete);
+  return exit_code::success;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,183 @@
+#include "cli/config/elector_store.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include "cli/config/job.hpp"
+#include "elector/kubernetes.hpp"
+#include "os/process/program.hpp"
+#include "runner/free_record.hpp"
+#include "store/fresh.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr std::string_view script = "script:";
+
+Expected<Duration> lease_time_in(const Values& values) {
+  const auto given = values.find(Opt::lease);
+  const auto wait = values.duration(Opt::lease);
+  if (!wait) return std::unexpected(wait.error());
+  if (!*wait) return elector::wait_default;
+  if (**wait >= elector::wait_min && **wait <= elector::wait_max) return **wait;
+  return refuse_value(*given,
+                      "is out of range: --lease is 5s to 10m, and the same on all machines");
+}
+
+std::string name_of_machine() {
+  std::array<char, 256> name{};
+  return gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
+/// A socket to which the keeper connects to say that its runner has died, and that the record may
+/// be freed. It is in the same process. So the keeper need not know any other way to say that.
+Descriptor make_mailbox(std::string& place) {
+  Descriptor made{socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  auto* const its = reinterpret_cast<sockaddr*>(&address);
+  socklen_t bytes = sizeof address.sun_family;  // the kernel chooses a name
+  const bool is_open = bind(made.get(), its, bytes) == 0 && listen(made.get(), 1) == 0;
+  bytes = sizeof address;
+  if (!is_open || getsockname(made.get(), its, &bytes) != 0) return {};
+  place.assign(reinterpret_cast<const char*>(&address), bytes);
+  return made;
+}
+
+}  // namespace
+
+Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
+  const auto given = call.values.find(Opt::elector);
+  if (!given) {
+    if (!call.values.has_flag(Opt::lease)) return std::nullopt;
+    return refuse(exit_code::usage,
+                  "--lease goes with --elector; the time for a cluster of nodes is its promise: "
+                  "`duckduckgoose set promise`");
+  }
+  const auto name = call.values.find(Opt::name);
+  Elector it;
+  it.place_ = given->text;
+  if (const auto lease = elector::parse_lease_place(given->text)) {
+    it.file_.name = lease->name;
+    if (name && name->text != it.file_.name) {
+      return refuse(exit_code::usage, "--name " + name->text + " does not go with " + it.place_ +
+                                          ", because the name is that of the Lease: leave it out");
+    }
+    it.file_.words = {"/proc/self/exe", "store", it.place_};
+  } else if (given->text.starts_with(script)) {
+    const std::string path = given->text.substr(script.size());
+    if (const std::string flaw = flaw_in_path(path); !flaw.empty()) {
+      return refuse_value(*given, flaw);
+    }
+    if (!name) {
+      return refuse(exit_code::usage,
+                    "a script can have many records: say which one with --name, such as --name "
+                    "mail");
+    }
+    it.file_.name = name->text;
+    it.file_.words = {std::filesystem::absolute(path).lexically_normal()};
+    if (auto can = check_program(it.file_.words.front()); !can) return std::unexpected(can.error());
+  } else {
+    return refuse_value(
+        *given,
+        "is no place for a record: write kubernetes:NAMESPACE/LEASE, or script:FILE for any other "
+        "store");
+  }
+  const auto wait = lease_time_in(call.values);
+  if (!wait) return std::unexpected(wait.error());
+  it.lease_ = *wait;
+  it.file_.limit = elector::request_time(*wait);
+  it.file_.main_words = call.main_words;
+  return it;
+}
+
+void Elector::add_variables_of(const NamedStore& store) {
+  if (store.place != place_) return;
+  for (const auto& [name, value] : store.variables) os::set_variable(file_.variables, name, value);
+}
+
+Expected<void> Elector::start_script() {
+  const auto run_id = store::random_bits();
+  if (!run_id) return refuse(exit_code::disk, run_id.error().message);
+  file_.run_id = wire::hex_text(*run_id);
+  auto channels = elector::start_script(file_);
+  if (!channels) return refuse(exit_code::try_again, "cannot ask {}: {}", place_, channels.error());
+  channels_ = *std::move(channels);
+  return {};
+}
+
+Expected<runner::StoreSettings> Elector::start() {
+  if (auto started = start_script(); !started) return std::unexpected(started.error());
+  runner::StoreSettings store{.place = place_,
+                              .machine = name_of_machine(),
+                              .wait = lease_,
+                              .open =
+                                  [this](net::Loop& loop, elector::StoreListener listener) {
+                                    return std::make_unique<elector::Script>(
+                                        loop, std::move(channels_), file_.limit,
+                                        std::move(listener));
+                                  },
+                              .mailbox = {}};
+  mailbox_ = make_mailbox(store.mailbox);
+  if (!mailbox_.is_open()) return refuse(exit_code::system, os::last_error("socket"));
+  return store;
+}
+
+std::function<bool()> Elector::lock_in(std::vector<std::string>& folders) {
+  for (const std::string& folder : folders) {
+    std::error_code ignored;  // the runner names the reason
+    std::filesystem::create_directories(std::filesystem::path{folder}.parent_path(), ignored);
+    mkdir(folder.c_str(), S_IRWXU);
+    const std::string path = folder + "/keeper";
+    lock_ = Descriptor{open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+    if (!lock_.is_open()) continue;
+    folders = {std::string{folder}};
+    return [this] { return flock(lock_.get(), LOCK_EX | LOCK_NB) == 0; };
+  }
+  return {};
+}
+
+void Elector::free_record(const runner::StoreSettings& store, const std::string& run_id,
+                          const std::function<void(const std::string& message)>& log_error) {
+  const bool has_mail = Descriptor{accept(mailbox_.get(), nullptr, nullptr)}.is_open();
+  // The processes of the runner may still have a request of it. They end now.
+  if (!has_mail || !start_script()) return;
+  net::Loop loop;
+  sigset_t stops;
+  sigemptyset(&stops);
+  for (const int it : {SIGINT, SIGTERM}) sigaddset(&stops, it);
+  pthread_sigmask(SIG_UNBLOCK, &stops, nullptr);  // the keeper has blocked them
+  loop.on_signal([&loop](int /*signal*/) { loop.stop(); });
+  const runner::FreeRecord free{loop, store, run_id, log_error, [&loop] { loop.stop(); }};
+  loop.run();
+}
+
+std::string find_store(ParsedCommand& call) {
+  const Values& values = call.values;
+  if (call.command.takes_program || !call.command.takes(Opt::elector)) return {};
+  // The argument of `status` is the node to ask. That of `handover` is the next machine.
+  const bool names_node = values.has_flag(Opt::node) || values.has_flag(Opt::port) ||
+                          (!call.command.takes(Opt::to) && !call.arguments.front().empty());
+  const auto name = values.name();
+  if (names_node || values.find(Opt::elector) || !name || !*name) return {};
+  const auto store = read_trusted_store(**name);
+  if (!store) return "; " + store.error();
+  if (store->place.empty()) return {};
+  Environment::Variables settings{{"DUCK_ELECTOR", store->place}};
+  if (!store->lease.empty()) settings.emplace("DUCK_LEASE", store->lease);
+  call.values = values.in(values.environment().changed({}, settings));
+  return {};
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,147 @@
+#include "cli/config/ignored_settings.hpp"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "cli/args/error_output.hpp"
+#include "os/text_file.hpp"
+#include "wire/error.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+std::string_view without_indentation(std::string_view line) {
+  return line.substr(std::min(line.find_first_not_of(" \t"), line.size()));
+}
+
+/// The part of a line that should be the name of a variable, with the "=" behind it. The log shows
+/// no more of the line, because a hook may have a password in it. In a line of a unit, such as
+/// "Environment=DUCK_JOIN=", the name comes second.
+std::string_view beginning_of(std::string_view line) {
+  auto mark = line.find_first_of("=:");
+  if (line.substr(0, mark) == "Environment") mark = line.find_first_of("=:", mark + 1);
+  return mark == std::string_view::npos ? line : line.substr(0, mark + 1);
+}
+
+/// True if the beginning of a line means our setting `option`: "DUCK_JOIN=", "export DUCK_JOIN=",
+/// "duck-join:", "--join ". With an empty `option`: any of our settings.
+bool means(std::string_view beginning, std::string_view option) {
+  std::string typed = wire::to_upper(wire::normalize(beginning));
+  std::ranges::replace(typed, '-', '_');
+  return typed.contains("DUCK_" + std::string{option}) ||
+         typed.starts_with("__" + std::string{option});
+}
+
+/// True if the line is a setting of ours without its DUCK_. Other programs have no such variables.
+bool lacks_prefix(std::string_view beginning, std::string_view option) {
+  constexpr std::array<std::string_view, 6> ours{
+      "EXPECT=", "JOIN=", "VIP=", "ON_GOOSE=", "ON_DUCK=", "HEALTH="};
+  return std::ranges::find(ours, beginning) != ours.end() && beginning.starts_with(option);
+}
+
+/// True if systemd takes the line for none of our variables, although it means one.
+bool is_lost(std::string_view beginning) {
+  const auto after_name = beginning.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+  const auto mark = beginning.find_first_not_of(" \t", after_name);
+  return mark == std::string_view::npos || beginning[mark] != '=';
+}
+
+/// Why systemd ignores a line that is neither a comment nor the rest of a value. `place` is where
+/// it stands. Empty: systemd does not, or the line does not mean the option.
+std::string why_line_is_ignored(std::string_view line, const std::string& place,
+                                bool follows_comment, std::string_view option) {
+  const std::string_view beginning = beginning_of(line);
+  if (lacks_prefix(beginning, option)) {
+    return place + " has no effect: write DUCK_" + std::string{beginning};
+  }
+  if (!means(beginning, option)) return {};
+  if (follows_comment) {
+    return "systemd before version 254 ignores " + place +
+           ", because the comment above it ends with a backslash";
+  }
+  if (!is_lost(beginning)) return {};
+  return "systemd ignores " + place + ", because it begins with " + wire::quoted(beginning) +
+         " and not like DUCK_JOIN=";
+}
+
+}  // namespace
+
+std::string why_ignored(std::string_view text, std::string_view option) {
+  const std::string file{settings_file};
+  const wire::Encoding encoding = wire::encoding_of(text);
+  if (encoding == wire::Encoding::utf16) {
+    return "systemd cannot read " + file + ", because it is in UTF-16: save it as UTF-8";
+  }
+  if (encoding == wire::Encoding::utf8_with_mark) {
+    return "systemd ignores line 1 of " + file +
+           ", because it begins with a byte order mark: save it as UTF-8 without one";
+  }
+  bool follows_comment = false;  // Whether the line above is a comment, or a value,
+  bool follows_value = false;    // that ends with a backslash and so goes on here.
+  int number = 0;
+  for (const std::string_view indented : lines_in(text)) {
+    ++number;
+    const std::string_view line = without_indentation(indented);
+    const bool is_comment = !follows_value && (line.starts_with('#') || line.starts_with(';'));
+    if (!is_comment && !wire::is_utf8(line)) {
+      return "systemd ignores all lines of " + file + ", because line " + std::to_string(number) +
+             " is not in UTF-8: save the file as UTF-8";
+    }
+    if (!is_comment && !follows_value) {
+      const std::string place = "line " + std::to_string(number) + " of " + file;
+      std::string why = why_line_is_ignored(line, place, follows_comment, option);
+      if (!why.empty()) return why;
+    }
+    const bool continues = line.ends_with('\\');
+    follows_comment = continues && (is_comment || follows_comment);
+    follows_value = continues && !follows_comment;
+  }
+  return {};
+}
+
+std::string why_lines_are_ignored(const Environment& environment, std::string_view option) {
+  const bool is_service = environment.has("DUCK_ALONE");  // its unit sets that
+  if (!is_service) return {};
+  return why_ignored(os::text_of_file(std::string{settings_file}, os::settings_bytes_max), option);
+}
+
+std::optional<std::string> why_join_is_lost(const Environment& environment) {
+  for (const Environment::UnknownVariable& it : environment.unknown()) {
+    if (it.meant == spec_of(Opt::join).variable) return it.warning();
+  }
+  const std::string why = why_lines_are_ignored(environment, "JOIN");
+  return why.empty() ? std::nullopt : std::optional{why + "."};
+}
+
+std::string how_to_name_cluster(const Environment& environment) {
+  const auto why = why_join_is_lost(environment);
+  const std::string nodes = " its nodes into " + std::string{settings_file} +
+                            ", like DUCK_JOIN=a:4001,b:4001,c:4001 and DUCK_EXPECT=3, or ";
+  const std::string alone =
+      "DUCK_ALONE=yes if this node is to be alone; a container gets these with --env";
+  if (!why) return "write" + nodes + alone;
+  return *why + " Write" + nodes + "remove that line and write " + alone;
+}
+
+void warn_of_ignored_settings(const ParsedCommand& call) {
+  const Environment& environment = call.values.environment();
+  std::vector<std::string> messages;
+  for (const auto& it : environment.unknown()) messages.push_back(it.warning());
+  messages.push_back(why_lines_are_ignored(environment));
+  const auto hosts = call.values.find(Opt::allowed_hosts);
+  if (hosts && hosts->text.contains('*')) {
+    messages.push_back(hosts->source + ": a name with a * fits no host, so write each in full");
+  }
+  const auto host = call.values.written(Opt::host);
+  if (host && is_placeholder(host->text)) {
+    messages.push_back(host->source + " is " + wire::quoted(host->text) +
+                       ", which nothing has replaced: ignored. Write the name of the machine");
+  }
+  for (const std::string& it : messages) {
+    if (!it.empty()) report(&call.command, call.values, LogLevel::warn, it);
+  }
+}
+
+}  // namespace duckduckgoose::cli

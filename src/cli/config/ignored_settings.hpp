@@ -1,0 +1,37 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cli/args/command.hpp"
+
+/// Explains why settings in /etc/default/duckduckgoose did not reach the node. If DUCK_JOIN got
+/// lost unnoticed, each of three machines would found a cluster alone, and have a goose of its own.
+namespace duckduckgoose::cli {
+
+/// The settings of the installed node: the EnvironmentFile= of its systemd unit.
+inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
+
+/// Says why systemd ignores a setting in `text`, which is the content of `settings_file`. Empty:
+/// systemd ignores none. With an `option`, such as "JOIN", only lines that mean this setting count.
+[[nodiscard]] std::string why_ignored(std::string_view text, std::string_view option = "");
+
+/// Calls why_ignored() for the `settings_file` of this machine. Also empty if systemd has not
+/// started this process as the service, because then the file does not count.
+[[nodiscard]] std::string why_lines_are_ignored(const Environment& environment,
+                                                std::string_view option = "");
+
+/// Why a DUCK_JOIN that somebody has written did not arrive: it is misspelt, or systemd ignores its
+/// line. The message ends with a full stop or a question mark. None: no DUCK_JOIN is lost.
+[[nodiscard]] std::optional<std::string> why_join_is_lost(const Environment& environment);
+
+/// The advice for a node that must not be alone, but has no DUCK_JOIN: why the setting may be lost,
+/// and what to write.
+[[nodiscard]] std::string how_to_name_cluster(const Environment& environment);
+
+/// Warns of each setting that has no effect, before a node starts: unknown variables, lines that
+/// systemd ignores, and placeholders that nothing has replaced.
+void warn_of_ignored_settings(const ParsedCommand& call);
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,95 @@
+#include "cli/demo/temporary_folder.hpp"
+
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+#include <thread>
+#include <tuple>
+#include <utility>
+
+#include "os/process/program.hpp"
+
+namespace duckduckgoose::cli::demo {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int attempts_max = 100;
+constexpr auto retry_interval = 20ms;
+
+/// Removes the folder. If some nodes may still be dying, it tries several times, because one of
+/// them may make the folder again.
+void remove_folder(const std::string& path, bool are_nodes_dead) {
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    std::error_code error;
+    std::filesystem::remove_all(path, error);
+    if (!error && !std::filesystem::exists(path, error) && are_nodes_dead) return;
+    std::this_thread::sleep_for(retry_interval);
+  }
+}
+
+/// The janitor process: it waits until the demo has ended, cleans up, and ends too. It ignores
+/// Ctrl-C.
+[[noreturn]] void run_janitor(const std::string& path, const Descriptor& lifeline) {
+  setpgid(0, 0);
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) ::signal(signal, SIG_IGN);
+  const Descriptor nothing{open("/dev/null", O_RDWR | O_CLOEXEC)};
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) dup2(nothing.get(), stream);
+  std::array<char, 1> byte{};
+  ssize_t got = 0;
+  while ((got = read(lifeline.get(), byte.data(), byte.size())) < 0 && errno == EINTR) continue;
+  remove_folder(path, got > 0);
+  _exit(0);
+}
+
+}  // namespace
+
+TemporaryFolder::TemporaryFolder(std::string path, pid_t janitor, Descriptor lifeline)
+    : path_{std::move(path)}, janitor_{janitor}, lifeline_{std::move(lifeline)} {}
+
+TemporaryFolder::TemporaryFolder(TemporaryFolder&& other) noexcept
+    : path_{std::move(other.path_)},
+      janitor_{std::exchange(other.janitor_, 0)},
+      lifeline_{std::move(other.lifeline_)} {}
+
+TemporaryFolder::~TemporaryFolder() {
+  if (janitor_ == 0) return;
+  std::ignore = write(lifeline_.get(), "", 1);  // says that all nodes have ended
+  lifeline_.close();
+  while (waitpid(janitor_, nullptr, 0) < 0 && errno == EINTR) continue;
+}
+
+std::expected<TemporaryFolder, std::string> TemporaryFolder::make() {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return std::unexpected(os::last_error("pipe"));
+  Descriptor reading{ends[0]};
+  Descriptor writing{ends[1]};
+
+  std::error_code error;
+  const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
+  if (error) return std::unexpected("TMPDIR: " + error.message());
+  std::string path = (parent / "duckduckgoose-demo-XXXXXX").string();
+  if (mkdtemp(path.data()) == nullptr) return std::unexpected(os::last_error("mkdtemp " + path));
+
+  const pid_t janitor = fork();
+  if (janitor < 0) {
+    std::unexpected failed{os::last_error("fork")};
+    remove_folder(path, true);
+    return failed;
+  }
+  if (janitor == 0) {
+    writing.close();
+    run_janitor(path, reading);
+  }
+  return TemporaryFolder{std::move(path), janitor, std::move(writing)};
+}
+
+}  // namespace duckduckgoose::cli::demo

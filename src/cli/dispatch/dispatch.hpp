@@ -1,0 +1,45 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/args/cli_error.hpp"
+#include "cli/args/command.hpp"
+#include "cli/args/environment.hpp"
+
+/// The way from the words of a command line to a command: the table of commands, the parser, the
+/// help and the shell completions.
+namespace duckduckgoose::cli {
+
+/// All commands of the program. The first one has no name, and runs a node.
+[[nodiscard]] std::span<const Command> all_commands();
+
+/// The command with this name. Null: there is none.
+[[nodiscard]] const Command* find_command(std::string_view name);
+
+/// A hint for a user whose first word is no command: the command with a similar name, or our
+/// equivalent of another program's command. Empty: there is none, or it is dangerous to guess.
+[[nodiscard]] std::string advice_for(const std::vector<std::string>& words);
+
+/// All options of the command, including --help.
+[[nodiscard]] std::vector<Opt> options_of(const Command& command);
+
+/// How a user types the command: "duckduckgoose remove".
+[[nodiscard]] std::string words_of(const Command& command);
+
+/// Parses a command line, without the name of the program. An error has exit code 2, and says what
+/// is wrong, what the user may have meant, and where to read more.
+[[nodiscard]] Expected<ParsedCommand> parse(const std::vector<std::string>& words,
+                                            const Environment& environment);
+
+/// The text of `--help`. For the command without a name it also lists all commands and exit codes.
+[[nodiscard]] std::string help_text(const Command& command);
+
+/// The completion script for a shell ("bash", "zsh" or "fish"), made from the table of commands.
+/// None: there is no script for this shell.
+[[nodiscard]] std::optional<std::string> completion_script(std::string_view shell);
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,92 @@
+#include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/args/did_you_mean.hpp"
+#include "cli/dispatch/dispatch.hpp"
+#include "wire/error.hpp"
+#include "wire/input.hpp"
+
+/// Finds the command that somebody knows by another name from another program.
+namespace duckduckgoose::cli {
+namespace {
+
+/// The commands of etcdctl, consul, pcs, crm, patronictl, repmgr, kubectl, systemctl and the like,
+/// and what this program has for them.
+struct ForeignCommand {
+  std::string_view words;
+  std::string_view message;
+};
+constexpr auto foreign_commands = std::to_array<ForeignCommand>({
+    {"help man", "`duckduckgoose COMMAND --help` explains a command"},
+    {"start up agent serve daemon bootstrap",
+     "`duckduckgoose` alone starts a node, `systemctl start duckduckgoose` that of the service, "
+     "and `systemctl start duckduckgoose@NAME` the service NAME on this machine"},
+    {"stop down shutdown halt",
+     "`systemctl stop duckduckgoose` stops the node of the service, `systemctl stop "
+     "duckduckgoose@NAME` the service NAME on this machine, and SIGTERM any other node"},
+    {"restart reload",
+     "`systemctl restart duckduckgoose` restarts the node of the service, and `systemctl restart "
+     "duckduckgoose@NAME` the service NAME on this machine"},
+    {"join add register follow invite",
+     "`duckduckgoose --join HOST:PORT` starts a node that joins"},
+    {"list ls node nodes member peers list-peers hosts machines",
+     "`duckduckgoose members` lists the nodes"},
+    {"ps info show get describe watch monitor top topology leader goose master primary who whoami "
+     "cluster endpoint resource resources service services name names vip crm_mon",
+     "`duckduckgoose status` shows which node is the goose, and on which machine each name is"},
+    {"health healthcheck check doctor diagnose debug ping verify test",
+     "`duckduckgoose status --all` says what is wrong, and what to type"},
+    {"log logs event events audit journal",
+     "`duckduckgoose history` shows who was the goose, and `journalctl -u duckduckgoose` the log"},
+    {"move migrate relocate transfer failover switchover takeover promote demote move-leader "
+     "step-down stepdown",
+     "`duckduckgoose handover` makes another node the goose, and `duckduckgoose handover --name "
+     "NAME` moves a name to another machine"},
+    {"drain maintenance maint standby",
+     "`duckduckgoose cordon` keeps a node from being the goose and from having names, until "
+     "`duckduckgoose uncordon`"},
+    {"undrain unstandby online", "`duckduckgoose uncordon` ends a cordon"},
+    {"balance rebalance distribute",
+     "`duckduckgoose spread` spreads the names evenly over the machines"},
+    {"exec lock cron",
+     "`duckduckgoose only -- CMD` runs CMD if the node of this machine is the goose"},
+    {"config configure settings property edit-config show-config",
+     "`duckduckgoose set --help` lists the settings of the cluster; those of a machine are in "
+     "/etc/default/duckduckgoose"},
+    {"keygen cert certificate", "`duckduckgoose secret --help` says how to make one"},
+});
+
+/// Other programs have these before a command: `pcs resource move`, `etcdctl member list`.
+constexpr std::string_view groups =
+    "cluster endpoint member name node operator property raft resource service standby witness";
+
+bool has_word(std::string_view words, const std::string& word) {
+  const std::vector<std::string> items = wire::items_in(words);
+  return std::ranges::find(items, word) != items.end();
+}
+
+std::string advice_for_word(const std::string& word) {
+  const auto* const found = std::ranges::find_if(
+      foreign_commands, [&word](const ForeignCommand& it) { return has_word(it.words, word); });
+  if (found != foreign_commands.end()) return std::string{found->message};
+  std::vector<std::string_view> names;
+  for (const Command& it : all_commands()) names.push_back(it.name);
+  const std::string_view meant = closest(word, names);
+  return meant.empty() ? "" : "did you mean " + wire::quoted(meant) + "?";
+}
+
+}  // namespace
+
+std::string advice_for(const std::vector<std::string>& words) {
+  const std::string first = wire::to_lower(words.front());
+  std::string advice;
+  if (words.size() > 1 && has_word(groups, first)) {
+    advice = advice_for_word(wire::to_lower(words[1]));
+  }
+  return advice.empty() ? advice_for_word(first) : advice;
+}
+
+}  // namespace duckduckgoose::cli

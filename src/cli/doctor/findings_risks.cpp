@@ -1,0 +1,178 @@
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/findings.hpp"
+#include "wire/duration.hpp"
+
+/// The findings that do no harm yet.
+namespace duckduckgoose::cli::rules {
+namespace {
+
+/// Clocks that are set by NTP differ by less.
+constexpr Duration clock_difference_min = std::chrono::seconds{2};
+
+std::string share_text(const wire::Slowness& slowness, Duration promise) {
+  return std::to_string(slowness.slow) + " of " + std::to_string(slowness.all) +
+         " took longer than " + wire::format_duration(promise / 10);
+}
+
+/// A tenth of the promise is the limit in the table of docs/operating.md. A node counts since its
+/// start, so only a large part of slow events shows that its machine is slow, and not that it was
+/// so once.
+void find_slow(const Evidence& it, Findings& found) {
+  constexpr std::uint64_t saves_part = 4;
+  constexpr std::uint64_t timers_part = 10;
+  for (const NodeAnswer* const member : it.members) {
+    const Duration promise = span_of(member->status->promise_ms.value_or(0));
+    const auto& [saves, timers, round_trips, names, ill_names, notes] = member->figures;
+    // The node keeps its vote, and is not the goose before somebody has looked after its machine.
+    const bool is_next = may_lead(*member->status) && !is_cordoned(*member->status);
+    const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
+    if (saves.slow > 1 && saves.slow * saves_part >= saves.all) {
+      found.add("slow_disk", member->address,
+                "has a slow disk: of its saves since its start " + share_text(saves, promise),
+                cordon);
+    }
+    if (timers.slow > 1 && timers.slow * timers_part >= timers.all) {
+      found.add(
+          "busy", member->address,
+          "is on a busy machine: of its timers since its start " + share_text(timers, promise),
+          cordon);
+    }
+    for (const auto& [voter, took] : round_trips) {
+      const auto at = std::ranges::find(it.answers.nodes, voter, &NodeAnswer::id);
+      if (at == it.answers.nodes.end() || at->silence || took < promise / 10) continue;
+      const auto host = remote_host(at->address);
+      found.add("slow_answers", at->address,
+                "took " + wire::format_duration(took) +
+                    " to answer the goose: its machine or the network is slow",
+                host ? Remedy{"ping " + *host} : Remedy{});
+    }
+  }
+}
+
+void find_short_lease(const Evidence& it, Findings& found) {
+  if (!it.goose || it.goose->status == nullptr) return;
+  const wire::Status& status = *it.goose->status;
+  constexpr std::uint64_t percent_min = 30;
+  // 0: it has lost its lease. The history says why: mostly a machine was cut off, and a longer
+  // promise would only make the next failover slower.
+  if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return;
+  if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return;
+  found.add("short_lease", it.goose->name,
+            "nearly lost its lease within the last hour: " + time_text(*status.lease_slack_ms) +
+                " were left of " + time_text(*status.promise_ms),
+            {"duckduckgoose set promise " + std::to_string(2 * *status.promise_ms) + "ms"});
+}
+
+void find_fatal_host(const Evidence& it, Findings& found) {
+  if (!it.goose || !it.goose->best_status->fatal_host) return;
+  const wire::FatalHost& host = *it.goose->best_status->fatal_host;
+  found.add("fatal_host", host.host,
+            "has " + std::to_string(host.votes) + " of " +
+                std::to_string(it.goose->best_status->voters.value_or(0)) +
+                " votes: if that machine fails, there is no goose. Start a node on another one",
+            {"DUCK_JOIN=" + it.goose->name + " duckduckgoose"});
+}
+
+/// 0.10.2 is higher than 0.9.0, and 0.9.0+20261223.145539 than 0.9.0.
+std::vector<int> numbers_in(std::string_view version) {
+  std::vector<int> numbers{0};
+  for (const char it : version) {
+    if (it >= '0' && it <= '9') {
+      numbers.back() = std::min(numbers.back(), 100'000'000) * 10 + (it - '0');
+    } else if (it == '.' || it == '+') {
+      numbers.push_back(0);
+    } else {
+      break;
+    }
+  }
+  return numbers;
+}
+
+void find_old_versions(const Evidence& it, Findings& found) {
+  if (it.members.empty()) return;
+  const auto numbers_of = [](const NodeAnswer* member) {
+    return numbers_in(member->status->version);
+  };
+  const NodeAnswer* const newest = *std::ranges::max_element(it.members, {}, numbers_of);
+  for (const NodeAnswer* const member : it.members) {
+    if (member->status->version == newest->status->version) continue;
+    found.add(
+        "other_version", member->address,
+        "runs version " + member->status->version + ", and " + newest->address + " runs " +
+            newest->status->version,
+        port_by_hand(it, member->address)
+            ? Remedy{}
+            : Remedy{"apt install ./duckduckgoose_*.deb && systemctl restart duckduckgoose", true});
+  }
+}
+
+/// An operator has changed the command on some machines only, or has not restarted all nodes. Old
+/// programs do not report their job.
+void find_other_jobs(const Evidence& it, Findings& found) {
+  std::map<std::vector<std::string>, Members> jobs;
+  for (const NodeAnswer* const member : it.members) {
+    const wire::Status& status = *member->status;
+    const bool is_silent = !status.job && status.containment.value_or("none") != "none";
+    if (!may_lead(status) || is_silent) continue;
+    jobs[status.job.value_or(std::vector<std::string>{})].push_back(member);
+  }
+  if (jobs.size() < 2) return;
+  const auto usual = std::ranges::max_element(jobs, {}, [&](const auto& job) {
+    const bool is_of_goose = it.goose && std::ranges::find(job.second, it.goose->id,
+                                                           &NodeAnswer::id) != job.second.end();
+    return std::pair{job.second.size(), is_of_goose};
+  });
+  for (const auto& [job, members] : jobs) {
+    if (job == usual->first) continue;
+    std::vector<std::string> differences;
+    std::ranges::set_symmetric_difference(job, usual->first, std::back_inserter(differences));
+    std::set<std::string> names;
+    for (const std::string& mark : differences) {
+      const bool is_address = mark.starts_with("vip=");
+      names.insert(is_address ? mark : mark.substr(0, mark.find('=')));
+    }
+    const std::string options = wire::options_text({names.begin(), names.end()});
+    for (const NodeAnswer* const member : members) {
+      found.add("other_job", member->address,
+                "was started with another job than " + usual->second.front()->address +
+                    ": compare " + options,
+                port_by_hand(it, member->address)
+                    ? Remedy{}
+                    : Remedy{"systemctl cat duckduckgoose; cat /etc/default/duckduckgoose", true});
+    }
+  }
+}
+
+/// The cluster does not need the time of day, but people who read logs do. Of three clocks or more
+/// the middle one is right, because that of this machine may be the wrong one.
+void find_wrong_clocks(const Evidence& it, Findings& found) {
+  std::vector<Duration> all;
+  for (const NodeAnswer& node : it.answers.nodes) {
+    if (node.clock_ahead) all.push_back(*node.clock_ahead);
+  }
+  std::ranges::sort(all);
+  const Duration right = all.size() < 3 ? Duration{0} : all[all.size() / 2];
+  for (const NodeAnswer& node : it.answers.nodes) {
+    const Duration ahead = node.clock_ahead.value_or(right) - right;
+    if (std::chrono::abs(ahead) < clock_difference_min) continue;
+    found.add("wrong_clock", node.address,
+              "has a clock that is " + wire::format_duration(std::chrono::abs(ahead)) +
+                  (ahead < Duration{0} ? " slow" : " fast") + ", so the times in its log are wrong",
+              {"timedatectl set-ntp true", true});
+  }
+}
+
+}  // namespace
+
+void find_risks(const Evidence& it, Findings& found) {
+  for (const auto rule : {find_slow, find_short_lease, find_fatal_host, find_old_versions,
+                          find_other_jobs, find_wrong_clocks}) {
+    rule(it, found);
+  }
+}
+
+}  // namespace duckduckgoose::cli::rules

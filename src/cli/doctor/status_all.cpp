@@ -1,0 +1,289 @@
+#include "cli/doctor/status_all.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <thread>
+#include <tuple>
+#include <utility>
+
+#include "cli/client/client.hpp"
+#include "cli/client/installed_node.hpp"
+#include "cli/client/name_status.hpp"
+#include "cli/config/node_files.hpp"
+#include "cli/doctor/answers.hpp"
+#include "cli/doctor/findings.hpp"
+#include "cli/doctor/merged_history.hpp"
+#include "net/address.hpp"
+#include "net/loop.hpp"
+#include "wire/address.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// A healthy node answers within milliseconds. A user who waits for the answer of a dead machine
+/// should not begin to wonder.
+constexpr Duration probe_timeout = std::chrono::seconds{3};
+/// The timeouts of requests that only discover the nodes: to this machine's node, and to others.
+constexpr Duration local_timeout = std::chrono::seconds{1};
+constexpr Duration discovery_timeout = std::chrono::seconds{2};
+/// The nodes learn of a new goose within milliseconds, and of a lost one within a promise.
+constexpr int rounds_max = 4;
+constexpr Duration round_interval = std::chrono::milliseconds{300};
+
+/// DUCK_JOIN of this shell or, for the usual port, that of the service.
+std::vector<std::string> addresses_to_join(const ParsedCommand& call) {
+  std::string list = call.values.environment().find("DUCK_JOIN").value_or("");
+  const auto port = call.values.port();
+  if (list.empty() && port && *port == wire::port_default) {
+    list = setting_of_service("DUCK_JOIN").value_or("");
+  }
+  std::vector<std::string> addresses;
+  const auto read = wire::parse_addresses(list);
+  if (!read) return addresses;
+  for (const wire::Address& it : *read) addresses.push_back(wire::to_text(it));
+  return addresses;
+}
+
+/// The members in the record of this machine's node, with the node itself.
+std::vector<std::string> addresses_in_record(const ParsedCommand& call) {
+  const auto data = data_of_node(call);
+  return data ? voters_in(*data) : std::vector<std::string>{};
+}
+
+void add_new(std::vector<NodeAnswer>& nodes, NodeAnswer node) {
+  const bool is_new = std::ranges::find(nodes, node.address, &NodeAnswer::address) == nodes.end();
+  if (is_new) nodes.push_back(std::move(node));
+}
+
+/// The members as `seed` lists them. Two may have one address, if a host has lost its data: then
+/// the new node answers there, and the goose soon replaces the old one.
+std::vector<NodeAnswer> listed_by(const NodeAnswer& seed, const MembersAnswer& list) {
+  // A new node lists nobody.
+  std::vector<NodeAnswer> nodes{
+      {.id = seed.id, .address = seed.status->address, .dial_address = dial_address_of(seed)}};
+  for (const bool connected : {true, false}) {
+    for (const wire::MemberStatus& it : list.members) {
+      if (it.connected == connected) add_new(nodes, {.id = it.id, .address = it.address});
+    }
+  }
+  std::ranges::sort(nodes, {}, &NodeAnswer::address);
+  return nodes;
+}
+
+/// The seed: the node to ask for the list of members. A node that has lost its settings may have
+/// founded a cluster of its own. So the largest cluster counts, and of two equal ones that of
+/// `preferred`.
+const NodeAnswer* best_seed(const std::vector<NodeAnswer>& nodes, NodeId preferred = {}) {
+  const auto rank = [&](const NodeAnswer& it) {
+    if (!it.status) return std::tuple{-1, std::size_t{0}, false};
+    // A removed node still lists the members that it has known.
+    const bool is_member = it.status->role != wire::ShownRole::removed;
+    const int voters = is_member ? static_cast<int>(it.status->voters.value_or(0)) : 0;
+    return std::tuple{voters, is_member ? it.status->members.size() : 0, it.id == preferred};
+  };
+  const auto best = std::ranges::max_element(nodes, {}, rank);
+  return best == nodes.end() || !best->status ? nullptr : &*best;
+}
+
+/// Replaces `answers.nodes` by the members of the cluster of `seed`, and those that are expected.
+void list_nodes(const ParsedCommand& call, const NodeAnswer& seed, Answers& answers) {
+  answers.asked = seed.id;
+  const auto asked = target_at(call.values, dial_address_of(seed), discovery_timeout);
+  const auto list = asked ? ask_members(call.values, *asked) : std::unexpected(asked.error());
+  std::vector<NodeAnswer> nodes = listed_by(seed, list.value_or(MembersAnswer{}));
+  for (NodeAnswer& it : answers.nodes) {
+    const bool is_known =
+        it.status && std::ranges::find(nodes, it.id, &NodeAnswer::id) != nodes.end();
+    if (is_known) continue;
+    it.is_only_expected = true;
+    if (it.status) it.dial_address = std::exchange(it.address, it.status->address);
+    add_new(nodes, std::move(it));
+  }
+  answers.nodes = std::move(nodes);
+}
+
+/// An address in the settings may be another name of a node that is there already, or that of a
+/// machine that is gone for ever. The second counts only while the cluster waits for its nodes.
+void drop_stale_addresses(Answers& answers) {
+  const bool is_founded = std::ranges::any_of(
+      members_in(answers), [](const NodeAnswer* it) { return it->status->cluster_id.has_value(); });
+  std::set<NodeId> known;
+  std::vector<NodeAnswer> nodes;
+  for (const bool is_only_expected : {false, true}) {
+    for (NodeAnswer& it : answers.nodes) {
+      if (it.is_only_expected != is_only_expected) continue;
+      const bool is_new = !it.status || known.insert(it.id).second;
+      if (!is_only_expected || (is_new && (it.status || !is_founded))) nodes.push_back(it);
+    }
+  }
+  answers.nodes = std::move(nodes);
+}
+
+/// The address leads to this machine. For a name that takes a lookup.
+bool is_here(const std::string& address, std::chrono::steady_clock::time_point end) {
+  const auto place = wire::parse_address(address);
+  if (!place) return false;
+  const auto left = std::chrono::duration_cast<Duration>(end - std::chrono::steady_clock::now());
+  const auto numbers = net::numbers_of(place->host, std::max(left, Duration{0}));
+  return std::ranges::any_of(numbers, [](const auto& it) { return !net::is_elsewhere(it); });
+}
+
+/// Fills `answers.nodes` with the nodes that may be able to list the members, and asks them.
+void find_seeds(const ParsedCommand& call, const TargetNode& own, Answers& answers) {
+  answers.nodes = {{.address = own.address}};
+  if (is_named(call)) {
+    probe_all(call.values, own.timeout, Depth::status, answers.nodes);
+    return;
+  }
+  probe_all(call.values, std::min(own.timeout, local_timeout), Depth::status, answers.nodes);
+  const bool is_there = answers.nodes.front().status.has_value();
+  for (std::string& it : addresses_to_join(call)) {
+    add_new(answers.nodes, {.address = std::move(it), .is_only_expected = is_there});
+  }
+  if (is_there) return;
+  for (std::string& it : addresses_in_record(call)) {
+    add_new(answers.nodes, {.address = std::move(it)});
+  }
+  const auto end = std::chrono::steady_clock::now() + local_timeout;  // for all names together
+  const bool is_there_twice =
+      std::any_of(answers.nodes.begin() + 1, answers.nodes.end(),
+                  [end](const NodeAnswer& it) { return is_here(it.address, end); });
+  if (is_there_twice) answers.nodes.erase(answers.nodes.begin());
+  std::ranges::sort(answers.nodes, {}, &NodeAnswer::address);
+  probe_all(call.values, std::min(own.timeout, discovery_timeout), Depth::status, answers.nodes);
+  // A machine that is cut off still refuses its own questions.
+  const auto later = std::chrono::steady_clock::now() + local_timeout;
+  for (NodeAnswer& it : answers.nodes) {
+    if (it.silence != NoAnswer::refused || !is_here(it.address, later)) continue;
+    it.dial_address =
+        wire::to_text(wire::Address{"localhost", wire::parse_address(it.address)->port});
+  }
+}
+
+/// Asks the node for the names of the cluster. Also empty if the node does not answer.
+std::vector<wire::SharedName> names_known_to(const NodeAnswer& node, const Values& values) {
+  const auto asked = target_at(values, dial_address_of(node), discovery_timeout);
+  if (!asked) return {};
+  return ask_names(*asked).value_or(std::vector<wire::SharedName>{});
+}
+
+/// A cordoned machine does not ask for names, so the goose knows nothing of its runners. Adds that
+/// machine to those that wait. Otherwise nobody would hear that a forgotten cordon is the reason.
+void add_cordoned_runners(Answers& answers) {
+  for (const NodeAnswer* const member : members_in(answers)) {
+    if (!rules::is_cordoned(*member->status)) continue;
+    for (const std::string& name : member->figures.names) {
+      auto it = std::ranges::find(answers.names, name, &wire::SharedName::name);
+      if (it == answers.names.end()) it = answers.names.insert(it, {.name = name});
+      const bool has_it = it->goose && it->goose->id == member->id;
+      if (!has_it) it->waiting.push_back({.id = member->id, .address = member->address});
+    }
+  }
+}
+
+/// If no machine takes a name, the goose knows nothing of it. The nodes of its runners do.
+void add_names_not_taken(const ParsedCommand& call, Answers& answers) {
+  const auto is_new = [&](const std::string& name) {
+    return std::ranges::find(answers.names, name, &wire::SharedName::name) == answers.names.end();
+  };
+  for (const NodeAnswer* const member : members_in(answers)) {
+    if (std::ranges::none_of(member->figures.ill_names, is_new)) continue;
+    for (wire::SharedName& it : names_known_to(*member, call.values)) {
+      if (is_new(it.name)) answers.names.push_back(std::move(it));
+    }
+  }
+}
+
+/// Finds the nodes of the cluster, and asks them for everything.
+void ask_all(const ParsedCommand& call, const TargetNode& own, Answers& answers) {
+  find_seeds(call, own, answers);
+  const NodeAnswer* seed = best_seed(answers.nodes);
+  if (seed == nullptr && is_named(call)) return;
+  if (seed != nullptr) list_nodes(call, NodeAnswer{*seed}, answers);
+  probe_all(call.values, own.timeout, Depth::all, answers.nodes);
+  // A node of a larger cluster may have answered, or the first node at all.
+  seed = best_seed(answers.nodes, answers.asked);
+  if (seed == nullptr || seed->id == answers.asked || is_named(call)) return;
+  if (answers.asked != NodeId{} && !seed->is_only_expected) return;
+  list_nodes(call, NodeAnswer{*seed}, answers);
+  probe_all(call.values, own.timeout, Depth::all, answers.nodes);
+}
+
+/// Asks all nodes of the cluster at the same time, each within --timeout. If they do not agree,
+/// asks again for a moment, because an election may be under way.
+///
+/// If no node was named, the record in the data directory of this machine and DUCK_JOIN also tell
+/// where the others are: the node of this machine may not answer, or may be in a wrong cluster.
+/// Error: the command line is wrong. That no node answers is no error here.
+Expected<Answers> collect_answers(const ParsedCommand& call) {
+  const auto own = target_node(call.values, probe_timeout, call.arguments.front());
+  if (!own) return std::unexpected(own.error());
+  Answers answers;
+  if (may_exist("/var/lib/duckduckgoose") ||
+      may_exist("/lib/systemd/system/duckduckgoose.service")) {
+    answers.service_port = port_of_service();
+  }
+  ask_all(call, *own, answers);
+  drop_stale_addresses(answers);
+  // The others have answered long before a silent machine was given up. If it has just died, they
+  // know that only now.
+  bool is_outdated = std::ranges::any_of(
+      answers.nodes, [](const NodeAnswer& it) { return it.silence.has_value(); });
+  for (int round = 1; round < rounds_max && (is_outdated || !is_settled(answers)); ++round) {
+    if (members_in(answers).empty()) break;
+    if (!is_outdated) std::this_thread::sleep_for(round_interval);
+    probe_all(call.values, discovery_timeout, Depth::status, answers.nodes);
+    is_outdated = false;
+  }
+  std::vector<SeenBy> seen;
+  for (const NodeAnswer* const it : members_in(answers)) {
+    if (it->history) seen.push_back({it->id, *it->history});
+  }
+  const auto goose = goose_in(answers);
+  answers.tenures = merged(seen, goose ? goose->best_status->token : std::nullopt);
+  if (goose) {
+    const auto seed = std::ranges::find(answers.nodes, answers.asked, &NodeAnswer::id);
+    if (seed != answers.nodes.end()) answers.names = names_known_to(*seed, call.values);
+    add_cordoned_runners(answers);
+    add_names_not_taken(call, answers);
+  }
+  return answers;
+}
+
+}  // namespace
+
+bool is_named(const ParsedCommand& call) {
+  return call.values.find(Opt::node) || !call.arguments.front().empty();
+}
+
+std::optional<std::string> other_seed(const ParsedCommand& call) {
+  if (is_named(call)) return std::nullopt;
+  std::vector<NodeAnswer> nodes;
+  for (std::string& it : addresses_in_record(call)) add_new(nodes, {.address = std::move(it)});
+  for (std::string& it : addresses_to_join(call)) add_new(nodes, {.address = std::move(it)});
+  probe_all(call.values, discovery_timeout, Depth::status, nodes);
+  const NodeAnswer* const seed = best_seed(nodes);
+  return seed != nullptr ? std::optional{seed->address} : std::nullopt;
+}
+
+Expected<int> run_status_of_all(const ParsedCommand& call) {
+  const auto answers = collect_answers(call);
+  if (!answers) return std::unexpected(answers.error());
+  const std::vector<wire::Finding> findings = findings_in(*answers);
+  const int exit_code = exit_code_of(*answers, findings);
+  if (call.values.has_flag(Opt::quiet)) return exit_code;
+  if (call.values.has_flag(Opt::json)) {
+    print_line(status_all_json(*answers, findings));
+    return exit_code;
+  }
+  const Page page{.unix_ms = net::Loop::unix_ms(),
+                  .columns = columns_of(STDOUT_FILENO),
+                  .paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
+  for (const std::string& line : status_all_lines(*answers, findings, page)) print_line(line);
+  return exit_code;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,243 @@
+#include "cli/doctor/status_all.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/findings.hpp"
+#include "os/exit_code.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using std::chrono::milliseconds;
+using Lines = std::vector<std::string>;
+
+void add(Lines& lines, Lines more) { std::ranges::move(more, std::back_inserter(lines)); }
+
+/// "since 2026-12-22 03:12:44, for 3 h", by the clock of this machine.
+std::string since_text(const wire::Status& status, std::uint64_t unix_ms) {
+  if (!status.since_ms) return {};
+  const milliseconds ago = std::min(span_of(*status.since_ms), span_of(unix_ms));
+  return "since " + local_text(wire::WallTime{span_of(unix_ms) - ago}) + ", for " +
+         wire::format_duration(ago);
+}
+
+/// The last line of a list from which `count` entries are left out.
+std::string more_text(std::size_t count) {
+  return fmt::format("and {} more: `duckduckgoose status --all --json` has all", count);
+}
+
+/// The changes of the last day, for people who were asleep.
+std::string day_text(const Answers& answers, std::uint64_t unix_ms) {
+  constexpr std::chrono::hours day{24};
+  const wire::WallTime begin{span_of(unix_ms) - day};
+  std::size_t changes = 0;
+  std::uint64_t without_ms = 0;
+  bool is_guess = false;
+  for (const wire::PastTenure& it : answers.tenures) {
+    if (it.from < begin) break;
+    ++changes;
+    without_ms += it.gap_ms.value_or(0);
+    is_guess = is_guess || it.is_guess("gap_ms");
+  }
+  if (answers.tenures.empty()) return {};
+  if (changes == 0) return "no new goose in the last 24 h";
+  std::string text =
+      std::to_string(changes) + (changes == 1 ? " new goose" : " new geese") + " in the last 24 h";
+  if (without_ms > 0) {
+    text += std::string{", and "} + (is_guess ? "up to " : "") +
+            wire::format_duration(span_of(without_ms)) + " without one";
+  }
+  return text + ": `duckduckgoose history`";
+}
+
+std::string last_goose_text(const Answers& answers) {
+  if (answers.tenures.empty()) return {};
+  const wire::PastTenure& last = answers.tenures.front();
+  std::string text = "the last one was " + place_of(last.goose);
+  if (last.until) text += ", until " + local_text(*last.until);
+  return text;
+}
+
+/// The goose, since when and why it is the goose, and how many failures the cluster survives yet.
+Lines headline(const Answers& answers, const Page& page) {
+  const Colorizer& paint = page.paint;
+  const auto members = members_in(answers);
+  const std::size_t all = answers.nodes.size();
+  if (members.empty()) {
+    return {
+        paint(Style::red, "NO ANSWER") + "  from " +
+        (all == 1 ? answers.nodes.front().address : "any of " + std::to_string(all) + " nodes")};
+  }
+  const auto goose = goose_in(answers);
+  if (!goose) {
+    // A node that has started lately has known no goose since then, and knows no more.
+    const auto since = [](const NodeAnswer* it) { return it->status->since_ms.value_or(0); };
+    const auto links = [](const NodeAnswer* it) {
+      return it->status->voters_connected.value_or(0);
+    };
+    const wire::Status& oldest = *(*std::ranges::max_element(members, {}, since))->status;
+    const wire::Status& linked = *(*std::ranges::max_element(members, {}, links))->status;
+    return {paint(Style::red, "NO GOOSE") + "  " + since_text(oldest, page.unix_ms),
+            paint(Style::plain, last_goose_text(answers)), voters_text(linked),
+            day_text(answers, page.unix_ms)};
+  }
+  // If only the link between two voters is cut, the third one sees no trouble. A voter that is cut
+  // off from most others says nothing about them.
+  wire::Status status = *goose->best_status;
+  for (const NodeAnswer* const it : members) {
+    const wire::Status& seen = *it->status;
+    const bool has_majority = 2 * seen.voters_connected.value_or(0) > seen.voters.value_or(0);
+    if (has_majority) status.tolerates = std::min(seen.tolerates, status.tolerates);
+  }
+  const std::string voters = voters_text(status);
+  return {paint(Style::green, "GOOSE") + "  " + paint(Style::bold, goose->name) + "  " +
+              since_text(status, page.unix_ms),
+          status.cause.empty() ? "" : paint(Style::plain, "because " + status.cause),
+          fmt::format("{}{}named by {} of {}", voters, voters.empty() ? "" : "; ", goose->named_by,
+                      count_text(all, "node")),
+          day_text(answers, page.unix_ms)};
+}
+
+/// The trouble, and the command to type.
+Lines lines_of(const wire::Finding& finding, std::size_t number, const Page& page) {
+  constexpr std::size_t lines_max = 3;  // one node may not fill the page
+  constexpr std::size_t indent = 3;
+  const std::string begin = std::to_string(number) + ". ";
+  Lines lines = folded(begin + page.paint(Style::plain, finding.what), page.columns, indent);
+  if (lines.size() > lines_max) {
+    lines.resize(lines_max);
+    lines.back() = folded(lines.back(), page.columns - 4, indent).front() + " ...";
+  }
+  for (std::string& it : lines) it = page.paint(Style::red, it);
+  if (!finding.command) return lines;
+  const std::string place = finding.on.empty() ? "" : "on " + few_of(finding.on) + " ";
+  lines.push_back("   " + place + "type: " + page.paint(Style::bold, *finding.command));
+  return lines;
+}
+
+/// At most ten lines, as the terminal shows them.
+Lines lines_of(const std::vector<wire::Finding>& findings, const Page& page) {
+  constexpr std::size_t lines_max = 10;
+  Lines lines;
+  std::size_t used = 0;
+  for (std::size_t i = 0; i < findings.size(); ++i) {
+    Lines more = lines_of(findings[i], i + 1, page);
+    for (const std::string& it : more) used += (width_of(it) + page.columns - 1) / page.columns;
+    const bool is_last = i + 1 == findings.size();
+    if (i > 0 && used + (is_last ? 0 : 1) > lines_max) {
+      lines.push_back(more_text(findings.size() - i));
+      break;
+    }
+    add(lines, std::move(more));
+  }
+  return lines;
+}
+
+/// A note is never cut, because its end says what to change.
+Lines lines_of_notes(const std::vector<wire::Finding>& notes, const Page& page) {
+  constexpr std::size_t notes_max = 4;
+  Lines lines;
+  for (std::size_t i = 0; i < std::min(notes.size(), notes_max); ++i) {
+    add(lines, folded("note: " + page.paint(Style::plain, notes[i].what), page.columns, 3));
+  }
+  if (notes.size() > notes_max) lines.push_back(more_text(notes.size() - notes_max));
+  return lines;
+}
+
+/// The role for people, with the things that an operator has asked for.
+std::string role_text(const wire::Status& status) {
+  std::string text{wire::word_of(status.mode)};
+  if (rules::is_cordoned(status)) text += ", cordoned";
+  if (const auto role = special_role(status); !role.empty()) text.append(", ").append(role);
+  if (status.draining) text += ", stops";
+  return text;
+}
+
+Table::Row row_of(const NodeAnswer& node, const Answers& answers) {
+  const bool is_asked = node.id != NodeId{} && node.id == answers.asked;
+  const std::string name = (is_asked ? "* " : "  ") + node.address;
+  if (!node.status) {
+    return {{.text = name, .style = Style::red}, {.text = node.error, .style = Style::red}};
+  }
+  const wire::Status& status = *node.status;
+  const Style style = status.mode == wire::Mode::goose ? Style::green : Style::plain;
+  const auto& goose = status.goose;
+  return {{.text = name, .style = style},
+          {.text = role_text(status), .style = style},
+          {.text = goose ? place_of(*goose) : "none", .style = goose ? Style::plain : Style::red},
+          {.text = status.version}};
+}
+
+/// The nodes, or the special ones of many: the goose, those that do not name it, and the asked one.
+Lines lines_of_nodes(const Answers& answers, const Page& page) {
+  constexpr std::size_t rows_max = 10;  // so that the first line stays on the screen
+  std::vector<const NodeAnswer*> nodes;
+  nodes.reserve(answers.nodes.size());
+  for (const NodeAnswer& it : answers.nodes) nodes.push_back(&it);
+  if (nodes.size() > rows_max) {
+    const auto goose = goose_in(answers);
+    const auto rank = [&](const NodeAnswer* it) {
+      const bool names_it =
+          it->status && goose && it->status->goose && it->status->goose->id == goose->id;
+      const bool is_goose = it->status && it->status->mode == wire::Mode::goose;
+      const int place = is_goose ? 0 : !names_it ? 2 : it->id == answers.asked ? 1 : 3;
+      return std::pair{place, it->address};
+    };
+    std::ranges::sort(nodes, {}, rank);
+    nodes.resize(rows_max - 1);
+  }
+  Table table{{"  NODE", "ROLE", "ITS GOOSE", "VERSION"}};
+  for (const NodeAnswer* const it : nodes) table.add(row_of(*it, answers));
+  Lines lines = table.lines(page.paint, page.columns);
+  if (nodes.size() < answers.nodes.size()) {
+    lines.push_back("  " + more_text(answers.nodes.size() - nodes.size()));
+  }
+  return lines;
+}
+
+}  // namespace
+
+std::vector<std::string> status_all_lines(const Answers& answers,
+                                          const std::vector<wire::Finding>& findings,
+                                          const Page& page) {
+  Lines lines;
+  for (const std::string& it : headline(answers, page)) {
+    if (!it.empty()) add(lines, folded(it, page.columns, 2));
+  }
+  lines.emplace_back();
+  add(lines, findings.empty() ? Lines{page.paint(Style::green, "nothing is wrong")}
+                              : lines_of(findings, page));
+  add(lines, lines_of_notes(notes_in(answers), page));
+  lines.emplace_back();
+  add(lines, lines_of_nodes(answers, page));
+  return lines;
+}
+
+std::string status_all_json(const Answers& answers, const std::vector<wire::Finding>& findings) {
+  wire::Survey survey{.findings = findings, .notes = notes_in(answers)};
+  if (const auto goose = goose_in(answers)) {
+    survey.goose = wire::NamedGoose{goose->id, goose->best_status->goose->address};
+  }
+  for (const NodeAnswer& it : answers.nodes) {
+    survey.nodes.push_back({.address = it.address,
+                            .error = it.silence ? std::optional{it.error} : std::nullopt,
+                            .status = it.status ? it.body : std::string{}});
+  }
+  return wire::to_json(survey);
+}
+
+int exit_code_of(const Answers& answers, const std::vector<wire::Finding>& findings) {
+  const bool has_answer = std::ranges::any_of(
+      answers.nodes, [](const NodeAnswer& it) { return it.status.has_value(); });
+  if (!has_answer) return exit_code::nobody;
+  if (!goose_in(answers)) return exit_code::try_again;
+  return findings.empty() ? exit_code::success : exit_code::no;
+}
+
+}  // namespace duckduckgoose::cli
