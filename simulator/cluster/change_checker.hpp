@@ -17,22 +17,22 @@ class ChangeChecker {
  public:
   explicit ChangeChecker(ClusterChecker& checker) : checker_{checker} {}
 
-  /// Either a new promise or a removal.
+  /// The change that an operator asks for: either a new promise or a removal.
   struct Change {
     std::optional<std::chrono::milliseconds> promise{};
     std::optional<NodeId> removed{};
   };
   using RequestId = std::size_t;
 
-  /// The cluster is founded with one of these promises. It may replace another cluster, so nothing
-  /// that was in force before has to be so now.
+  /// Notes that the cluster is founded with one of these promises. It may replace another cluster,
+  /// so no earlier change has to be in force now.
   void founded(const std::vector<Duration>& promises, Instant now);
 
   [[nodiscard]] RequestId asked(const Change& change, Instant now);
-  /// If this is never called, the request may have been done or not.
+  /// Notes the answer to a request. A request without an answer may have been done or not.
   void answered(RequestId request, unsigned http_status, Instant now);
 
-  /// The answers of the goose and of all nodes, at a time when no request is under way.
+  /// Checks the answers of the goose and of all nodes, at a time when no request is under way.
   void look(const wire::Status& goose, const std::vector<wire::Status>& all, Instant now);
 
  private:

@@ -100,13 +100,13 @@ class ClusterChaos {
   static constexpr int promises_to_elect = 2;
 
   Prng prng_;
-  Prng programs_chance_;  ///< For the programs of the goose.
+  Prng programs_chance_;  ///< The random numbers for the programs of the goose.
   ClusterPlan plan_;
   ClusterChecker checker_;
   ProgramChecker programs_;
   ChangeChecker changes_;
   bool is_clear_ = false;    ///< The faults have stopped.
-  std::uint64_t lines_ = 0;  ///< In the logs of all nodes.
+  std::uint64_t lines_ = 0;  ///< The number of lines in the logs of all nodes.
   std::string last_line_;
   std::set<std::size_t> refused_;      ///< Places of nodes that the others take for old copies.
   std::set<std::size_t> has_address_;  ///< Places of machines that have the address of the goose.
@@ -114,16 +114,16 @@ class ClusterChaos {
   bool was_led_ = false;               ///< Some node has been the goose.
   bool is_lost_ = false;               ///< The disks of all voters were lost.
   bool had_slow_answers_ = false;
-  std::vector<NodeId> removed_;  ///< An operator has asked for their removal.
+  std::vector<NodeId> removed_;  ///< The nodes whose removal an operator has asked for.
   Instant settled_;              ///< When all nodes followed one goose again.
-  Duration longest_promise_{0};  ///< Of all that an operator has set.
+  Duration longest_promise_{0};  ///< The longest promise that an operator has set.
   Duration shortest_promise_{0};
   std::uint64_t faults_ = 0;
   std::optional<NameChecker> names_;
-  SimCluster cluster_;  ///< At the end, because its nodes log until they are destroyed.
+  SimCluster cluster_;  ///< The last member, because its nodes log until they are destroyed.
 };
 
-/// The same with names.
+/// A ClusterChaos in which all machines also want the same names.
 class ClusterNamesChaos : public ClusterChaos {
  public:
   explicit ClusterNamesChaos(std::uint64_t seed) : ClusterChaos{seed, true} {}

@@ -16,10 +16,10 @@ namespace duckduckgoose::sim {
 /// nothing of the code of the nodes.
 class ClusterChecker {
  public:
-  /// The answers of all nodes at one instant.
+  /// Checks the answers of all nodes at one instant.
   void look(const std::vector<wire::Status>& all, Instant now);
 
-  /// The answer to a question of `asked` arrives now.
+  /// Checks an answer that arrives now. Its request was sent at `asked`.
   void hear(const wire::Status& answer, Instant asked, Instant now);
 
   void violate(std::string promise, std::string what, Instant now);
@@ -34,7 +34,7 @@ class ClusterChecker {
     Token token;
     Instant began;
   };
-  /// No other node may be the goose before `until`.
+  /// A hold: no other node than `goose` may be the goose before `until`.
   struct Hold {
     ClusterId cluster;
     NodeId goose;

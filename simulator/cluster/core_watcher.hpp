@@ -11,9 +11,9 @@ namespace duckduckgoose::sim {
 
 /// The checkers of the cores in whole nodes.
 struct CoreCheckers {
-  /// One for each cluster, because terms and tokens begin again in the next one.
+  /// One checker for each cluster, because terms and tokens begin again in the next cluster.
   std::map<ClusterId, Checker> checkers{};
-  /// From then on no rule is checked: a person has put old data in place of newer ones or has
+  /// No rule is checked any more, because a person has put old data in place of newer ones or has
   /// recovered a cluster, or there are more nodes than a checker has places.
   bool are_excused = false;
   /// Called when the node in `place` has broken a rule.
@@ -38,7 +38,7 @@ class CoreWatcher final : public node::StepWatcher {
 
   /// The process has ended.
   void died();
-  /// Its keeper tells the voters so.
+  /// The node's keeper tells the voters of its death.
   void proven_dead();
   void disk_lost();
 
@@ -54,8 +54,8 @@ class CoreWatcher final : public node::StepWatcher {
   fake::World& world_;
   PlaceIndex place_;
   Incarnation who_{};
-  Checker* checker_ = nullptr;  ///< Of the last cluster of this node.
-  bool lives_ = false;          ///< That checker knows this incarnation.
+  Checker* checker_ = nullptr;  ///< The checker of the last cluster of this node.
+  bool lives_ = false;          ///< `checker_` knows this incarnation.
 };
 
 }  // namespace duckduckgoose::sim

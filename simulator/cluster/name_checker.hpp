@@ -17,9 +17,9 @@ namespace duckduckgoose::sim {
 /// DUCK_TOKEN of the program.
 [[nodiscard]] Token token_of(const fake::Program& program);
 
-/// The names of a SimCluster. Each command works on one machine at a time, and the tokens grow. In
-/// half of the runs each machine has a runner for each name. In the others only some machines have:
-/// then a goose may not hear of a name whose node is dead.
+/// Runs and checks the names of a SimCluster: each command must work on one machine at a time, and
+/// the tokens must grow. In half of the runs each machine has a runner for each name. In the others
+/// only some machines have one: then a goose may not hear of a name whose node is dead.
 class NameChecker {
  public:
   /// `on_line`: called with each line of each runner's log, and with all that happens to them.
@@ -28,13 +28,13 @@ class NameChecker {
 
   /// Starts all runners that do not run, as a service manager does.
   void start();
-  /// Something happens to one of the runners or to its keeper.
+  /// Injects a fault into one of the runners or its keeper.
   void act(Duration promise);
-  /// From now on nothing happens to them, and no command ends by itself.
+  /// Stops the faults of the runners. From now on no command ends by itself either.
   void calm();
-  /// A runner that was stopped may wait for its command until then.
+  /// The time until which a runner that was stopped may wait for its command.
   [[nodiscard]] Instant stopping_until() const { return stopping_until_; }
-  /// All machines want all names.
+  /// True if all machines want all names.
   [[nodiscard]] bool are_everywhere() const { return are_everywhere_; }
   /// The names that no machine has, in a sentence. Empty: there are none.
   [[nodiscard]] std::string who_is_missing() const;
@@ -48,7 +48,7 @@ class NameChecker {
   [[nodiscard]] fake::Behaviour behaviour_of(const fake::Program& program);
 
   [[nodiscard]] static const std::vector<std::string>& all();
-  /// A command or a hook of a name.
+  /// True if `word` is the command or a hook of a name.
   [[nodiscard]] static bool is_one(const std::string& word);
 
  private:
@@ -61,7 +61,7 @@ class NameChecker {
   /// The time for which a runner has a name. Its command may start several times.
   struct Turn {
     Token token;
-    std::string run_id;  ///< Of the runner.
+    std::string run_id;  ///< The DUCK_RUN_ID of the runner.
   };
 
   SimCluster& cluster_;
@@ -69,7 +69,8 @@ class NameChecker {
   Prng prng_;
   std::function<void(const std::string&)> on_line_;
   std::map<std::pair<fake::MachineIndex, std::string>, SimCluster::Runner*> runners_;
-  std::map<std::string, std::map<pid_t, Command>> commands_;  ///< That run, by their names.
+  /// The commands that run, by their names.
+  std::map<std::string, std::map<pid_t, Command>> commands_;
   std::set<std::size_t> standbys_;    ///< The machines where the command of --warm runs.
   std::map<std::string, Turn> last_;  ///< The last turn of each name.
   bool are_everywhere_;

@@ -24,12 +24,12 @@ class ProgramChecker {
   ProgramChecker(ClusterChecker& checker, std::size_t places)
       : checker_{checker}, places_(places) {}
 
-  /// `cluster`: that of the node on this machine.
+  /// Notes that a program has started. `cluster` is the cluster of the node on this machine.
   void began(std::size_t place, SimProgram program, const std::optional<ClusterId>& cluster,
              Instant now);
   void ended(std::size_t place, SimProgram program, int exit_code, Instant now);
 
-  /// Neither the node nor its keeper is left.
+  /// Notes that both the node and its keeper are dead.
   void lose(std::size_t place) {
     places_[place].may_prepare = false;
     places_[place].failed_at.reset();
@@ -40,7 +40,7 @@ class ProgramChecker {
   /// too long.
   void excuse_hook(std::size_t place) { places_[place].owes_hook = false; }
 
-  /// None: the last on-duck hook of this place has not failed.
+  /// When the last on-duck hook of this place failed. None: it has not failed.
   [[nodiscard]] std::optional<Instant> hook_failed_at(std::size_t place) const {
     return places_[place].failed_at;
   }
@@ -53,12 +53,13 @@ class ProgramChecker {
   struct Place {
     std::array<bool, 4> runs{};
     std::optional<ClusterId> cluster{};
-    /// The on-duck hook has succeeded, and no other program ran since. Or the on-goose hook has
-    /// failed, and is tried again.
+    /// The on-goose hook may run: the on-duck hook has succeeded, and no other program ran since,
+    /// or the on-goose hook has failed and is tried again.
     bool may_prepare = false;
-    bool is_prepared = false;            ///< The on-goose hook has succeeded since.
-    std::optional<Instant> failed_at{};  ///< The on-duck hook.
-    bool owes_hook = false;              ///< The next goose must wait for the on-duck hook.
+    bool is_prepared = false;  ///< The on-goose hook has succeeded since the last on-duck hook.
+    /// When the last on-duck hook failed. None: it has not failed.
+    std::optional<Instant> failed_at{};
+    bool owes_hook = false;  ///< The next goose must wait for the on-duck hook.
   };
   void work_began(std::size_t place, SimProgram program, Instant now);
   void violate(std::string promise, std::size_t place, const std::string& what, Instant now);

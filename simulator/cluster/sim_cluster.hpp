@@ -21,7 +21,7 @@ namespace duckduckgoose::sim {
 /// The name that leads to the machine of a place: "n1" for the first.
 [[nodiscard]] std::string name_of_place(std::size_t place);
 
-/// Whole nodes on pretended machines. They run the same code as for users.
+/// Whole nodes on fake machines. They run the same code as for users.
 class SimCluster {
  public:
   /// One node, whether it runs or not.
@@ -32,7 +32,7 @@ class SimCluster {
     node::Settings settings;
     std::optional<node::Node> node;
     std::optional<store::FakeDisk> backup;
-    std::optional<CoreWatcher> core;  ///< Always set.
+    std::optional<CoreWatcher> core;  ///< Checks the node's core. It is always set.
 
    private:
     [[nodiscard]] bool needs_keeper() const override;
@@ -82,11 +82,11 @@ class SimCluster {
   void freeze(std::size_t place) { ducks_.at(place).freeze(); }
   void freeze_keeper(std::size_t place) { ducks_.at(place).freeze_keeper(); }
   void resume(std::size_t place) { ducks_.at(place).resume(); }
-  /// As SIGTERM.
+  /// Stops the node like SIGTERM.
   void stop(std::size_t place);
   /// The process of the node calls `work`, now or when it is not busy any more.
   void call(std::size_t place, std::function<void(node::Node&)> work);
-  /// As SIGINT to the keeper, twice. A node without a keeper gets none.
+  /// Sends SIGINT to the keeper, twice. A node without a keeper gets none.
   void interrupt(std::size_t place);
   /// The machine loses its power for a moment, and all its processes die. Data that were not synced
   /// may be lost.
@@ -99,8 +99,8 @@ class SimCluster {
   /// Kills the node, and copies its data to a new machine. Returns the place of the copy, which
   /// does not run yet.
   std::size_t clone(std::size_t place);
-  /// As `duckduckgoose recover` on the data of the node, which is killed first. False: it cannot
-  /// lead a cluster alone.
+  /// Kills the node, and does `duckduckgoose recover` on its data. False: the node cannot lead a
+  /// cluster alone.
   bool recover(std::size_t place);
   /// Kills the node, and changes the record on its disk. False: there is none, or `change` has
   /// returned none.
@@ -116,11 +116,11 @@ class SimCluster {
   [[nodiscard]] wire::Status status(std::size_t place);
   /// The place of a node that says that it is the goose.
   [[nodiscard]] std::optional<std::size_t> goose();
-  /// All nodes that run follow one goose.
+  /// True if all nodes that run follow one goose.
   [[nodiscard]] bool agree();
 
   void run_for(Duration time) { world.run_until(world.now() + time); }
-  /// False: `limit` has passed, and `holds` is still false.
+  /// Lets time pass until `holds` is true. False: `limit` has passed first.
   [[nodiscard]] bool run_until(const std::function<bool()>& holds, Duration limit);
 
   /// Called with each line of each node's log, and of its keeper's.
@@ -129,14 +129,15 @@ class SimCluster {
   /// Called when a program of a goose has started, and when it has ended.
   std::function<void(const fake::Program& program)> on_program;
 
-  /// The time for which a keeper waits for a core before each turn.
+  /// The time for which a keeper waits for a CPU before each wake-up.
   std::function<Duration()> keeper_delay = [this] {
     return world.prng.up_to(std::chrono::microseconds{50});
   };
 
   /// Adds an event to the digest of this run, and to its log.
   void tell(std::string_view what);
-  std::string* log = nullptr;  ///< It must outlive this object.
+  /// The text that gets the log of the run. It must outlive this object.
+  std::string* log = nullptr;
   /// Sets the digest, and the counts of the world.
   void add_to(ChaosResult& result) const;
 

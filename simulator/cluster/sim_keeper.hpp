@@ -18,8 +18,8 @@
 
 namespace duckduckgoose::sim {
 
-/// The keeper of a node or of a runner on a pretended machine. It is the same code as for users, in
-/// a process of its own, which can be killed and frozen.
+/// The keeper of a node or of a runner on a fake machine. It is the same code as for users, in a
+/// process of its own, which can be killed and frozen.
 class SimKeeper final : public keeper::Host {
  public:
   struct Listener {
@@ -27,11 +27,12 @@ class SimKeeper final : public keeper::Host {
     std::function<void(const std::string&)> say;
     std::function<void()> on_release;  ///< The voters are about to hear that the node is dead.
     std::function<void()> on_end;      ///< The process is about to end by itself.
-    std::function<Duration()> delay;   ///< How long it waits for a core before its next turn.
+    /// How long the keeper waits for a CPU before its next wake-up.
+    std::function<Duration()> delay;
   };
   /// Begins a process on that machine.
   SimKeeper(fake::World& world, fake::MachineIndex machine, Listener listener);
-  /// As SIGKILL, if the process still lives.
+  /// Ends the keeper's process like SIGKILL, if it still lives.
   ~SimKeeper() override;
   SimKeeper(const SimKeeper&) = delete;
   SimKeeper& operator=(const SimKeeper&) = delete;
@@ -43,12 +44,12 @@ class SimKeeper final : public keeper::Host {
 
   [[nodiscard]] fake::ProcessId process() const { return process_; }
   [[nodiscard]] const os::SharedLiveness& shared() const { return shared_; }
-  /// The number in World::lines that the node gets.
+  /// The descriptor that the node gets for its channel to the keeper: a key of World::lines.
   [[nodiscard]] int line() const { return static_cast<int>(process_); }
 
-  /// As runner::StoreSettings::mailbox.
+  /// The value of runner::StoreSettings::mailbox in the simulator.
   static constexpr const char* mailbox = "mailbox";
-  /// The keeper has connected to it.
+  /// True if the keeper has connected to the mailbox.
   [[nodiscard]] bool has_mail() const { return has_mail_; }
 
   // For keeper::Keeper.
@@ -69,7 +70,7 @@ class SimKeeper final : public keeper::Host {
  private:
   /// A voter that is being told of the death.
   struct Voter {
-    std::size_t open = 0;  ///< So many of its places may still answer.
+    std::size_t open = 0;  ///< The number of the voter's addresses that may still answer.
     bool is_settled = false;
   };
   void wake();
@@ -87,15 +88,16 @@ class SimKeeper final : public keeper::Host {
   os::SharedLiveness shared_ = std::make_shared<os::Liveness>();
   std::deque<int> signals_;
   std::deque<std::string> messages_;
-  std::string message_;  ///< The one that is being read.
+  std::string message_;  ///< The message that is being read.
   std::optional<Death> node_death_;
   keeper::Proof proof_;
   std::vector<Voter> voters_;
-  std::vector<std::unique_ptr<net::LocalConnection>> lines_;  ///< To the node of this machine.
+  /// The connections to the node of this machine.
+  std::vector<std::unique_ptr<net::LocalConnection>> lines_;
   Told told_;
   net::TimerId timer_;
   bool has_mail_ = false;
-  bool is_woken_ = false;  ///< It waits for a core.
+  bool is_woken_ = false;  ///< The keeper was woken, and waits for a CPU.
 };
 
 }  // namespace duckduckgoose::sim

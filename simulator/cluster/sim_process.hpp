@@ -13,25 +13,25 @@
 
 namespace duckduckgoose::sim {
 
-/// A node or a runner, and its keeper: two processes on a pretended machine, with the code for
-/// users. Each of them can be killed and frozen.
+/// A node or a runner, and its keeper: two processes on a fake machine, with the code for users.
+/// Each of them can be killed and frozen.
 class SimProcess {
  public:
-  /// `keeper_delay`: the time for which the keeper waits for a core before each turn.
+  /// `keeper_delay`: the time for which the keeper waits for a CPU before each wake-up.
   SimProcess(fake::World& world, fake::MachineIndex its_machine,
              std::function<Duration()> keeper_delay);
   SimProcess(const SimProcess&) = delete;
   SimProcess& operator=(const SimProcess&) = delete;
 
-  /// False: the process or its keeper runs already, or it ended at once.
+  /// Starts the process. False: it or its keeper runs already, or it ended at once.
   bool start();
-  /// As SIGKILL to the process, to its keeper, or to both in the same instant.
+  /// These three send SIGKILL: to the process, to its keeper, or to both in the same instant.
   void kill();
   void kill_keeper();
   void kill_both();
-  /// The same at the end of the world: no time passes.
+  /// Kills both processes at the end of a run, without letting time pass.
   void end_all();
-  /// As SIGSTOP to the process or to its keeper, and SIGCONT to both.
+  /// These three send SIGSTOP to the process, SIGSTOP to its keeper, and SIGCONT to both.
   void freeze();
   void freeze_keeper();
   void resume();
@@ -40,40 +40,42 @@ class SimProcess {
   void finish_step();
 
   [[nodiscard]] bool lives() const { return loop && !ended; }
-  /// Its number, while it lives.
+  /// The id of the process, while it lives.
   [[nodiscard]] fake::ProcessId process() const;
 
   fake::MachineIndex machine;
-  std::unique_ptr<net::Loop> loop;    ///< None while the process does not run.
-  std::unique_ptr<SimKeeper> keeper;  ///< None if it does not run, or if there never is one.
-  std::optional<ProcessExit> ended;   ///< How the process ended by itself, the last time.
+  /// The event loop of the process. Null while the process does not run.
+  std::unique_ptr<net::Loop> loop;
+  /// The keeper. Null if it does not run, or if the process has none.
+  std::unique_ptr<SimKeeper> keeper;
+  std::optional<ProcessExit> ended;  ///< How the process ended by itself, the last time.
   /// Called with each line of its log, and of its keeper's. Never empty.
   std::function<void(std::string_view line)> on_line = [](std::string_view) {};
 
  protected:
   ~SimProcess() = default;
 
-  /// start() has to begin a keeper.
+  /// True if start() has to start a keeper.
   [[nodiscard]] virtual bool needs_keeper() const = 0;
-  /// The programs that it may run. None: it runs none.
+  /// The programs that the process may run. Null: it runs none.
   [[nodiscard]] virtual os::Job* job() = 0;
   /// Makes the objects of the process. If they end by themselves, end_itself() must be called.
   virtual void begin() = 0;
-  /// Destroys them.
+  /// Destroys the objects that begin() has made.
   virtual void clear() = 0;
 
   /// The keeper tells others that the process is dead.
   virtual void proven_dead() {}
 
-  /// The keeper has ended, and has left mail for its process. When that has done what it has to,
-  /// kill_keeper() must be called.
+  /// Called when the keeper has ended, and has connected to the mailbox of its process.
+  /// kill_keeper() must be called when the work of the mailbox is done.
   virtual void take_mail() {}
   /// Destroys what take_mail() has made.
   virtual void clear_mail() {}
 
   void end_itself(ProcessExit why);
   [[nodiscard]] fake::World& world() const { return world_; }
-  /// For take_mail().
+  /// The event loop for take_mail().
   std::unique_ptr<net::Loop> mail_loop_;
 
  private:
@@ -84,7 +86,7 @@ class SimProcess {
 
   fake::World& world_;
   std::function<Duration()> keeper_delay_;
-  int line_ = 0;  ///< To the last keeper.
+  int line_ = 0;  ///< The descriptor of the channel to the last keeper: see SimKeeper::line().
 };
 
 }  // namespace duckduckgoose::sim

@@ -19,10 +19,11 @@ namespace duckduckgoose::sim {
 /// one step. All else may go wrong. It must outlive its connections.
 class SimStore {
  public:
-  /// All chances are in thousandths.
+  /// The faults of the store. All chances are in thousandths.
   struct FaultProfile {
-    bool is_away = false;                                ///< No request arrives.
-    Duration delay_max = std::chrono::milliseconds{20};  ///< One way.
+    bool is_away = false;  ///< No request arrives.
+    /// The longest delay of a message, one way.
+    Duration delay_max = std::chrono::milliseconds{20};
     std::uint32_t lost = 0;   ///< The request arrives, perhaps very late, and the answer does not.
     std::uint32_t stale = 0;  ///< A read shows an earlier record.
     std::uint32_t doubled = 0;  ///< A write arrives once more, perhaps very late.
@@ -33,7 +34,7 @@ class SimStore {
   /// A connection of the running process. Each request ends after `limit`.
   [[nodiscard]] std::unique_ptr<elector::Store> open(net::Loop& loop, Duration limit);
 
-  /// Somebody writes this, or removes the record.
+  /// Writes the record as an outsider would. An empty text removes the record.
   void put(std::string text);
   /// The store has lost its last writes: those after a random one with the same holder, so that no
   /// turn is forgotten.
@@ -43,7 +44,7 @@ class SimStore {
 
   [[nodiscard]] const std::string& text() const { return texts_.back(); }
   FaultProfile faults;
-  std::set<fake::MachineIndex> cut_off;  ///< They do not reach the store.
+  std::set<fake::MachineIndex> cut_off;  ///< The machines that do not reach the store.
   std::function<void(const std::string& text)> on_change = [](const std::string&) {};
 
  private:
@@ -52,7 +53,8 @@ class SimStore {
 
   fake::World& world_;
   Prng prng_;
-  std::vector<std::string> texts_{""};  ///< The last one is the record. Empty: there is none.
+  /// All records so far. The last one is the present record, and is empty if there is none.
+  std::vector<std::string> texts_{""};
   std::vector<Connection*> connections_;
   std::vector<std::function<void()>> held_;  ///< Writes that wait for come_back().
 };

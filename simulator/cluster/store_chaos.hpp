@@ -49,9 +49,9 @@ class StoreChaos {
   Duration wait_;
   ClusterChecker checker_;
   std::vector<SimCluster::Runner*> runners_;
-  std::map<pid_t, fake::MachineIndex> commands_;  ///< That run, and where.
+  std::map<pid_t, fake::MachineIndex> commands_;  ///< The commands that run, and their machines.
   Token last_token_;
-  std::string last_run_;  ///< The runner that had this token.
+  std::string last_run_;  ///< The runner that had `last_token_`.
   std::size_t turns_ = 0;
   std::uint64_t faults_ = 0;
   bool is_calm_ = false;

@@ -17,7 +17,7 @@ struct ChaosResult {
   Duration simulated{0};
   std::size_t elections = 0;
   std::size_t changes = 0;   ///< How often the configuration was changed.
-  std::uint64_t digest = 0;  ///< The same for the same seed (I8).
+  std::uint64_t digest = 0;  ///< A hash of the run. The same seed must give the same digest (I8).
   bool was_due = false;      ///< When the faults stopped, there had to be a goose.
   /// When the faults stopped, all messages under way were lost. Only such runs count for the limits
   /// of liveness.
@@ -25,7 +25,7 @@ struct ChaosResult {
   bool had_goose = false;  ///< There was a goose when the faults stopped.
   /// How many promises after the faults there was a goose, if there had to be one.
   double goose_after = 0;
-  bool stayed = true;  ///< No other goose came after that one.
+  bool stayed = true;  ///< No other goose came after the first one without faults.
 };
 
 /// One run of a random cluster. At first all kinds of faults happen. Then they stop, and there must
@@ -90,7 +90,7 @@ class Chaos {
   PlaceIndex clones_place_ = 0;
 };
 
-/// The same with names.
+/// A Chaos in which the nodes also give names to the commands on their machines.
 class NamesChaos : public Chaos {
  public:
   explicit NamesChaos(std::uint64_t seed) : Chaos(seed, true) {}

@@ -91,7 +91,7 @@ class Checker {
   struct Held {
     Incarnation who;
     TrueTime until;
-    Term term;  ///< Of the tenure.
+    Term term;  ///< The term of the tenure that gave the hold.
   };
   /// A process with old data. No process that was started before it may believe it.
   struct Stale {
@@ -106,25 +106,25 @@ class Checker {
   /// The checker's view of the process in one place.
   struct Watch {
     bool alive = false;
-    std::size_t birth = 0;  ///< The number of its start, of all starts in this world.
+    std::size_t birth = 0;  ///< The serial number of this start among all starts in the world.
     Data data = Data::own;
     Incarnation who;
     NodeClock clock;
     Vitals durable;
     std::uint64_t saves = 0;
-    Configuration config;  ///< The one on its disk.
+    Configuration config;  ///< The configuration on the disk of the process.
     std::optional<WatchedTenure> current;
-    /// The tenure before. `until` is when it lapsed or was withdrawn.
+    /// The previous tenure. Its `until` is when it lapsed or was withdrawn.
     std::optional<WatchedTenure> last;
     Term released;
-    Instant last_unreleased;    ///< The core's value.
-    TrueTime unreleased_noted;  ///< When that value changed last.
+    Instant last_unreleased;    ///< The last value of Raft::last_unreleased().
+    TrueTime unreleased_noted;  ///< When `last_unreleased` last changed.
     std::optional<Term> works;  ///< A command lives, which was started in this term.
     bool draining = false;
     /// The node hands over in this step. So a heartbeat that was due may leave together with the
     /// Release.
     bool hands_over = false;
-    Duration promised{0};  ///< By the acknowledgement or the vote of this step.
+    Duration promised{0};  ///< The promise that the acknowledgement or the vote of this step gives.
     std::vector<Incarnation> met;
     std::vector<Release> heard;
     std::vector<Question> questions;
@@ -171,7 +171,7 @@ class Checker {
   std::array<Watch, places_max> watch_{};
   std::vector<Past> past_;
   Before before_;
-  std::vector<Tenure> tenures_;  ///< In the order in which they began.
+  std::vector<Tenure> tenures_;  ///< All tenures, in the order in which they began.
   std::vector<TrueTime> tenure_began_;
   /// Releases that were really given. Vote requests may carry these, and no others.
   std::vector<Release> releases_;

@@ -20,7 +20,8 @@ using TrueTime = TrueClock::time_point;
 /// The clock of one node. It runs at a rate of its own, and was started some time before the world.
 class NodeClock {
  public:
-  static constexpr std::int64_t right = 1'000'000;  ///< Microseconds in a true second.
+  /// The rate of a correct clock: its microseconds in a true second.
+  static constexpr std::int64_t right = 1'000'000;
   /// The slowest clock for which the lease is safe.
   static constexpr std::int64_t slowest = 990'000;
   static constexpr std::int64_t fastest = 1'010'000;

@@ -43,9 +43,9 @@ class Configurations {
   [[nodiscard]] bool can_elect(const Configuration& config) const;
   [[nodiscard]] std::optional<std::string> disjoint(const Configuration& newer) const;
 
-  std::vector<Configuration> all_;  ///< Ascending by stamp.
+  std::vector<Configuration> all_;  ///< All configurations that were saved, ascending by stamp.
   std::vector<Holder> holders_;
-  /// For each term, the configuration that the last change of its leader has replaced.
+  /// The configuration that the last change of a leader has replaced, for each term.
   std::vector<std::pair<Term, Configuration>> formers_;
   std::size_t changes_ = 0;
 };

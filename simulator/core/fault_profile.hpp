@@ -16,12 +16,14 @@ inline constexpr std::size_t places_max = 16;
 
 /// How the network treats messages. All chances are in thousandths.
 struct FaultProfile {
-  Duration delay_min = std::chrono::microseconds{200};  ///< One way.
-  /// Messages may overtake one another within this time.
+  /// The shortest delay of a message, one way.
+  Duration delay_min = std::chrono::microseconds{200};
+  /// The longest usual delay. Messages may overtake one another within this time.
   Duration delay_max = std::chrono::milliseconds{1};
   std::uint32_t lost = 0;
   std::uint32_t doubled = 0;
-  /// So many are delayed by up to `late_max`, and may outlive restarts of both nodes.
+  /// The chance that a message is delayed by up to `late_max`. Such a message may outlive restarts
+  /// of both nodes.
   std::uint32_t late = 0;
   Duration late_max = std::chrono::seconds{5};
 
@@ -53,7 +55,7 @@ class Cuts {
 
 /// How a disk treats saves.
 struct DiskSpeed {
-  std::uint32_t slow = 0;  ///< So many of a thousand saves take some time, up to `slow_max`.
+  std::uint32_t slow = 0;  ///< The thousandths of saves that take some time, up to `slow_max`.
   Duration slow_max = std::chrono::milliseconds{5};
 };
 

@@ -22,17 +22,18 @@ namespace duckduckgoose::sim {
 struct Holders {
   static constexpr std::size_t names = 3;
 
-  /// The part of one place. Its runners outlive its processes.
+  /// The runners and the node of one place. The runners outlive the node's processes.
   struct Machine {
     std::array<names::RunnerLease, names> runners{};
     std::array<bool, names> are_linked{};
     std::array<TrueTime, names> held_until{};  ///< The ends of the holds that were given here.
     std::optional<names::NameAgent> agent{};
-    std::uint32_t life = 0;  ///< Of the process to which `agent` and `allocator` belong.
+    /// Place::life of the process to which `agent` and `allocator` belong.
+    std::uint32_t life = 0;
     std::optional<names::NameAllocator> allocator{};
     Term led{};  ///< The term of `allocator`.
   };
-  /// A question or an answer under way.
+  /// A RenewRequest or RenewResponse under way.
   struct Mail {
     Incarnation from{};
     NodeId to{};
@@ -42,13 +43,15 @@ struct Holders {
 
   explicit Holders(std::uint64_t seed) : prng(seed) {}
 
-  /// Its own random numbers, so that the cores see the same world with names and without.
+  /// Names have random numbers of their own, so that the cores see the same world with names and
+  /// without.
   Prng prng;
   std::array<Machine, places_max> machines{};
   std::vector<Mail> mails{};
-  std::array<Token, names> tokens{};  ///< The highest that have begun.
-  std::size_t turns = 0;              ///< How many have begun.
-  bool is_calm = false;               ///< No command ends by itself any more.
+  /// The highest token under which a turn has begun, for each name.
+  std::array<Token, names> tokens{};
+  std::size_t turns = 0;  ///< The number of turns that have begun.
+  bool is_calm = false;   ///< No command ends by itself any more.
 
   [[nodiscard]] static std::string name(std::size_t index) {
     return {static_cast<char>('a' + index)};

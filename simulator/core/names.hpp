@@ -20,16 +20,16 @@ namespace duckduckgoose::sim {
 /// Names the members: "n1 n2 n3".
 [[nodiscard]] std::string names_of(const Configuration& config);
 
-/// "3.2": term 3, version 2.
+/// The version as text, such as "3.2" for term 3, version 2.
 [[nodiscard]] std::string name_of(ConfigVersion stamp);
 
-/// The same names for the core's own texts.
+/// Lets the core's own texts name the nodes by name_of().
 class PlaceNames final : public Names {
  public:
   [[nodiscard]] std::string name_of(NodeId id) const override { return sim::name_of(id); }
 };
 
-/// "12.345 ms".
+/// The duration as text: "12.345 ms".
 [[nodiscard]] std::string in_ms(Duration duration);
 
 }  // namespace duckduckgoose::sim

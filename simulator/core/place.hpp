@@ -26,26 +26,29 @@ struct Place {
   std::string address;
   NodeClock clock;
   bool may_lead = true;
-  membership::Profile profile;  ///< What the processes here announce.
+  membership::Profile profile;  ///< The profile that the processes of this place announce.
   std::size_t wiped = 0;
 
   std::optional<Record> disk;  ///< The record that a start finds. None: the disk is fresh.
   /// A save that is under way. After a kill the disk may have it or not.
   std::optional<Record> saving;
-  std::optional<Record> copy;  ///< A backup.
+  std::optional<Record> copy;  ///< A backup of the disk.
   Checker::Data data = Checker::Data::own;
 
   std::optional<Raft> process;
   std::optional<std::size_t> keeper;  ///< The index of its keeper in the World.
-  /// Raised at every start and every end. So what was meant for an earlier process is dropped.
+  /// A counter that grows at every start and every end of a process. An event that was meant for an
+  /// earlier process is dropped.
   std::uint32_t life = 0;
-  bool stopped = false;  ///< As by SIGSTOP: events wait in `inbox`, and the clock runs on.
-  bool busy = false;     ///< In a slow save or a slow step.
+  /// The process is stopped as by SIGSTOP: events wait in `inbox`, and the clock runs on.
+  bool stopped = false;
+  bool busy = false;  ///< The process is in a slow save or a slow step.
   std::deque<Event> inbox;
-  Duration next_save_takes{0};    ///< 0: as long as the disks of this world need.
+  /// How long the next save takes. 0: as long as the disks of this world need.
+  Duration next_save_takes{0};
   std::optional<Effects> unsent;  ///< Effects that wait for a slow save.
   std::optional<Boundary> doom;  ///< Where the process is killed, in the next step that gets there.
-  /// So many of a thousand steps take some time, up to `sluggish_max`.
+  /// The thousandths of steps that take some time, up to `sluggish_max`.
   std::uint32_t sluggish = 0;
   Duration sluggish_max{0};
 
@@ -61,9 +64,9 @@ struct Place {
 
   /// A link as this side sees it: to which process of which node.
   struct Linked {
-    std::uint32_t life = 0;  ///< 0 if there is no link.
+    std::uint32_t life = 0;  ///< Place::life of the peer's process. 0: there is no link.
     NodeId id;
-    /// The highest number that the peer has shown, in its hello or in a message.
+    /// The highest Record::saves that the peer has shown, in its hello or in a message.
     std::uint64_t saves = 0;
   };
   std::array<Linked, places_max> linked_to{};

@@ -47,18 +47,19 @@ enum class Action : std::uint8_t {
 };
 inline constexpr std::size_t actions = 32;
 
-/// All that the seed decides before the run begins.
+/// The choices that the seed makes before the run begins.
 struct Plan {
   std::size_t voters = 3;
   std::size_t spares = 0;  ///< Places that start without data. The last one is for clones.
   bool has_witness = false;
-  /// The nodes are on so many hosts, which fail as a whole. Some nodes cannot do the work, and some
-  /// want no vote. 0: all nodes are equally good.
+  /// The number of hosts that the nodes are on. A host fails as a whole. Some nodes cannot do the
+  /// work, and some want no vote. 0: all nodes are equally good.
   std::size_t hosts = 0;
   Duration promise{0};
   Duration shortest_promise{0};
-  Duration longest_promise{0};  ///< While the cluster runs, its promise changes between these two.
-  bool upkeep = false;
+  /// The cluster's promise changes between `shortest_promise` and this one.
+  Duration longest_promise{0};
+  bool upkeep = false;   ///< Leaders keep the voters right by membership::reconcile().
   bool keepers = false;  ///< Keepers tell the voters of some deaths.
   /// Each process has a keeper from its start, which kills it if it hangs.
   bool keepers_watch = false;
@@ -74,7 +75,7 @@ struct Plan {
   [[nodiscard]] bool takes(Action action) const {
     return weights.at(std::to_underlying(action)) > 0;
   }
-  /// True if the voters may be changed in other ways than by upkeep.
+  /// True if the voters may be changed in other ways than by reconcile().
   [[nodiscard]] bool goes_behind_upkeep() const {
     return takes(Action::add_voter) || takes(Action::drop_voter) || takes(Action::undo) ||
            takes(Action::change_half_heard);

@@ -27,7 +27,7 @@ enum class EntryKind : std::uint8_t {
 /// One thing that will happen.
 struct Entry {
   TrueTime at;
-  /// Things of the same time happen in the order in which they were pushed.
+  /// Entries with the same time happen in this order, in which they were pushed.
   std::uint64_t order = 0;
   std::uint64_t detail = 0;
   EntryKind what = EntryKind::tick;

@@ -18,10 +18,11 @@ class Report {
   void add(const ChaosResult& result);
   void add(const Counts& counts, Duration simulated, std::size_t elections, bool violated);
 
-  /// Prints to stderr now and then, on long runs, how far it is.
+  /// Prints to stderr now and then, on long runs, how many runs are done.
   void progress(std::uint64_t done, std::uint64_t all);
 
-  /// "chaos: 20000 seeds, 83 h simulated, 50534961 events (565026/s), ..., 0 violations".
+  /// The last line: "chaos: 20000 seeds, 83 h simulated, 50534961 events (565026/s), ..., 0
+  /// violations".
   [[nodiscard]] std::string closing(std::string_view unit, std::uint64_t runs) const;
 
   /// How soon there was a goose after the faults had stopped, and how often it stayed. Empty if no
@@ -36,8 +37,9 @@ class Report {
   [[nodiscard]] std::uint64_t violations() const { return violations_; }
 
  private:
-  [[nodiscard]] double waited(double share);  ///< In promises.
-  [[nodiscard]] double stayed() const;        ///< A share.
+  /// The wait for a goose, in promises, that this share of the runs kept.
+  [[nodiscard]] double waited(double share);
+  [[nodiscard]] double stayed() const;  ///< The share of the runs in which the goose stayed.
   [[nodiscard]] double seconds() const;
 
   std::string name_;

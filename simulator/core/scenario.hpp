@@ -23,13 +23,13 @@ struct Scenario {
   std::vector<Block> blocks;
 };
 
-/// Errors: "PATH:LINE: what is wrong".
+/// Reads a scenario file. Errors: "PATH:LINE: what is wrong".
 [[nodiscard]] std::expected<Scenario, std::string> parse_scenario(std::string path,
                                                                   std::string_view text);
 [[nodiscard]] std::string text_of(const Scenario& scenario);
 
-/// The same commands with a transcript of what happened. Errors: "PATH:LINE: what is wrong", for a
-/// bad line, an expectation that was not met, or a violation.
+/// Plays a scenario, and returns its commands with a transcript of what happened. Errors:
+/// "PATH:LINE: what is wrong", for a bad line, an expectation that was not met, or a violation.
 [[nodiscard]] std::expected<Scenario, std::string> play(const Scenario& scenario);
 
 /// The first difference between two transcripts; empty if there is none.

@@ -22,8 +22,8 @@ class ScenarioPlayer {
 
   ScenarioPlayer();
 
-  /// Error: one sentence. It names the word that is wrong, or says what was expected and what
-  /// happened.
+  /// Carries out one line. An error is one sentence, which names the word that is wrong, or says
+  /// what was expected and what happened.
   [[nodiscard]] Done execute(std::string_view line);
 
   /// The transcript since the last call.
@@ -35,7 +35,7 @@ class ScenarioPlayer {
     std::string_view word;
     std::size_t arguments_min;
     std::size_t arguments_max;
-    bool sets_up;  ///< Only allowed before the world begins.
+    bool sets_up;  ///< The command is allowed only before the world begins.
     Handler handler;
   };
   static const std::vector<Command>& commands();
@@ -134,7 +134,7 @@ class ScenarioPlayer {
   Limits limits_;
 };
 
-/// "700ms", "2s", "1500us"; none if it is no duration.
+/// Reads "700ms", "2s" or "1500us". None: the text is no duration.
 [[nodiscard]] std::optional<Duration> duration_in(std::string_view text);
 [[nodiscard]] std::optional<std::uint64_t> number_in(std::string_view text);
 

@@ -8,8 +8,9 @@ namespace duckduckgoose::sim {
 
 /// An invariant that did not hold: the run ends there.
 struct Violation {
-  std::string invariant;  ///< Its name in the checker: "I1" to "I10", "hold", "liveness".
-  std::string what;       ///< One sentence: who, what, when.
+  /// The name of the invariant in the checker: "I1" to "I10", "hold", "liveness".
+  std::string invariant;
+  std::string what;  ///< One sentence that says who did what, and when.
   TrueTime at;
 };
 

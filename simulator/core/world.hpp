@@ -23,8 +23,9 @@ namespace duckduckgoose::sim {
 /// How often things happened in a run.
 struct Counts {
   std::uint64_t events = 0;  ///< Steps of cores: messages, ticks, questions, links.
-  std::uint64_t sent = 0;
-  std::uint64_t lost = 0;  ///< Lost on the way, or because no process lived at the address.
+  std::uint64_t sent = 0;    ///< The number of messages that were sent.
+  /// The messages that were lost on the way, or because no process lived at the address.
+  std::uint64_t lost = 0;
   std::uint64_t saves = 0;
   /// Kills, stops, cuts, lost disks, slow saves, and what else goes wrong on purpose.
   std::uint64_t faults = 0;
@@ -45,8 +46,8 @@ enum class Kind : std::uint8_t {
 };
 [[nodiscard]] Kind kind_of(const Message& message);
 
-/// Holds back or drops messages of one kind between two places, in addition to the faults of
-/// Weather.
+/// Holds back or drops messages of one kind between two places, in addition to the faults of the
+/// FaultProfile.
 struct Filter {
   enum class Fate : std::uint8_t { hold_back, drop };
   PlaceIndex from = 0;
@@ -55,9 +56,8 @@ struct Filter {
   Fate fate = Fate::drop;
 };
 
-/// Processes, disks, clocks and a network, all pretended, around the real core and the real
-/// perform(). A world is a value, so it can be copied at any time. One seed determines all that
-/// happens.
+/// Processes, disks, clocks and a network, all fake, around the real core and the real perform(). A
+/// world is a value, so it can be copied at any time. One seed determines all that happens.
 class World {
  public:
   explicit World(std::uint64_t seed) : prng_(seed) {}
@@ -104,13 +104,13 @@ class World {
   /// Sends the proof of an earlier death again, if there was one.
   void repeat_release(std::size_t nth);
   void inject(PlaceIndex to, Message message, Duration delay);
-  void lose_messages();  ///< All messages that are under way.
+  void lose_messages();  ///< Loses all messages that are under way.
   /// A message that was sent a while ago.
   [[nodiscard]] const std::optional<Message>& sample() const { return sample_; }
 
   // Questions.
   Ticket change(PlaceIndex place, Edit edit);
-  /// Asks the leader's upkeep to remove `id`, once that is possible.
+  /// Asks the leader to remove `id` as soon as reconcile() allows it.
   void remove(PlaceIndex leader, NodeId id);
   Ticket confirm(PlaceIndex place);
   Ticket drain(PlaceIndex place, ReleaseReason reason, std::optional<NodeId> successor);
@@ -159,7 +159,7 @@ class World {
   bool upkeep = false;  ///< Leaders keep the voters right by reconcile().
   /// Nodes announce their profiles. Without this all nodes are equally good.
   bool profiles = false;
-  /// For Raft::Options::short_wait of processes that start from now on. It has to suit the delays
+  /// The Raft::Options::short_wait of processes that start from now on. It has to suit the delays
   /// of the network, so that two voters do not campaign at the same moment.
   Duration short_wait = std::chrono::milliseconds{4};
   std::optional<Duration> work_ends_within;  ///< How long a command takes to end once it must.
@@ -168,7 +168,7 @@ class World {
   /// True: processes that start from now on have a keeper, the real KeeperCore, which kills them if
   /// they hang. False: a process gets a keeper only when it dies, to tell the voters of that.
   bool keepers = false;
-  DiskSpeed keeper_speed;  ///< So many of a thousand wake-ups of a keeper come late.
+  DiskSpeed keeper_speed;  ///< The chance that a wake-up of a keeper comes late, and by how much.
 
   /// How much is logged, one line each: what the cores trace, or every event and message as well.
   enum class Detail : std::uint8_t { traces, everything };
@@ -196,7 +196,7 @@ class World {
     Duration promise{0};              ///< The promise in the last Beat.
     Instant beat_at;                  ///< When the last Beat was sent.
     std::optional<TrueTime> wake_at;  ///< The time of the next wake-up in the queue.
-    bool is_late = false;             ///< That wake-up comes late.
+    bool is_late = false;             ///< The wake-up at `wake_at` comes late.
     /// The messages that prove the death, one for each voter, once the process is dead.
     std::vector<Message> proof;
   };

@@ -3,8 +3,8 @@
 #include "core/names.hpp"
 #include "core/world.hpp"
 
-/// Keepers: the real KeeperCore is told what a node tells it, and its orders are carried out as the
-/// program does that.
+/// Keepers: the real KeeperCore is told what a node tells it, and its effects are carried out as
+/// the program does that.
 namespace duckduckgoose::sim {
 
 void World::hire_keeper(PlaceIndex index) {

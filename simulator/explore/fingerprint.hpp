@@ -27,11 +27,11 @@ inline constexpr Renaming own_names{0, 1, 2, 3, 4};
 /// Mixes the bits of a number, so that the sums of different numbers differ as well.
 [[nodiscard]] inline std::uint64_t stirred(std::uint64_t number) { return Prng{number}.next(); }
 
-/// The same number for two cores that behave alike from `now` on. It does not depend on texts for
-/// people, on the order of lists, and on the length of a random wait below one step of time.
+/// A hash that is equal for two cores that behave alike from `now` on. It does not depend on texts
+/// for people, on the order of lists, and on the length of a random wait below one step of time.
 [[nodiscard]] std::uint64_t fingerprint(const Raft& core, Instant now, const Renaming& names);
 
-/// The same for a message.
+/// The fingerprint of a message: two messages with the same effect have the same number.
 [[nodiscard]] std::uint64_t fingerprint(const Message& message, const Renaming& names);
 
 }  // namespace duckduckgoose::sim

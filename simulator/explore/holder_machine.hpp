@@ -26,8 +26,8 @@ inline constexpr std::size_t holder_names_max = 2;
 
 /// A message between a node and the goose.
 struct HolderMail {
-  std::uint8_t node = 0;  ///< The node that asks.
-  std::uint8_t step = 0;  ///< When it was sent.
+  std::uint8_t node = 0;  ///< The node that sends the request, or gets the response.
+  std::uint8_t step = 0;  ///< The step of time in which the message was sent.
   std::variant<names::RenewRequest, names::RenewResponse> content{};
 };
 
@@ -49,13 +49,13 @@ class Kept {
   Table places_;
 };
 
-/// A machine with its node, and a runner for each name. All of them are the real code. The line
-/// between runner and node takes no time.
+/// A machine with its node, and a runner for each name. All of them are the real code. The
+/// connection between runner and node takes no time.
 struct HolderMachine {
   std::uint8_t place = 0;
   bool is_fast = false;
   std::uint8_t starts = 0;
-  std::optional<names::NameAgent> agent{};  ///< None: the node does not run.
+  std::optional<names::NameAgent> agent{};  ///< The node's NameAgent. None: the node does not run.
   std::array<names::RunnerLease, holder_names_max> runners{};
   std::array<bool, holder_names_max> is_linked{};
 
@@ -69,7 +69,7 @@ class HolderMachines {
   using Index = std::uint32_t;
   static constexpr Index none = ~Index{0};
 
-  /// `detail` is a name, a term or a message.
+  /// An event at one machine. `detail` is a name, a term or a message.
   struct Event {
     enum class Kind : std::uint8_t { time, read, ask, crash, die, start, link, end };
     Kind kind = Kind::time;
@@ -80,7 +80,7 @@ class HolderMachines {
     Index question = none;
   };
 
-  /// Both must live on.
+  /// `world` and `mails` must outlive this object.
   HolderMachines(const HolderWorld& world, Kept<HolderMail>& mails)
       : world_(world), mails_(mails) {}
 

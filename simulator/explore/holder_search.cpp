@@ -209,7 +209,7 @@ void HolderSearch::read(State& state, Index index) {
 }
 
 /// The goose reads a question, or only looks at the time. Its answers are sent. Each step of a
-/// Ledger is computed only once.
+/// NameAllocator is computed only once.
 void HolderSearch::step_ledger(State& state, Index question, bool is_old) {
   Index& kept = is_old ? state.old_ledger : state.allocator;
   const std::uint8_t goose = is_old ? state.old_goose : state.goose;

@@ -23,7 +23,8 @@ class HolderSearch {
  public:
   explicit HolderSearch(const HolderWorld& world);
 
-  /// Until it has seen all states, or some `states_max` of them, or one that breaks an invariant.
+  /// Searches until it has seen all states, or some `states_max` of them, or one that breaks an
+  /// invariant.
   void run(std::size_t states_max);
 
   [[nodiscard]] bool has_seen_all() const { return next_ == states_.size(); }
@@ -38,7 +39,8 @@ class HolderSearch {
   using Index = HolderMachines::Index;
   static constexpr Index none = HolderMachines::none;
   static constexpr std::size_t machines_max = 3;
-  static constexpr std::size_t mail_max = 4;  ///< More messages are lost.
+  /// The most messages under way. Further ones are lost.
+  static constexpr std::size_t mail_max = 4;
 
   /// An event. `place` is a machine; `detail` is a name, or the place of a message.
   struct Move {
@@ -71,16 +73,19 @@ class HolderSearch {
 
   struct State {
     std::array<Index, machines_max> machines{};
-    std::array<Index, mail_max> mail{none, none, none, none};  ///< Ascending.
-    Index allocator = none;                                    ///< None: there is no goose.
-    Index old_ledger = none;  ///< Of a goose that does not know yet that its lease is over.
-    std::array<std::uint32_t, holder_names_max> tokens{};  ///< The highest that have started.
-    HolderTally left{};
+    /// The messages under way, ascending.
+    std::array<Index, mail_max> mail{none, none, none, none};
+    Index allocator = none;  ///< The NameAllocator of the goose. None: there is no goose.
+    /// The NameAllocator of a goose that does not know yet that its lease is over.
+    Index old_ledger = none;
+    /// The highest token under which a command has started, for each name.
+    std::array<std::uint32_t, holder_names_max> tokens{};
+    HolderTally left{};  ///< How often each kind of event may still happen.
     std::uint8_t step = 0;
     std::uint8_t term = 0;
-    std::uint8_t goose = 0;      ///< The present one, or else the last one.
-    std::uint8_t old_goose = 0;  ///< The one with `old_ledger` ...
-    std::uint8_t old_term = 0;   ///< ... and its term.
+    std::uint8_t goose = 0;      ///< The machine of the present goose, or else of the last one.
+    std::uint8_t old_goose = 0;  ///< The machine of the goose that has the old allocator.
+    std::uint8_t old_term = 0;   ///< The term of the goose that has the old allocator.
     std::uint8_t renewed = 0;    ///< The step in which the voters have promised last.
     bool are_free = true;        ///< The voters are bound no more.
     bool can_prove = false;      ///< The process of the last goose is dead.

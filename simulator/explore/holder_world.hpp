@@ -11,11 +11,11 @@ namespace duckduckgoose::sim {
 
 /// How often each thing may still happen in a world of holders.
 struct HolderTally {
-  std::uint8_t time = 0;       ///< Steps of half a promise.
+  std::uint8_t time = 0;       ///< The number of time steps, each of half a promise.
   std::uint8_t questions = 0;  ///< A node asks the goose.
   std::uint8_t repeats = 0;    ///< A message arrives, and comes again later.
   std::uint8_t elections = 0;
-  std::uint8_t crashes = 0;   ///< Of a node: its commands go on.
+  std::uint8_t crashes = 0;   ///< A node crashes, and its commands go on.
   std::uint8_t machines = 0;  ///< A machine dies, with its commands.
   std::uint8_t ends = 0;      ///< A command ends by itself.
   std::uint8_t handovers = 0;

@@ -26,7 +26,8 @@ class Inboxes {
   MessageIndex keep(Message message);
   [[nodiscard]] const Message& message(MessageIndex index) const { return messages_[index]; }
 
-  /// Ascending. An older message has a smaller number, unless it is like one from earlier.
+  /// The messages in an inbox, ascending. An older message has a smaller number, unless an equal
+  /// message was kept before.
   [[nodiscard]] std::span<const MessageIndex> in(Inbox inbox) const { return inboxes_[inbox]; }
 
   /// The inbox with one more message. An inbox holds two equal messages only once, as if the other
@@ -35,7 +36,7 @@ class Inboxes {
   /// The inbox without this message, which must be in it.
   [[nodiscard]] Inbox without(Inbox inbox, MessageIndex message);
 
-  /// Under the nth renaming.
+  /// The fingerprint of an inbox under the renaming with this index.
   [[nodiscard]] std::uint64_t fingerprint_of(Inbox inbox, std::size_t renaming) const {
     return inbox_prints_[inbox * renamings_.size() + renaming];
   }
@@ -45,7 +46,8 @@ class Inboxes {
 
   std::vector<Renaming> renamings_;
   std::deque<Message> messages_;
-  std::vector<std::uint64_t> message_prints_;  ///< One for each renaming of each message.
+  /// One fingerprint for each renaming of each message.
+  std::vector<std::uint64_t> message_prints_;
   Table message_of_;
   std::deque<std::vector<MessageIndex>> inboxes_;
   std::vector<std::uint64_t> inbox_prints_;

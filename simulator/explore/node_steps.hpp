@@ -21,7 +21,8 @@ namespace duckduckgoose::sim {
 struct Move {
   enum class Kind : std::uint8_t { deliver, tick, time, restart, hand_over, hold, edit };
   Kind kind = Kind::time;
-  /// deliver: the message; hand_over: the place of the successor; edit: which one of the world.
+  /// The message for `deliver`, the place of the successor for `hand_over`, or the index in
+  /// SmallWorld::edits for `edit`.
   std::uint32_t detail = 0;
 };
 
@@ -34,9 +35,10 @@ class NodeSteps {
 
   /// The part of a node's state that the invariants are about.
   struct View {
-    std::uint8_t leads_in = 0;  ///< The term in which it leads with a valid lease; 0: it does not.
-    bool holds = false;         ///< A hold that it gave is not over.
-    bool held_before_restart = false;  ///< ... and its present process did not give it.
+    /// The term in which the node leads with a valid lease. 0: it does not lead.
+    std::uint8_t leads_in = 0;
+    bool holds = false;                ///< A hold that the node gave is not over.
+    bool held_before_restart = false;  ///< An earlier process of the node gave that hold.
   };
   struct Sent {
     std::uint8_t to = 0;
@@ -49,18 +51,18 @@ class NodeSteps {
     std::optional<Violation> violation{};
   };
 
-  /// Both must live on.
+  /// `world` and `inboxes` must outlive this object.
   NodeSteps(const SmallWorld& world, Inboxes& inboxes, std::vector<Renaming> renamings);
 
   /// A process that has just got the first configuration, and is linked to all others.
   NodeIndex start(std::size_t place);
 
-  /// Null if the move changes nothing and sends nothing.
+  /// The result of a move. Null if the move changes nothing and sends nothing.
   [[nodiscard]] const Step* step(NodeIndex node, Move move);
 
   [[nodiscard]] const Raft& core(NodeIndex node) const { return nodes_[node].core; }
   [[nodiscard]] View view(NodeIndex node) const { return views_[node]; }
-  /// Under the nth renaming.
+  /// The fingerprint of a node's state under the renaming with this index.
   [[nodiscard]] std::uint64_t fingerprint_of(NodeIndex node, std::size_t renaming) const {
     return prints_[node * renamings_.size() + renaming];
   }
@@ -93,7 +95,7 @@ class NodeSteps {
   std::vector<Renaming> renamings_;
   std::deque<Node> nodes_;
   std::vector<View> views_;
-  std::vector<std::uint64_t> prints_;  ///< One for each renaming of each node.
+  std::vector<std::uint64_t> prints_;  ///< One fingerprint for each renaming of each node.
   Table node_of_;
   std::deque<Step> steps_;
   Table step_of_;

@@ -22,7 +22,8 @@ class RecordSearch {
  public:
   explicit RecordSearch(const RecordWorld& world);
 
-  /// Until it has seen all states, or some `states_max` of them, or one that breaks an invariant.
+  /// Searches until it has seen all states, or some `states_max` of them, or one that breaks an
+  /// invariant.
   void run(std::size_t states_max);
 
   [[nodiscard]] bool has_seen_all() const { return next_.empty(); }
@@ -36,7 +37,7 @@ class RecordSearch {
  private:
   using Index = std::uint32_t;
 
-  /// An event. `place` is a machine, or that of a write.
+  /// An event. `place` is the index of a machine, or of a write that is under way.
   struct Move {
     enum class Kind : std::uint8_t {
       begin,
@@ -86,7 +87,7 @@ class RecordSearch {
   [[nodiscard]] std::string text_of(const Move& move) const;
 
   const RecordWorld& world_;
-  std::vector<Move> moves_;  ///< By which each state was reached first.
+  std::vector<Move> moves_;  ///< The move by which each state was first reached.
   std::deque<Next> next_;    ///< The states from which no move was tried.
   Table seen_;
   std::optional<Violation> violation_;

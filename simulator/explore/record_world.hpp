@@ -13,7 +13,7 @@ namespace duckduckgoose::sim {
 
 /// How often each thing may still happen in a world of machines that share a record.
 struct RecordTally {
-  std::uint8_t crashes = 0;    ///< Of a runner: its command lives on until its time is over.
+  std::uint8_t crashes = 0;  ///< A runner crashes, and its command lives on until its time is over.
   std::uint8_t handovers = 0;  ///< The holder looks for an heir, or looks no more.
   std::uint8_t requests = 0;   ///< An operator asks for an heir, in the record.
   std::uint8_t stops = 0;      ///< A machine does not want the record any more, or wants it again.
@@ -26,8 +26,9 @@ struct RecordTally {
 /// them. Their clocks are as wrong as the rules allow, in each combination. Time has no limit.
 struct RecordWorld {
   std::string_view name{};
-  std::vector<int> waits{1, 1};  ///< That of each machine, in promises of `holder_promise`.
-  std::size_t writes_max = 2;    ///< So many are under way at the same time.
+  /// The wait (--lease) of each machine, in multiples of `holder_promise`.
+  std::vector<int> waits{1, 1};
+  std::size_t writes_max = 2;  ///< The most writes that are under way at the same time.
   RecordTally limits{};
   bool shows_old = false;  ///< A read may show the record before the present one.
   bool repeats = false;    ///< A write may arrive, and come again later.
@@ -36,39 +37,42 @@ struct RecordWorld {
 
 /// A machine, with the real rules that its runner follows.
 struct RecordMachine {
-  std::optional<elector::LeaseElector> claim{};  ///< None: its runner is dead.
+  /// The runner's elector. None: the runner is dead.
+  std::optional<elector::LeaseElector> claim{};
   std::uint8_t starts = 0;
-  bool is_fast = false;    ///< Its clock.
+  bool is_fast = false;    ///< The machine's clock runs fast.
   Instant orphan_until{};  ///< The command of a dead runner may live until then.
 };
 
 /// A write on its way to the store.
 struct RecordWrite {
   elector::CompareAndSwap swap{};
-  std::uint8_t from = 0;  ///< A machine.
+  std::uint8_t from = 0;  ///< The machine that sent the write.
 };
 
 /// A world at one moment.
 struct RecordState {
   std::vector<RecordMachine> machines{};
   elector::ReadResult store{};
-  elector::ReadResult before{};  ///< What the store has shown before.
+  /// The previous content of the store, which a stale read may show.
+  elector::ReadResult before{};
   std::optional<elector::ReadResult> backup{};
   std::vector<RecordWrite> writes{};
   RecordTally left{};
   std::uint32_t step = 0;
-  std::uint64_t nonce = 0;  ///< Of the last write. All wall clocks show the same number.
-  Token token{};            ///< The highest under which a command has run.
+  std::uint64_t nonce = 0;  ///< The nonce of the last write. All wall clocks show this number too.
+  Token token{};            ///< The highest token under which a command has run.
 
   [[nodiscard]] Instant now(std::size_t place) const;
-  /// A command may live there.
+  /// True if a command may live on this machine.
   [[nodiscard]] bool runs(std::size_t place) const;
-  /// The store has this version, or may have it again. So it can still be replaced.
+  /// True if the store has this version, or may have it again, so that a write can still replace
+  /// it.
   [[nodiscard]] bool may_have(const std::string& version) const;
 };
 
-/// The same number for two moments after which the same can happen. Times count from now on, and
-/// tokens only by their order.
+/// A hash that is equal for two moments after which the same can happen. Times count from now on,
+/// and tokens only by their order.
 [[nodiscard]] std::uint64_t print_of(const RecordState& state);
 
 }  // namespace duckduckgoose::sim

@@ -27,7 +27,8 @@ class Search {
  public:
   explicit Search(const SmallWorld& world);
 
-  /// Until it has seen all states, or some `states_max` of them, or one that breaks an invariant.
+  /// Searches until it has seen all states, or some `states_max` of them, or one that breaks an
+  /// invariant.
   void run(std::size_t states_max);
 
   [[nodiscard]] bool has_seen_all() const { return next_ == states_.size(); }
@@ -48,8 +49,8 @@ class Search {
     std::array<Inboxes::Inbox, searched_nodes_max> inboxes{};
     StateIndex parent = 0;
     std::uint32_t led = 0;   ///< The leader of each term, in four bits: its place plus 1, or 0.
-    Move move{};             ///< The last move ...
-    std::uint8_t place = 0;  ///< ... and the place of the node that made it.
+    Move move{};             ///< The move that led to this state.
+    std::uint8_t place = 0;  ///< The place of the node that made that move.
     Tally tally;
   };
 

@@ -25,7 +25,8 @@ struct Tally {
 struct SmallWorld {
   std::string_view name{};
   std::size_t nodes = 3;
-  std::size_t voters = 3;  ///< The first ones. The other nodes are observers.
+  /// The number of voters, which are the first nodes. The other nodes are observers.
+  std::size_t voters = 3;
   /// The events before the search starts. At first all nodes have a configuration under which no
   /// node has led. Each word is one event:
   ///
@@ -39,7 +40,8 @@ struct SmallWorld {
   ///     +      one step of time passes
   std::string_view prelude{};
   Tally limits{};
-  std::vector<Edit> edits{};  ///< A leader may be asked for them at any time, in this order.
+  /// The edits that a leader may be asked for at any time, in this order.
+  std::vector<Edit> edits{};
   bool keepers_tell = false;  ///< The keeper of a killed process proves its death.
   bool doubles = false;       ///< A message may arrive any number of times.
 };

@@ -37,7 +37,7 @@ class Addresses {
 
   [[nodiscard]] bool is_set(std::size_t machine, const std::string& address) const;
   [[nodiscard]] bool is_guarded(std::size_t machine, const std::string& address) const;
-  /// A machine but this one has the address.
+  /// True if another machine than this one has the address.
   [[nodiscard]] bool is_elsewhere(std::size_t machine, const std::string& address) const;
 
   /// Called when a machine has got an address, and when it has lost it.
@@ -50,9 +50,9 @@ class Addresses {
     net::TimerId end{};  ///< The event that ends its lifetime.
     bool is_closed = false;
     bool is_guarded = false;
-    bool is_open = false;   ///< By its guard.
-    net::TimerId closes{};  ///< The event that ends that.
-    bool is_here = false;   ///< As on_change was told.
+    bool is_open = false;   ///< The guard of the address lets packets pass.
+    net::TimerId closes{};  ///< The event at which the guard closes the address.
+    bool is_here = false;   ///< The value that `on_change` was last told.
   };
   void tell(const Place& place);
 

@@ -29,7 +29,9 @@ struct Packet {
   Kind kind = Kind::frame;
   net::Text text{};  ///< The text of a frame, or the reason in a close frame.
   std::uint16_t code = 0;
-  Instant sent{};  ///< A process may send it late in a step, and no earlier attempt takes it along.
+  /// When the packet was sent. A process may send it late in a step, and no earlier attempt takes
+  /// it along.
+  Instant sent{};
 };
 
 /// One TCP connection. The kernels of both machines keep it, also while the processes are frozen.
@@ -54,7 +56,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   struct End {
     ProcessId process = 0;
     MachineIndex machine = 0;
-    std::string address;  ///< Numeric, with the port.
+    std::string address;  ///< The numeric address, with the port.
   };
   [[nodiscard]] static std::shared_ptr<Connection> connect(End dialled, End accepted);
 
@@ -62,17 +64,17 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// before. None: packets wait.
   void use(Side side, std::shared_ptr<User> user);
   void send(Side side, Packet packet);
-  /// This side hears nothing any more. The packets that it has sent still arrive.
+  /// Closes one side, which gets no packets any more. The packets that it has sent still arrive.
   void close(Side side);
   void end_process(ProcessId process);
-  void reset();  ///< Both sides lose it.
+  void reset();  ///< Ends the connection at both sides.
 
-  /// The connection is lost when no packet was acknowledged for so long. 0: 15 minutes.
+  /// Makes the connection end when no packet was acknowledged for `time`. 0: 15 minutes.
   void limit_acknowledgement(Side side, Duration time) { at(side).acknowledgement_time = time; }
 
   [[nodiscard]] bool is_open(Side side) const { return at(side).is_open; }
   [[nodiscard]] const std::string& address(Side side) const { return at(side).end.address; }
-  /// Sent from this side, and not read yet.
+  /// The bytes that this side has sent, and that the other side has not read yet.
   [[nodiscard]] std::size_t unread_bytes(Side side) const { return at(side).unread_bytes; }
   [[nodiscard]] std::size_t unread_packets(Side side) const { return at(side).unread_packets; }
 
@@ -82,9 +84,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
     bool is_open = true;
     std::shared_ptr<User> user;
     std::string why_lost;
-    std::deque<Packet> arrived;  ///< Not read yet.
+    /// The packets that have arrived at this side, and are not read yet.
+    std::deque<Packet> arrived;
     // The other direction: packets that this side sends.
-    std::deque<Packet> waiting;  ///< They are sent next, for the first time or again.
+    std::deque<Packet> waiting;  ///< The packets that are sent next, for the first time or again.
     Instant last_arrival;
     std::optional<Instant> unacknowledged;  ///< Since when packets wait for an acknowledgement.
     Duration acknowledgement_time{0};

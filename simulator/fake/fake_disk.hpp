@@ -34,26 +34,26 @@ class FakeDisk : public Files {
   FakeDisk();
 
   void plan(Fault fault) { fault_ = fault; }
-  /// From now on only blocks that files give up are free.
+  /// Fills the disk: from now on only blocks that files give up are free.
   void fill() { free_blocks_ = 0; }
   [[nodiscard]] const std::vector<std::string>& calls() const { return calls_; }
-  [[nodiscard]] bool was_hit() const;  ///< The call that the fault is for was made.
+  [[nodiscard]] bool was_hit() const;  ///< True if the call with the planned fault was made.
 
-  /// The same disk for the next process, without a restart of the machine: handles, locks and the
-  /// fault are gone, and what was not synced is still unsynced.
+  /// A copy of the disk for the next process, without a restart of the machine: handles, locks and
+  /// the fault are gone, and what was not synced is still unsynced.
   [[nodiscard]] FakeDisk after_kill() const;
 
   /// Every disk that a power cut at this point may leave.
   [[nodiscard]] std::vector<FakeDisk> after_power_cut() const;
 
-  /// One of them.
+  /// One random disk of after_power_cut().
   [[nodiscard]] FakeDisk after_a_power_cut(Prng& prng) const;
 
   /// Every disk that a power cut may leave if the disk does not write sectors as a whole: the
   /// sector is a mixture of the old one and the new one. Empty if no sector was being written.
   [[nodiscard]] std::vector<FakeDisk> after_torn_sector() const;
 
-  /// Each file and directory is as on the other disk, also what is not synced yet.
+  /// True if each file and directory is as on the other disk, with all that is not synced yet.
   [[nodiscard]] bool has_same_files(const FakeDisk& other) const { return nodes_ == other.nodes_; }
 
   /// The text of a file, for tests that damage it. The file must exist.
@@ -89,7 +89,7 @@ class FakeDisk : public Files {
   struct Change {
     std::optional<std::string> gone{};
     std::optional<std::pair<std::string, std::size_t>> come{};
-    bool lost = false;  ///< A sync has failed since then, and no later one saves this.
+    bool lost = false;  ///< A sync has failed since this change, and no later sync saves it.
 
     void apply(Names& names) const;
     [[nodiscard]] bool touches(const Change& other) const;
@@ -98,10 +98,10 @@ class FakeDisk : public Files {
 
   struct Node {
     bool directory = false;
-    std::string text{};     ///< What processes see.
-    std::string durable{};  ///< What is on the disk.
+    std::string text{};     ///< The content that processes see.
+    std::string durable{};  ///< The content that is on the disk.
     bool dirty = false;
-    bool rewritten = false;  ///< It was only changed by one write over a sector.
+    bool rewritten = false;  ///< The only change to the file was one write over a sector.
     bool lost = false;
     Names names{};
     Names durable_names{};
@@ -118,7 +118,8 @@ class FakeDisk : public Files {
   template <class Action>
   auto call(const std::string& name, Action action) -> decltype(action());
 
-  [[nodiscard]] bool is_faulty_now() const;  ///< This is the call that the fault is for.
+  /// True if the present call is the one with the planned fault.
+  [[nodiscard]] bool is_faulty_now() const;
   Result<void> synced(const std::string& name, Handle handle);
   [[nodiscard]] Status status_of(std::size_t node) const;
   [[nodiscard]] std::string_view written_part(std::string_view text) const;
@@ -138,7 +139,8 @@ class FakeDisk : public Files {
   int last_handle_ = 0;
   std::optional<Fault> fault_;
   bool off_ = false;
-  std::optional<std::size_t> free_blocks_;  ///< None: more than anybody needs.
+  /// The number of free blocks. None: the disk never fills up.
+  std::optional<std::size_t> free_blocks_;
   std::vector<std::string> calls_;
 };
 

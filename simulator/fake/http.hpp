@@ -20,7 +20,8 @@ struct Question {
   std::string body{};
 };
 
-/// `done` is called once, by the world. None: refused, cut off, or no answer within `limit`.
+/// Sends the request. The world calls `done` once, with none if the request was refused or cut off,
+/// or got no answer within `limit`.
 void ask(const Question& question, Duration limit,
          std::function<void(std::optional<net::Response>)> done);
 

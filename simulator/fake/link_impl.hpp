@@ -11,7 +11,7 @@
 
 namespace duckduckgoose::net {
 
-/// A link over a pretended connection.
+/// A link over a fake connection.
 struct Link::Impl final : fake::Connection::User, std::enable_shared_from_this<Link::Impl> {
   Impl(Loop& on, std::shared_ptr<fake::Connection> connection, fake::Connection::Side mine,
        const LinkLimits& with);
@@ -29,9 +29,9 @@ struct Link::Impl final : fake::Connection::User, std::enable_shared_from_this<L
   bool owned = true;   ///< A Link owns this, so callbacks may be called.
   bool ended = false;  ///< Nothing more is sent or reported, except on_closed.
   bool closing = false;
-  std::uint16_t close_code = 0;  ///< That of the peer's close frame.
+  std::uint16_t close_code = 0;  ///< The code in the peer's close frame.
   Instant heard = Loop::now();
-  TimerId timer;  ///< For the answer to the close frame.
+  TimerId timer;  ///< The timeout for the answer to the close frame.
   TimerId idle_timer;
   OnFrame on_frame;
   OnClosed on_closed;

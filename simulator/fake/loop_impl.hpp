@@ -5,7 +5,7 @@
 
 namespace duckduckgoose::net {
 
-/// One process of a pretended world.
+/// One process of a fake world.
 struct Loop::Impl {
   explicit Impl(fake::ProcessId id) : process{id} {}
 

@@ -9,7 +9,7 @@
 #include "os/process/orphan_reaper.hpp"
 #include "os/process/watchdog_thread.hpp"
 
-/// The classes of os/ that start, watch and kill processes, for pretended machines. Their process
+/// The classes of os/ that start, watch and kill processes, for fake machines. Their process
 /// ids are those of the World.
 namespace duckduckgoose::os {
 

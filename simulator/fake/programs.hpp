@@ -21,9 +21,11 @@ class World;
 
 /// The behaviour of a program.
 struct Behaviour {
-  std::optional<Duration> runs_for{};                 ///< None: it runs until a signal ends it.
-  int exit_code = 0;                                  ///< If it ends by itself.
-  std::optional<Duration> stops_after = Duration{0};  ///< After SIGTERM. None: it ignores SIGTERM.
+  /// How long the program runs. None: it runs until a signal ends it.
+  std::optional<Duration> runs_for{};
+  int exit_code = 0;  ///< The exit code, if the program ends by itself.
+  /// How long the program takes to end after SIGTERM. None: it ignores SIGTERM.
+  std::optional<Duration> stops_after = Duration{0};
 };
 
 /// A program of the goose: its command, a hook or a health check. It is one process. It dies with
@@ -31,12 +33,12 @@ struct Behaviour {
 struct Program {
   pid_t id = 0;
   std::size_t machine = 0;
-  std::uint64_t parent = 0;  ///< The World's number of its keeper or its node.
-  std::string run_id;        ///< That of its os::Containment.
+  std::uint64_t parent = 0;  ///< The World's id of the keeper or node that started the program.
+  std::string run_id;        ///< The run id of the program's os::Containment.
   os::Program what;
   Behaviour behaviour;
-  bool is_forbidden = false;       ///< It ends at once, and has done nothing.
-  std::optional<int> exit_code{};  ///< Set once it has ended.
+  bool is_forbidden = false;       ///< The program ends at once, and has done nothing.
+  std::optional<int> exit_code{};  ///< Set once the program has ended.
 };
 
 /// The programs on all machines of a World. os::Containment and os::WatchdogThread use them in the
@@ -69,16 +71,17 @@ class Programs {
   std::function<Behaviour(const Program& program)> behaviour;
   /// Called when a program has started, and when it has ended.
   std::function<void(const Program& program)> on_change;
-  /// As SIGCHLD: called when a program of this parent has ended.
+  /// The callback of each parent, which is called like SIGCHLD when one of its programs has ended.
   std::map<std::uint64_t, std::function<void()>> on_child_end;
 
   /// The state of an os::WatchdogThread.
   struct WatchdogThread {
-    std::uint64_t process = 0;  ///< The node, in which it is a thread.
+    std::uint64_t process = 0;  ///< The node's process, in which the thread runs.
     net::TimerId timer{};
     std::optional<Instant> kills_at{};
   };
-  std::map<std::string, WatchdogThread> backstops;  ///< By the run of the os::Containment.
+  /// The watchdog threads, by the run id of their os::Containment.
+  std::map<std::string, WatchdogThread> backstops;
 
  private:
   void end(pid_t id, int exit_code);

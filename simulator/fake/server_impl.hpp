@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::net {
 
-/// A port of a pretended machine.
+/// A port of a fake machine.
 struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Impl(Loop& on, ServerOptions with) : loop{on}, options{std::move(with)} {}
 
@@ -27,7 +27,8 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
 
   Loop& loop;
   ServerOptions options;
-  fake::ProcessId process = loop.impl().process;  ///< May be dead while this still lives.
+  /// The process that listens. It may be dead while this object lives.
+  fake::ProcessId process = loop.impl().process;
   fake::MachineIndex machine = fake::World::the().machine_of(process);
   Handler handler;
   std::function<void(Link)> on_link;

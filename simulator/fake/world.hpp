@@ -20,8 +20,8 @@
 #include "net/server.hpp"
 #include "supervise/keeper_core/silence.hpp"
 
-/// Pretended machines for whole nodes: time, disks and the network. This folder implements the
-/// classes of net/ and store/system_files.hpp. A program links either the real ones or these.
+/// Fake machines for whole nodes: time, disks and the network. This folder implements the classes
+/// of net/ and store/system_files.hpp. A program links either the real ones or these.
 namespace duckduckgoose::fake {
 
 class Connection;
@@ -33,10 +33,11 @@ using ProcessId = std::uint64_t;
 
 /// The faults of the network and of the disks. All chances are in thousandths.
 struct FaultProfile {
-  Duration delay_min = std::chrono::microseconds{100};  ///< One way, between machines.
+  /// The shortest delay of a packet between two machines, one way.
+  Duration delay_min = std::chrono::microseconds{100};
   Duration delay_max = std::chrono::microseconds{500};
-  std::uint32_t lost = 0;  ///< A lost packet is sent again.
-  std::uint32_t late = 0;  ///< So many wait in a queue for up to `late_max`.
+  std::uint32_t lost = 0;  ///< The chance that a packet is lost. It is sent again then.
+  std::uint32_t late = 0;  ///< The chance that a packet waits in a queue for up to `late_max`.
   Duration late_max{0};
   Duration save_time = std::chrono::microseconds{500};
   std::uint32_t slow_saves = 0;
@@ -47,29 +48,31 @@ struct FaultProfile {
 struct Machine {
   std::string address;
   bool is_on = true;
-  int fast = 0;           ///< By how many thousandths its clock is faster than that of the World.
+  int fast = 0;  ///< By how many thousandths the machine's clock is faster than the World's.
   Duration set_ahead{0};  ///< How much later somebody has set the wall clock of this machine.
   store::FakeDisk disk{};
-  std::map<std::uint16_t, std::weak_ptr<net::Server::Impl>> listeners{};         ///< By port.
-  std::map<std::string, std::weak_ptr<net::LocalServer::Impl>> local_servers{};  ///< By path.
+  /// The servers that listen on this machine, by port.
+  std::map<std::uint16_t, std::weak_ptr<net::Server::Impl>> listeners{};
+  /// The servers on local sockets, by path.
+  std::map<std::string, std::weak_ptr<net::LocalServer::Impl>> local_servers{};
 
-  /// Its clock at this time of the World.
+  /// The time that the machine's clock shows at this time of the World.
   [[nodiscard]] Instant clock_at(Instant time) const;
-  /// The first time of the World at which its clock shows this.
+  /// The first time of the World at which the machine's clock shows `clock`.
   [[nodiscard]] Instant time_of(Instant clock) const;
 };
 
 /// Counts of a world, for the last line of the simulator.
 struct Tally {
   std::uint64_t events = 0;
-  std::uint64_t sent = 0;  ///< Packets.
-  std::uint64_t lost = 0;  ///< Of these; most are sent again.
+  std::uint64_t sent = 0;  ///< The number of packets that were sent.
+  std::uint64_t lost = 0;  ///< The number of packets that were lost. Most are sent again.
   std::uint64_t saves = 0;
 };
 
 /// The answer of a name server.
 struct NameRecord {
-  std::string address;  ///< Numeric. Empty: there is no such name.
+  std::string address;  ///< The numeric address. Empty: there is no such name.
   Duration after{0};    ///< The time that the answer takes.
   /// The answer until `kept_until`, because the name server keeps its answers for a while.
   std::string address_before{};
@@ -78,8 +81,8 @@ struct NameRecord {
   bool is_known_at_home = false;
 };
 
-/// The pretended machines and their time. There is one World at a time, because static functions
-/// such as net::Loop::now() have to find it. The same seed and the same calls give the same run.
+/// The fake machines and their time. There is one World at a time, because static functions such as
+/// net::Loop::now() have to find it. The same seed and the same calls give the same run.
 class World {
  public:
   using Task = std::move_only_function<void()>;
@@ -121,7 +124,7 @@ class World {
   }
 
   [[nodiscard]] ProcessId begin_process();
-  /// As SIGKILL. From now on the process sends nothing.
+  /// Ends a process like SIGKILL. From now on it sends nothing.
   void end_process(ProcessId process);
   /// The time until which the process is busy, for example with its disk.
   [[nodiscard]] Instant free_at(ProcessId process) const {
@@ -137,17 +140,18 @@ class World {
   [[nodiscard]] ProcessId partner_of(ProcessId process) const {
     return processes_.at(process).partner;
   }
-  /// The partner of the running process, as the kernel shows it. None: it is dead.
+  /// A sample of the partner of the running process, as the kernel would show it. None: the partner
+  /// is dead.
   [[nodiscard]] std::optional<ProcessSample> sight_of_partner() const;
   [[nodiscard]] bool is_frozen(ProcessId process) const { return processes_.at(process).is_frozen; }
   [[nodiscard]] bool lives(ProcessId process) const { return processes_.contains(process); }
   [[nodiscard]] MachineIndex machine_of(ProcessId process) const {
     return processes_.at(process).machine;
   }
-  /// As SIGSTOP and SIGCONT.
+  /// freeze() works like SIGSTOP, and resume() like SIGCONT.
   void freeze(ProcessId process) { processes_.at(process).is_frozen = true; }
   void resume(ProcessId process);
-  /// The process that runs now is busy for so long.
+  /// Keeps the running process busy for `time`.
   void spend(Duration time) { spent_ += time; }
   /// Calls `task` as if in another thread of the process, which does not keep the process busy.
   template <class Aside>
@@ -166,8 +170,8 @@ class World {
   void cut(MachineIndex from, MachineIndex to) { cuts_.emplace(from, to); }
   void heal(MachineIndex from, MachineIndex to) { cuts_.erase({from, to}); }
   void heal_all() { cuts_.clear(); }
-  /// The same for one process of a machine: its connections are reset, and until this is called
-  /// with false it gets no others.
+  /// Cuts one process off: its connections are reset, and it gets no new ones until this is called
+  /// with false.
   void cut_off(ProcessId process, bool is_cut);
   [[nodiscard]] bool is_cut_off(ProcessId process) const;
   [[nodiscard]] bool is_open(MachineIndex from, MachineIndex to) const;
@@ -185,17 +189,19 @@ class World {
 
   /// The other end of a net::Packets of a node.
   struct PacketPeer {
-    std::function<void(std::string_view)> on_packet;  ///< From the node.
-    std::function<void(std::string_view)> to_node;    ///< Set while the node has its end.
-    std::function<void()> end;                        ///< Closes this end. Set when `to_node` is.
+    std::function<void(std::string_view)> on_packet;  ///< Gets each packet from the node.
+    /// Sends a packet to the node. Set while the node has its end.
+    std::function<void(std::string_view)> to_node;
+    std::function<void()> end;  ///< Closes this end. Set when `to_node` is.
   };
-  std::map<int, PacketPeer> lines;  ///< By the descriptor that the node was given.
+  /// The other ends of all net::Packets, by the descriptor that the node was given.
+  std::map<int, PacketPeer> lines;
 
  private:
   struct Event {
     ProcessId process = 0;
     Task task;
-    bool is_beside = false;  ///< In another thread.
+    bool is_beside = false;  ///< The task runs in another thread of the process.
   };
   using Events = std::map<net::TimerId, Event>;
   struct Process {
@@ -204,7 +210,7 @@ class World {
     bool is_frozen = false;
     bool is_busy = false;
     bool is_cut_off = false;
-    net::TimerId free_at{};  ///< The event at which it is not busy any more.
+    net::TimerId free_at{};  ///< The event at which the process is not busy any more.
     Events held{};           ///< Events that wait because the process is frozen or busy.
     std::vector<std::weak_ptr<Connection>> connections{};
     std::vector<Task> at_end{};
@@ -228,7 +234,8 @@ class World {
 
   Instant now_{began};
   Duration spent_{0};
-  std::uint64_t events_at_once_ = 0;  ///< Without any time between them.
+  /// The number of events in a row without any time between them.
+  std::uint64_t events_at_once_ = 0;
   std::uint64_t serial_ = 0;
   Events events_;
   std::vector<Machine> machines_;

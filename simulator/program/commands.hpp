@@ -14,14 +14,14 @@ namespace duckduckgoose::sim {
 /// `keeps_going`. `with_names`: the nodes also give names to the commands on their machines.
 int chaos(std::uint64_t seeds, std::uint64_t from, bool keeps_going, bool with_names);
 
-/// Runs one of them, and prints all that happens.
+/// Runs the random world of one seed, and prints all that happens.
 int replay(std::uint64_t seed, bool with_names);
 
 /// Like chaos() and replay(), but with whole nodes.
 int nodes(std::uint64_t seeds, std::uint64_t from, bool keeps_going, bool with_names);
 int replay_nodes(std::uint64_t seed, bool with_names);
 
-/// The same for runners whose machines share a record in a store.
+/// Like chaos() and replay(), but with runners whose machines share a record in a store.
 int stores(std::uint64_t seeds, std::uint64_t from, bool keeps_going);
 int replay_stores(std::uint64_t seed);
 

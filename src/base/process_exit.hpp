@@ -7,8 +7,9 @@ namespace duckduckgoose {
 /// Why a node did not start or had to end: what the process should exit with, and one sentence for
 /// people.
 struct ProcessExit {
-  int exit_code = 1;  ///< One of exit_code, or that of the command.
-  /// Names what failed, the value and what to do, without a program name and a line end.
+  int exit_code = 1;  ///< A constant of os/exit_code.hpp, or the exit code of the user's command.
+  /// The sentence names what failed, the value, and what to do. It has neither the program's name
+  /// nor a line end.
   std::string message;
   bool operator==(const ProcessExit&) const = default;
 };

@@ -10,13 +10,13 @@ namespace duckduckgoose {
 /// /proc/PID/stat.
 struct ProcessSample {
   enum class State : std::uint8_t {
-    ready,    ///< It has a core, or waits for one (R).
-    asleep,   ///< It waits until something wakes it (S).
-    blocked,  ///< It waits for a page or a file from a disk, mostly (D).
-    stopped,  ///< By SIGSTOP or a debugger (T, t).
+    ready,    ///< The process runs on a CPU, or waits for one (R).
+    asleep,   ///< The process sleeps until an event wakes it (S).
+    blocked,  ///< The process cannot be interrupted, mostly because it waits for a disk (D).
+    stopped,  ///< SIGSTOP or a debugger has stopped the process (T, t).
   };
   State state = State::ready;
-  Duration on_core{0};  ///< The time that it had a core, since its start.
+  Duration on_core{0};  ///< The CPU time that the process has used since its start.
 };
 
 }  // namespace duckduckgoose

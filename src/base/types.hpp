@@ -18,13 +18,16 @@ struct Strong {
   auto operator<=>(const Strong&) const = default;
 };
 
-using Term = Strong<struct TermTag>;  ///< 0 before the first election; only grows (thesis 3.3).
-using NodeId =
-    Strong<struct NodeIdTag>;  ///< Random, made once, kept with the data; never an address.
-using ClusterId = Strong<struct ClusterIdTag>;  ///< 0: no cluster yet.
-using Round = Strong<struct RoundTag>;  ///< One broadcast of a leader or candidate; never reused.
-using Token = Strong<struct TokenTag>;  ///< token_base + term: grows with each tenure (fencing).
-/// Names a question to the core. The answer has the same one.
+/// Raft's term: 0 before the first election, and it only grows (thesis 3.3).
+using Term = Strong<struct TermTag>;
+/// The id of a node: random, made once and kept in its data directory. It is never an address.
+using NodeId = Strong<struct NodeIdTag>;
+using ClusterId = Strong<struct ClusterIdTag>;  ///< The id of a cluster. 0: no cluster yet.
+/// The number of one broadcast of a leader or candidate. A number is never used twice.
+using Round = Strong<struct RoundTag>;
+/// The fencing token of a tenure: token_base + term. It grows with each tenure.
+using Token = Strong<struct TokenTag>;
+/// The id of a request to the core. The core's Answer carries the same ticket.
 using Ticket = Strong<struct TicketTag>;
 
 /// The core's clock. It has no now(), because time is an input of Raft::step(). The program uses
@@ -39,14 +42,14 @@ struct CoreClock {
 using Duration = CoreClock::duration;
 using Instant = CoreClock::time_point;
 
-/// 32 random bytes that a node draws at its start, and tells only its keeper. All others know their
-/// hash. So the keeper can prove by them that the node is dead, and nobody else can.
+/// 32 random bytes that a node draws at its start, and tells only its keeper. Other nodes know only
+/// the hash of the bytes (the Nonce). So the keeper, and nobody else, can prove that the node is
+/// dead, by showing the bytes.
 using DeathProof = std::array<std::uint8_t, 32>;
 /// The first 16 bytes of the SHA-256 of the DeathProof.
 using Nonce = std::array<std::uint8_t, 16>;
 
-/// One start of one node. It is drawn anew at every start, so two processes never have the same
-/// one.
+/// One start of one node: one process. Two processes never have the same incarnation.
 struct Incarnation {
   NodeId id;
   std::uint64_t starts = 0;  ///< Raised and saved at each process start.
@@ -54,8 +57,9 @@ struct Incarnation {
   auto operator<=>(const Incarnation&) const = default;
 };
 
-/// Names one configuration. Of two, the one with the higher term is newer; in the same term the one
-/// with the higher version (logless reconfiguration, OPODIS 2021).
+/// The version of one configuration, also called its stamp. Of two configurations, the one with the
+/// higher term is newer; in the same term the one with the higher version (logless reconfiguration,
+/// OPODIS 2021).
 struct ConfigVersion {
   Term term;
   std::uint64_t version = 0;

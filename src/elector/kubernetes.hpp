@@ -12,13 +12,14 @@ namespace duckduckgoose::elector {
 
 /// A Lease of Kubernetes that holds a record, and how a pod reaches it.
 struct LeasePlace {
-  std::string space;     ///< Its namespace.
-  std::string name;      ///< metadata.name
+  std::string space;     ///< The namespace of the Lease.
+  std::string name;      ///< The name of the Lease (metadata.name).
   wire::Address server;  ///< The API server.
   std::string account;   ///< The folder with `token` and `ca.crt`. Each request reads them anew.
 };
 
-/// The Lease of `kubernetes:NAMESPACE/NAME`, without its server and account. None: this names none.
+/// Reads `kubernetes:NAMESPACE/NAME`. The result has no server and no account yet. None: the text
+/// has another form.
 [[nodiscard]] std::optional<LeasePlace> parse_lease_place(std::string_view text);
 
 /// Why a request has failed: an exit code, and a sentence that says what to do.
@@ -39,7 +40,7 @@ struct LeaseError {
 // If holderIdentity does not fit the record, another elector or a person has written the Lease.
 // Then that holder counts, and the longer one of the two waits.
 
-/// The record, with `version=` as its last key. A new Lease has only that key.
+/// Reads the record, with `version=` as its last key. A new Lease gives only that key.
 [[nodiscard]] std::expected<std::string, LeaseError> read_lease(const LeasePlace& place);
 
 /// Replaces the record by `after` if the Lease still has the version in `before`, which

@@ -24,7 +24,8 @@ inline constexpr Duration wait_max = std::chrono::minutes{10};
   constexpr Duration shortest = std::chrono::seconds{1};
   return std::max<Duration>(wait / 10, shortest);
 }
-/// For so long only the heir may take a record that was freed for it.
+/// The time for which only the heir, the successor that the holder has chosen, may take a record
+/// that was freed for it.
 inline constexpr Duration heirs_time = std::chrono::seconds{5};
 
 /// The rules by which machines share one record: whether this machine has the turn, and until when.
@@ -54,12 +55,12 @@ inline constexpr Duration heirs_time = std::chrono::seconds{5};
 ///
 /// How a runner uses it, with one request at a time:
 ///
-///     Claim claim{{.me = name_of_start(machine, run_id), .former = from_note, .wait = lease}};
+///     LeaseElector elector{{.me = name_of_start(machine, run_id), .former = last, .wait = lease}};
 ///     // 1. Read. Without an answer, go on with 2.
-///     claim.read(now, sight);
+///     elector.read(now, read_result);
 ///     //    until() may have begun or moved. Start the command, or put off its end.
 ///     // 2. Ask for a write. It must leave at once. When it has ended, go back to 1 at once.
-///     const std::optional<CompareAndSwap> swap = claim.write(now, wall_clock, random);
+///     const std::optional<CompareAndSwap> swap = elector.write(now, wall_clock, random);
 ///     // 3. Without a write, go back to 1 at read_at(). Do it at once if the store reports a
 ///     //    change, and after wants(), seeks_heir() and turn_is_over().
 ///
@@ -68,21 +69,24 @@ inline constexpr Duration heirs_time = std::chrono::seconds{5};
 /// the dead start, wants(false) and turn_is_over().
 class LeaseElector {
  public:
-  /// All that stays the same from the start of a runner to its end.
+  /// The settings, which stay the same from the start of a runner to its end.
   struct Settings {
-    std::string me{};      ///< This start of the runner: see name_of_start().
-    std::string former{};  ///< The last start on this machine. All that it had started is dead.
-    Duration wait = wait_default;
+    std::string me{};  ///< The name of this start of the runner: see name_of_start().
+    /// The name of the previous start on this machine, all of whose processes are dead.
+    std::string former{};
+    Duration wait = wait_default;  ///< The duration of the lease (`--lease`).
   };
   explicit LeaseElector(Settings settings) : settings_{std::move(settings)} {}
 
-  /// False: this machine stands aside, or is about to stop. A turn that it has goes on.
+  /// Sets whether this machine wants the record. False: it stands aside, or is about to stop. A
+  /// turn that it has goes on.
   void wants(bool wants) { wants_ = wants; }
   [[nodiscard]] bool wants() const { return wants_; }
-  /// Another machine is to take over, if it waits: `anybody`, or a machine. Empty: no more.
+  /// Asks for a successor that is to take over if it waits: `anybody`, or the name of a machine. An
+  /// empty `who` withdraws the request.
   void seeks_heir(std::string_view who) { sought_heir_ = word_of(who); }
-  /// All processes of the turn are dead, so the record is to be freed. `why` is for people,
-  /// as in LeaseRecord.
+  /// Says that all processes of the turn are dead, so the record is to be freed. `why` is for
+  /// people, and becomes LeaseRecord::why.
   void turn_is_over(std::string_view why);
 
   /// Takes in what the store has shown. `now` is the time at which the answer came.
@@ -93,20 +97,24 @@ class LeaseElector {
   [[nodiscard]] std::optional<CompareAndSwap> write(Instant now, Token wall_clock,
                                                     std::uint64_t nonce);
 
-  /// A request has ended, and no write is due. If nothing happens before, read again at this time.
+  /// When to read the record again if nothing happens before. Call it when a request has ended and
+  /// no write is due.
   [[nodiscard]] Instant read_at(Instant now, bool is_watched) const;
 
-  /// The turn lasts until then, and all its processes must be dead. None: there is no turn.
+  /// The end of the turn. All its processes must be dead by then. None: this machine has no turn.
   [[nodiscard]] std::optional<Instant> until() const { return until_; }
-  [[nodiscard]] Token token() const { return turn_.token; }  ///< Of the last turn.
-  /// For whom the holder looks. An operator may have written this into the record.
+  /// The token of the present or last turn.
+  [[nodiscard]] Token token() const { return turn_.token; }
+  /// The successor that the holder asks for: `anybody`, a machine, or empty for none. An operator
+  /// may have written the request into the record.
   [[nodiscard]] const std::string& sought_heir() const { return sought_heir_; }
-  /// The machine for which the holder looks is there, so the command is to end.
+  /// True if the successor that the holder asks for is there, so the command is to end.
   [[nodiscard]] bool has_heir() const;
-  /// The last holder fell silent, so its machine may still have what its turn has set up, for
-  /// example an address.
+  /// True if the last holder fell silent, so its machine may still have what its turn has set up,
+  /// for example an address.
   [[nodiscard]] bool is_late() const { return is_late_; }
-  /// The record names this machine, or a write may still bring that about.
+  /// True if the record names this machine, or a write that is under way may still bring that
+  /// about.
   [[nodiscard]] bool may_hold(Instant now) const;
   /// The result of the last read, for people.
   [[nodiscard]] const std::optional<ReadResult>& seen() const { return seen_; }
@@ -117,13 +125,15 @@ class LeaseElector {
                     seen_, since_, top_, write_, until_, turn_, is_late_);
   }
 
-  /// The last write, until a read shows it, or shows that another one was earlier.
+  /// The last write of this machine. It is kept until a read shows it, or shows that another write
+  /// came first.
   struct Write {
     enum class Gives : std::uint8_t { nothing, turn, time };
     LeaseRecord record{};
-    std::string replaces{};  ///< The version.
+    std::string replaces{};  ///< The version of the record that the write replaces.
     Instant sent{};
-    Gives gives{};  ///< To this machine, when a read shows the write.
+    /// What this machine gets when a read shows the write: nothing, a new turn, or more time.
+    Gives gives{};
   };
 
  private:
@@ -132,8 +142,8 @@ class LeaseElector {
   [[nodiscard]] bool is_trusted() const;
   [[nodiscard]] bool may_take(Instant now) const;
   [[nodiscard]] bool must_renew(Instant now) const;
-  /// When the last write left that a read has shown. A write that was lost does not count, so the
-  /// holder writes again at once. Only for a turn.
+  /// The time at which the last write left that a read has confirmed. A write that was lost does
+  /// not count, so the holder writes again at once. Call it only during a turn.
   [[nodiscard]] Instant written_at() const { return *until_ - minus_clock_drift(settings_.wait); }
   [[nodiscard]] std::optional<Write> next_write(Instant now, Token wall_clock);
   [[nodiscard]] Write taking(Token wall_clock);
@@ -143,12 +153,13 @@ class LeaseElector {
   Settings settings_;
   bool wants_ = true;
   std::string sought_heir_;
-  std::uint64_t asked_ = 0;  ///< The nonce of the last write by which this machine looked.
-  bool must_free_ = false;
-  std::string why_;  ///< Why the last turn has ended.
-  std::optional<ReadResult> seen_;
-  Instant since_;  ///< The first time that `seen_` was read.
-  Token top_;      ///< The highest token that was read.
+  /// The nonce of the last write by which this machine asked for a successor.
+  std::uint64_t asked_ = 0;
+  bool must_free_ = false;          ///< The turn is over, and the record still has to be freed.
+  std::string why_;                 ///< Why the last turn has ended.
+  std::optional<ReadResult> seen_;  ///< The result of the last read.
+  Instant since_;                   ///< The first time that `seen_` was read.
+  Token top_;                       ///< The highest token that was read.
   std::optional<Write> write_;
   std::optional<Instant> until_;
   LeaseRecord turn_;  ///< The record by which the last turn began.

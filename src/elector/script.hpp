@@ -17,22 +17,24 @@ namespace duckduckgoose::elector {
 
 /// A script of the user, and how it runs.
 struct ScriptFile {
-  std::vector<std::string> words;  ///< Its path, and perhaps more. The call follows them.
-  std::string name;                ///< DUCK_NAME: the name of the record, such as `mail`.
-  std::string run_id;              ///< See os::SideProcess.
-  /// `read` and `swap` are killed after that, with all that they have started.
+  /// The path of the script, and perhaps arguments. `read`, `swap` or `watch` follows them.
+  std::vector<std::string> words;
+  std::string name;    ///< DUCK_NAME: the name of the record, such as `mail`.
+  std::string run_id;  ///< Marks all processes of the script: see os::SideProcess.
+  /// The timeout of `read` and `swap`. Then they are killed, with all that they have started.
   Duration limit{0};
-  std::span<char* const> main_words{};   ///< The words as main() got them.
-  std::vector<std::string> variables{};  ///< "PGHOST=db": in addition to those of this process.
+  std::span<char* const> main_words{};  ///< The arguments of main(), for os::show_as().
+  /// More environment variables than this process has, such as "PGHOST=db".
+  std::vector<std::string> variables{};
 };
 
-/// The lines to the two processes that run the script: one for requests, and one for `watch`.
+/// The sockets to the two processes that run the script: one for requests, and one for `watch`.
 struct ScriptChannels {
   Descriptor requests;
   Descriptor watch;
 };
 
-/// Starts these processes. Call it before any thread is started.
+/// Starts the two processes that run the script. Call it before any thread is started.
 [[nodiscard]] std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file);
 
 /// A store that a script of the user reads and writes:
@@ -50,7 +52,7 @@ struct ScriptChannels {
 /// any text that somebody has written into the store.
 class Script final : public Store {
  public:
-  /// `limit` is that of the ScriptFile.
+  /// `limit` is the timeout of a request: ScriptFile::limit.
   Script(net::Loop& loop, ScriptChannels lines, Duration limit, StoreListener listener);
 
   void read(OnRead on_read) override;
@@ -67,15 +69,15 @@ class Script final : public Store {
   void answered(const os::ProgramReport* report);
   void start_watch();
   void watch_says(const os::ProgramReport& report);
-  /// True if the script has succeeded. Otherwise it says why not.
+  /// True if the script has succeeded. Otherwise this function reports the reason to the listener.
   bool check(std::string_view call, const os::ProgramReport* report);
 
   net::Loop& loop_;
   Duration limit_;
   StoreListener listener_;
-  std::uint64_t number_ = 0;  ///< Of the last request.
-  OnReport on_report_;        ///< Set while a request is under way.
-  net::Timer timer_;          ///< Its end.
+  std::uint64_t number_ = 0;  ///< The number of the last request.
+  OnReport on_report_;  ///< The callback of the request that is under way. Empty: there is none.
+  net::Timer timer_;    ///< The timeout of that request.
   std::function<void()> on_change_;
   bool is_watched_ = false;
   net::Timer watch_timer_;

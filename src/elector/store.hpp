@@ -10,28 +10,30 @@ namespace duckduckgoose::elector {
 
 /// The result of a read.
 struct ReadResult {
-  std::string version{};                ///< Differs after each write. Empty: there is no record.
-  std::optional<LeaseRecord> record{};  ///< None: there is none, or it is unreadable.
+  /// The version of the record, which differs after each write. Empty: there is no record.
+  std::string version{};
+  std::optional<LeaseRecord> record{};  ///< The record. None: there is none, or it is unreadable.
   bool operator==(const ReadResult&) const = default;
 };
 
-/// Replace exactly this version by this record, once.
+/// A write: the store replaces exactly this version of the record by `record`, once.
 struct CompareAndSwap {
-  std::string version{};  ///< That of a ReadResult.
+  std::string version{};  ///< The version to replace, from a ReadResult.
   LeaseRecord record{};
   bool operator==(const CompareAndSwap&) const = default;
 };
 
 /// The reports of a Store, besides its answers.
 struct StoreListener {
-  /// Why a request has failed, in a sentence. It may come again and again: see Log::repeat().
+  /// Gets a sentence about why a request has failed. The same sentence may come again and again:
+  /// see Log::repeat().
   std::function<void(const std::string& message)> say;
-  /// The store can never answer again.
+  /// Called when the store can never answer again.
   std::function<void()> on_dead;
 };
 
 /// A store with the record of one name. It may be slow, answer with an old record, lose answers,
-/// and do a write late or twice. Claim can stand all that.
+/// and do a write late or twice. LeaseElector is safe despite all that.
 ///
 /// There is one request at a time: the next one begins after the callback of the last one. Each
 /// request ends in time, with an answer or without. No callback comes from inside these calls, or
@@ -44,18 +46,18 @@ class Store {
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
 
-  /// None: no answer came.
+  /// Gets the result of a read. None: no answer came.
   using OnRead = std::function<void(const std::optional<ReadResult>& read_result)>;
   virtual void read(OnRead on_read) = 0;
 
-  /// `on_end` does not say if the record was replaced, because an answer to that could be lost or
-  /// wrong. Only the next read shows it.
+  /// Sends a write. `on_end` does not say whether the record was replaced, because such an answer
+  /// could be lost or wrong. Only the next read shows it.
   virtual void swap(const CompareAndSwap& swap, std::function<void()> on_end) = 0;
 
   /// From now on `on_change` is called whenever the record may have changed, also during a request.
   /// Call this once at most.
   virtual void watch(std::function<void()> on_change) = 0;
-  /// The store reports changes now. False: ask it more often.
+  /// True if the store reports changes now. Otherwise the caller has to read more often.
   [[nodiscard]] virtual bool is_watched() const = 0;
 };
 

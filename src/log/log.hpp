@@ -24,10 +24,12 @@ class Log {
   };
   using Fields = std::initializer_list<Field>;
 
-  /// `loop`: writes the lines of repeat() whose pause is over. None: nothing does.
+  /// `loop` runs the timer that writes the lines which repeat() has held back. Null: there is no
+  /// such timer.
   explicit Log(const LogSettings& settings, net::Loop* loop = nullptr);
 
-  /// Every line names the node by this id, or by the address if it is for a terminal.
+  /// Sets how each line names the node: by this id, or by the address if the line is for a
+  /// terminal.
   void set_node(std::string short_id, std::string address);
   void set_term(Term term) { term_ = term; }
 
@@ -49,7 +51,8 @@ class Log {
     write(LogLevel::error, event, message, fields);
   }
 
-  /// As write(), for a line that may come again and again: no more often than LogThrottle allows.
+  /// Like write(), for a line that may come again and again. The line is written no more often than
+  /// LogThrottle allows.
   void repeat(LogLevel level, std::string_view event, const std::string& topic,
               std::string_view message, Instant now = net::Loop::now());
   void forget(const std::string& topic) { repeats_.forget(topic); }
@@ -70,9 +73,10 @@ class Log {
   Term term_;
   LogThrottle repeats_;
   net::Loop* loop_;
-  net::Timer timer_;  ///< For lines that came too often, and are written later.
+  net::Timer timer_;  ///< Fires when a line that came too often may be written.
   std::function<void(std::string_view)> sink_;
-  std::optional<os::AsyncWriter> writer_;  ///< Where there is no sink.
+  /// Writes to standard error. Set only if there is no sink.
+  std::optional<os::AsyncWriter> writer_;
 };
 
 }  // namespace duckduckgoose

@@ -22,8 +22,8 @@ enum class LogFormat : std::uint8_t {
 struct LogSettings {
   LogLevel level = LogLevel::info;
   LogFormat format = LogFormat::logfmt;
-  bool colour = false;  ///< For `terminal`.
-  /// Takes whole lines, each with its line end. None: standard error.
+  bool colour = false;  ///< The format `terminal` uses colours.
+  /// Gets whole lines, each with its line end. If it is not set, the lines go to standard error.
   std::function<void(std::string_view)> sink;
 };
 

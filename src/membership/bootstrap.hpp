@@ -28,8 +28,8 @@ struct Refuse {
 /// The settings that decide whether a node founds or joins a cluster.
 struct Start {
   std::optional<std::string> cluster = {};  ///< The cluster's name, if one was given.
-  std::vector<std::string> join = {};       ///< host:port each.
-  /// So many nodes found the cluster together, and `join` names all of them.
+  std::vector<std::string> join = {};       ///< The addresses of --join, each as host:port.
+  /// The number of nodes that found the cluster together (--expect). `join` names all of them.
   std::optional<std::size_t> expect = {};
   /// Set if this node must not found a cluster alone, because it belongs to one that `join` should
   /// name. The text says what to do.
@@ -61,13 +61,15 @@ struct BootstrapConfig {
   bool operator==(const BootstrapConfig&) const = default;
 };
 
-/// The node asks each of these addresses, again and again, until one is in a cluster that it can
-/// join, or until all founders that the charter names are there.
+/// The decision to ask each of `targets`, again and again, until one is in a cluster that this node
+/// can join, or until all founders of `bootstrap` are there.
 struct AskTargets {
   std::string cluster;
   std::vector<std::string> targets;
-  std::optional<BootstrapConfig> bootstrap{};  ///< None if this node founds no cluster.
-  /// The cluster that this node has left, because it can never have a goose again.
+  /// The settings for founding together. None: this node founds no cluster.
+  std::optional<BootstrapConfig> bootstrap{};
+  /// The cluster that this node has left because that cluster can never have a goose again. 0:
+  /// none.
   ClusterId left{};
   bool operator==(const AskTargets&) const = default;
 };
@@ -84,8 +86,8 @@ inline constexpr std::string_view cluster_name_default = "default";
 [[nodiscard]] Enrolled found_alone(const Record& record, std::string cluster, std::string address,
                                    Duration promise = promise_default, Limits limits = {});
 
-/// One of several nodes that found a cluster together: its address in the charter, and the node
-/// that answers there.
+/// One of several nodes that found a cluster together: its address in BootstrapConfig::slots, and
+/// the node that answers there.
 struct Founder {
   std::string slot;
   Record::Node node;
@@ -98,9 +100,9 @@ struct Founder {
 [[nodiscard]] Enrolled found_together(const BootstrapConfig& bootstrap,
                                       const std::vector<Founder>& founders);
 
-/// `voter` is a member of the cluster `ours`, and at its address the node `met` has answered, which
-/// is in the cluster `theirs` (0 if in none). True if the voter is gone from there, because the
-/// answer came from another id, or from the same id in another cluster.
+/// True if `voter`, a member of the cluster `ours`, is gone from its address, because another id
+/// has answered there, or the same id in another cluster. `met` is the node that answered, and
+/// `theirs` is its cluster (0: none).
 [[nodiscard]] bool is_gone(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs);
 
 /// True if the voter is gone, and the node that answers at its address is not in `ours` either. If

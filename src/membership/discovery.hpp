@@ -16,17 +16,18 @@ namespace duckduckgoose::membership {
 struct TargetAnswer {
   std::string target;
   Record::Node node;
-  /// Id 0: the target is fresh, too, and looks for a cluster of this name.
+  /// The target's cluster. With id 0 the target is fresh too, and looks for a cluster of this name.
   Record::Cluster cluster;
   Configuration config;
   bool knows_leader = false;
-  /// Only of a fresh node that is to found a cluster with others.
+  /// The target's settings for founding. Set only if the target is fresh, and is to found a cluster
+  /// with others.
   std::optional<BootstrapConfig> bootstrap{};
 };
 /// A target that did not answer.
 struct TargetSilent {
   std::string target;
-  std::string why;  ///< "connection refused"
+  std::string why;  ///< The reason in a few words: "connection refused".
   /// The target did answer, but speaks no protocol version that this node knows.
   bool is_other_protocol = false;
 };
@@ -57,13 +58,14 @@ class Discovery {
   /// Adds a target, which is asked from the next round on. False if it is known, or if there are
   /// too many.
   bool add_target(const std::string& target);
-  /// The same for a member of a cluster of this name that has dialled this node. Its answer counts
-  /// only if most slots are voters of its cluster, and that has a goose. Otherwise this node would
-  /// be led into a cluster that it has left, only because both have the same name.
+  /// Like add_target(), for a node that has dialled this node and is in a cluster of the wanted
+  /// name. Its answer counts only if most slots are voters of its cluster, and that cluster has a
+  /// goose. Otherwise this node would be led into a cluster that it has left, only because both
+  /// have the same name.
   bool add_seeker(const std::string& target);
 
-  /// The node does not know its own address. So it joins no cluster for a while as long as a slot
-  /// that may be its own is silent.
+  /// Says that this node does not know its own address. The node then waits some rounds before it
+  /// joins a cluster, as long as a slot that may be its own is silent.
   void find_own_slot() { needs_own_slot_ = true; }
 
   /// Begins a round, and forgets the answers of the last one.
@@ -76,12 +78,14 @@ class Discovery {
   /// Decides after a complete round what the node does.
   [[nodiscard]] Choice decide();
 
-  /// The slot in which this node has met itself, which is its address; none if it has not.
+  /// The slot at which this node has met itself, and so its own address. None: it has not met
+  /// itself yet.
   [[nodiscard]] const std::optional<std::string>& own_slot() const { return own_slot_; }
 
   static constexpr std::size_t targets_max = 64;
-  /// After so many rounds, which take about 10 s, the node joins without its slot. The machine of a
-  /// silent slot may be dead for good. The node finds its numeric address by its links.
+  /// After so many rounds, which take about 10 s, the node joins although it has not found its own
+  /// slot. The machine of a silent slot may be dead for good. The node then learns its numeric
+  /// address from its links.
   static constexpr unsigned rounds_without_slot_max = 7;
 
  private:
@@ -94,10 +98,11 @@ class Discovery {
   AskTargets ask_;
   std::optional<std::string> own_slot_;
   bool needs_own_slot_ = false;
-  std::size_t asked_ = 0;
+  std::size_t asked_ = 0;  ///< The number of targets that the present round asks.
   std::vector<Heard> heard_;
-  std::vector<std::string> seekers_;
-  bool has_new_target_ = false;  ///< It was not asked in this round.
+  std::vector<std::string> seekers_;  ///< The targets that add_seeker() has added.
+  /// A target was added during this round, so it has not been asked yet.
+  bool has_new_target_ = false;
   unsigned rounds_without_slot_ = 0;
   /// The founders, if the last round showed all of them.
   std::optional<std::vector<Founder>> seen_;

@@ -10,26 +10,26 @@
 
 namespace duckduckgoose::membership {
 
-/// While three or more nodes vote, upkeep leaves at least so many that may lead. With fewer the
-/// cluster could not fail over.
+/// While three or more nodes vote, reconcile() leaves at least so many voters that may lead. With
+/// fewer the cluster could not fail over.
 inline constexpr std::size_t eligible_min = 2;
 
-[[nodiscard]] std::string_view host_of(const PeerView& seen);  ///< The host that it fails with.
-[[nodiscard]] int flaws_of(const PeerView& seen);              ///< As Vote::flaws.
+[[nodiscard]] std::string_view host_of(const PeerView& seen);  ///< The node's failure domain.
+[[nodiscard]] int flaws_of(const PeerView& seen);              ///< The node's Vote::flaws.
 
 /// The voters of one configuration and the observers, as the leader sees them now. `config` and
-/// `leader_view` must live on.
+/// `leader_view` must outlive this object.
 class Quorum {
  public:
   Quorum(const Configuration& config, const LeaderView& leader_view);
 
-  /// The quorum after one more change, as it would be if nothing else changed. The newcomer must
-  /// live on. The leader compares many of these, so they only point to the members.
+  /// The quorum after one more change, if nothing else changed. `newcomer` must outlive the result:
+  /// the leader compares many quorums, so they only point to the members.
   [[nodiscard]] Quorum with(const Member& newcomer) const;
   [[nodiscard]] Quorum without(NodeId voter) const;
 
   [[nodiscard]] NodeId leader() const { return leader_view_.leader; }
-  /// Ascending by id.
+  /// The voters, ascending by id.
   [[nodiscard]] const std::vector<const Member*>& members() const { return members_; }
   [[nodiscard]] const Limits& limits() const { return config_.limits; }
   [[nodiscard]] std::size_t size() const { return members_.size(); }
@@ -38,14 +38,15 @@ class Quorum {
   [[nodiscard]] const Member* find(NodeId id) const;
   [[nodiscard]] bool is_voter(NodeId id) const { return find(id) != nullptr; }
   [[nodiscard]] bool is_removed(NodeId id) const { return config_.removed_by(id).has_value(); }
-  [[nodiscard]] bool is_to_go(NodeId id) const;  ///< An operator wants to remove it.
+  [[nodiscard]] bool is_to_go(NodeId id) const;  ///< True if an operator wants to remove the node.
   [[nodiscard]] bool may_lead(NodeId id) const;
-  [[nodiscard]] std::size_t eligible() const;
+  [[nodiscard]] std::size_t eligible() const;  ///< The number of voters that may lead.
   [[nodiscard]] std::size_t eligible_without(NodeId voter) const;
 
-  /// As membership::answers(). The leader itself always answers.
+  /// True if the node answers: see membership::answers(). The leader itself always answers.
   [[nodiscard]] bool answers(NodeId id) const;
-  [[nodiscard]] Duration silence(NodeId voter) const;  ///< The time since it last acknowledged.
+  /// The time since the voter last acknowledged a heartbeat.
+  [[nodiscard]] Duration silence(NodeId voter) const;
   [[nodiscard]] bool is_dead(NodeId voter, Duration after) const;
   /// True if the voter does not answer, and `newcomer` was met at its address: the voter's disk is
   /// lost.
@@ -70,9 +71,9 @@ class Quorum {
   [[nodiscard]] Worth worth() const { return worth_of(votes()); }
   /// The number of hosts that may fail if all voters answer.
   [[nodiscard]] std::size_t tolerated_hosts() const;
-  /// The same for the voters that answer now.
+  /// The number of hosts that may fail, counting only the voters that answer now.
   [[nodiscard]] std::size_t tolerated_hosts_now() const;
-  [[nodiscard]] int flaws(NodeId id) const;  ///< As Vote::flaws.
+  [[nodiscard]] int flaws(NodeId id) const;  ///< The node's Vote::flaws.
 
   /// A silent voter that was not among `former`; none if all new voters answer.
   [[nodiscard]] const Member* silent_newcomer(const std::vector<Member>& former) const;
@@ -81,8 +82,8 @@ class Quorum {
   /// votes, then those that can do the work, then those that may lead, then the lower ids.
   [[nodiscard]] std::vector<const Member*> newcomers() const;
 
-  /// The voter whose vote `newcomer` should get, because the voters are worth more then. None if
-  /// the newcomer would not be better than any of them.
+  /// The voter that should lose its vote to `newcomer`, because the set of voters is better then
+  /// (see Worth). None: the newcomer is not better than any voter.
   [[nodiscard]] std::optional<NodeId> gives_way_to(const Member& newcomer) const;
 
   /// The voters that have been silent for `after`, the longest silence first.
@@ -93,14 +94,16 @@ class Quorum {
   /// those that cannot do the work; then the witnesses; then the higher ids.
   [[nodiscard]] std::vector<NodeId> most_dispensable() const;
 
-  [[nodiscard]] std::size_t votes_on(std::string_view host) const;  ///< The voters of this host.
+  /// The number of voters on this host.
+  [[nodiscard]] std::size_t votes_on(std::string_view host) const;
 
  private:
   [[nodiscard]] const PeerView* view(NodeId id) const;
   [[nodiscard]] std::string_view host(NodeId id) const;
   [[nodiscard]] std::vector<Vote> votes() const;
 
-  const Configuration& config_;  ///< As it is now. `members_` may differ from it.
+  /// The present configuration. After with() or without(), `members_` differs from it.
+  const Configuration& config_;
   const LeaderView& leader_view_;
   std::vector<const Member*> members_;
 };

@@ -117,8 +117,8 @@ Step keep_to_limit(const Quorum& quorum) {
   return {};
 }
 
-/// Upkeep normally leaves at least two voters that may lead. A dead voter may be dropped all the
-/// same if the newcomer may lead, because then their number is the same again.
+/// The leader normally leaves at least two voters that may lead. A dead voter may be dropped all
+/// the same if the newcomer may lead, because then their number is the same again.
 bool may_take_place(const Quorum& quorum, const Member& newcomer, NodeId voter) {
   return newcomer.may_lead || quorum.eligible_without(voter) >= eligible_min;
 }

@@ -17,8 +17,9 @@ namespace duckduckgoose::membership {
 /// number of voters odd. That is early enough: its lease lasts for almost one promise.
 [[nodiscard]] constexpr Duration silent_after(Duration promise) { return promise / 3; }
 
-/// An observer is promoted only if it has answered one of the last two heartbeats. This is much
-/// less than silent_after(), so that one late answer does not get a new voter demoted at once.
+/// An observer is promoted only if it has answered within this time, which covers the last two
+/// heartbeats. The time is much shorter than silent_after(), so that one late answer does not get a
+/// new voter demoted at once.
 [[nodiscard]] constexpr Duration prompt_within(Duration promise) { return promise / 5; }
 
 static_assert(prompt_within(promise_min) < silent_after(promise_min));
@@ -29,21 +30,22 @@ struct PeerView {
   Member member;
   bool voter = false;
   bool linked = false;
-  bool acknowledged = false;      ///< It has acknowledged a heartbeat of this term.
-  bool in_configuration = false;  ///< It has acknowledged exactly the present configuration.
-  Duration silent{0};  ///< The time since it last acknowledged, or since the tenure began.
-  /// It has handed over to this leader a moment ago. If it got the leadership back at once, it
-  /// might hand over again, and so on.
+  bool acknowledged = false;      ///< The node has acknowledged a heartbeat of this term.
+  bool in_configuration = false;  ///< The node has acknowledged exactly the present configuration.
+  /// The time since the node last acknowledged a heartbeat, or since the tenure began.
+  Duration silent{0};
+  /// The node has handed over to this leader a moment ago. If it got the leadership back at once,
+  /// it might hand over again, and so on.
   bool gave_way = false;
-  bool displaced = false;  ///< Another id was met at its address.
-  bool aside = false;      ///< It does not want to lead now, or has just restarted.
+  bool displaced = false;  ///< A node with another id was met at this node's address.
+  bool aside = false;      ///< The node does not want to lead now, or has just restarted.
 
   // add_profiles() sets these.
-  std::string host{};         ///< What it fails with. Empty: the host of its address.
-  bool is_able = true;        ///< It has announced all that any node of the cluster has announced.
-  bool only_watches = false;  ///< It wants no vote.
+  std::string host{};   ///< The node's failure domain. Empty: the host of its address.
+  bool is_able = true;  ///< The node can do all work that any node of the cluster has announced.
+  bool only_watches = false;  ///< The node wants no vote (--observer).
   int priority = priority_default;
-  /// False: this process has never had a link to it, so its host is a guess.
+  /// False: the leader has never had a link to the node, so `host` is a guess.
   bool is_known = true;
 };
 
@@ -52,10 +54,10 @@ struct PeerView {
 /// not count on it when it drops another voter.
 [[nodiscard]] bool answers(const PeerView& seen, Duration promise);
 
-/// The observers that a LeaderView has.
+/// Which observers a LeaderView contains.
 enum class Observers {
-  all,        ///< All that are linked. There may be thousands, so this is for rare questions.
-  near_vote,  ///< Those that could become voters, because they acknowledge heartbeats: a few.
+  all,        ///< All linked observers. There may be thousands, so this is for rare questions.
+  near_vote,  ///< The few observers that acknowledge heartbeats, and so could become voters.
 };
 
 /// The leader's view of every other voter and of observers, ascending by id. Empty if this node
@@ -72,10 +74,10 @@ struct InFlight {
 /// The leader's view of the cluster, by which it looks after its voters.
 struct LeaderView {
   NodeId leader;
-  /// As peers_of() returns them. The leader itself need not be among them.
+  /// The other nodes, from peers_of(). The leader itself need not be among them.
   std::vector<PeerView> peers;
   std::optional<InFlight> in_flight;
-  /// The nodes that operators want to remove, the oldest request first. Those that are removed
+  /// The nodes that operators want to remove, the oldest request first. Nodes that are removed
   /// already are skipped.
   std::vector<NodeId> removals;
 };
@@ -87,8 +89,9 @@ struct LeaderView {
                                                        const std::vector<NodeId>& displaced = {},
                                                        Observers observers = Observers::all);
 
-/// Adds what the nodes have announced. `profiles` has the profiles of the leader, of all linked
-/// nodes, and of the voters that were linked before, and `work` is their work_of_all().
+/// Adds to the view what the nodes have announced in their hellos. `profiles` has the profiles of
+/// the leader, of all linked nodes, and of the voters that were linked before. `work` is
+/// work_of_all(profiles).
 void add_profiles(LeaderView& leader_view, const Profiles& profiles,
                   const std::vector<std::string>& work);
 
@@ -104,13 +107,15 @@ enum class Why {
   number_is_even,   ///< AddVoter, or DropVoter if no observer is ready: the number must become odd.
   voter_is_silent,  ///< DropVoter: the number is even, and this voter does not answer.
   limit_is_lower,   ///< DropVoter: there are more voters than the limit allows.
-  lost_disk,        ///< DropVoter: a new node answers at its address, so its disk is lost.
-  dead_is_replaced,  ///< DropVoter: it is dead, and an observer is ready.
-  dead_are_many,     ///< DropVoter: two are dead for long, and no observer is ready.
+  /// DropVoter: a new node answers at the voter's address, so the voter's disk is lost.
+  lost_disk,
+  dead_is_replaced,  ///< DropVoter: the voter is dead, and an observer is ready.
+  dead_are_many,     ///< DropVoter: two voters have been dead for long, and no observer is ready.
   dead_leaves_even,  ///< DropVoter: the number is even, and this voter is dead.
-  host_is_fatal,     ///< DropVoter: it is dead, and only with fewer voters any host may fail.
-  vote_moves,        ///< AddVoter: it gets the vote of a worse voter, which is dropped next.
-  address_is_new,    ///< Readdress: the voter answers at another address.
+  /// DropVoter: the voter is dead, and only with fewer voters can any one host fail.
+  host_is_fatal,
+  vote_moves,      ///< AddVoter: the node gets the vote of a worse voter, which is dropped next.
+  address_is_new,  ///< Readdress: the voter answers at another address.
 };
 
 /// One change of the configuration and its reason.

@@ -11,10 +11,10 @@
 /// whole host does to a cluster.
 namespace duckduckgoose::membership {
 
-/// One voter, as this order sees it.
+/// One voter, reduced to what matters for comparing sets of voters.
 struct Vote {
-  std::string_view host;  ///< The machine, rack or site that it fails with.
-  int flaws = 0;          ///< 0: it can do the work. 1: it cannot. 2: it wants no vote.
+  std::string_view host;  ///< The voter's failure domain: a machine, rack or site.
+  int flaws = 0;          ///< 0: the voter can do the work. 1: it cannot. 2: it wants no vote.
   bool answers = true;
 };
 
@@ -25,8 +25,8 @@ struct Vote {
 /// Nothing counts here that changes by itself, like the health of a node, its delay, or the
 /// question who leads. Otherwise votes would move again and again.
 struct Worth {
-  std::vector<std::size_t> shares;  ///< The votes of each host, the most first.
-  int flaws = 0;
+  std::vector<std::size_t> shares;  ///< The number of votes on each host, descending.
+  int flaws = 0;                    ///< The sum of Vote::flaws.
   auto operator<=>(const Worth&) const = default;
 };
 [[nodiscard]] Worth worth_of(const std::vector<Vote>& votes);
@@ -38,9 +38,10 @@ struct Worth {
 /// A host without which the cluster has no leader.
 struct FatalHost {
   std::string host;
-  std::size_t votes = 0;
-  std::size_t of = 0;  ///< The number of all votes.
-  /// With so few votes any host may fail. 0: only nodes on other hosts help.
+  std::size_t votes = 0;  ///< The number of votes on this host.
+  std::size_t of = 0;     ///< The number of all votes.
+  /// The lower number of voters with which any one host could fail. 0: only nodes on other hosts
+  /// would help.
   std::size_t better = 0;
   bool operator==(const FatalHost&) const = default;
 };

@@ -14,40 +14,42 @@
 
 namespace duckduckgoose::names {
 
-/// The goose's side: which node has which name, under which token, and until when. It lives as long
-/// as one tenure. Nothing of it is saved, and no other node has a copy: the next goose learns from
-/// the nodes what they have, and before the grants of this one are over it gives away no name that
-/// nobody has claimed (N3, N4).
+/// The goose's side of names: which node has which name, under which token, and until when. An
+/// allocator lives as long as one tenure. Nothing of it is saved, and no other node has a copy. So
+/// the next goose learns from the nodes which names they have, and gives no unclaimed name away
+/// before all grants of this goose are over (N3, N4).
 class NameAllocator {
  public:
-  /// `promise` is that of the goose's configuration when it was elected. `is_first`: the cluster
+  /// `promise` is the promise in the goose's configuration at its election. `is_first`: the cluster
   /// had no goose before, so no machine has a name.
   NameAllocator(const Tenure& tenure, Duration promise, Instant now, bool is_first = false);
 
-  /// Takes in a question. It has no effect if it is for another tenure (N6).
+  /// Takes in a node's request. A request for another term has no effect (N6).
   void on_request(Instant now, const Incarnation& from, const RenewRequest& question,
                   Transport way);
 
-  /// Answers the last question of this node, and notes that its names are its own for one grant
-  /// from now on. So the answer must be sent now, or not at all. None: there is no question since
-  /// the last answer, or this goose may not answer (N1).
+  /// Answers the last request of the node `to`, and notes that the node keeps its names for one
+  /// grant from now on. So the response must be sent now, or not at all. None: no request has come
+  /// since the last response, or this goose may not answer (N1).
   [[nodiscard]] std::optional<RenewResponse> answer(Instant now,
                                                     const std::optional<GrantAuthority>& authority,
                                                     const Incarnation& to);
 
-  /// An answer and the node that gets it.
+  /// A response and the node that gets it.
   struct Addressed {
     Incarnation to{};
     RenewResponse answer{};
   };
-  /// The work of the host after a call.
+  /// The work that the goose has to do after a call.
   struct Effects {
-    std::vector<Addressed> answers{};  ///< These do not wait for a heartbeat.
+    /// The responses to send now, without waiting for a heartbeat.
+    std::vector<Addressed> answers{};
     /// The tokens of this configuration are used up, so it needs its next version (N7).
     bool renew_version = false;
-    std::optional<Instant> wake_at{};  ///< When to ask for orders next. Earlier does no harm.
+    /// When to call effects() next. An earlier call does no harm.
+    std::optional<Instant> wake_at{};
   };
-  /// Gives free names away.
+  /// Gives free names away, and returns the work that is due.
   [[nodiscard]] Effects effects(Instant now, const std::optional<GrantAuthority>& authority);
 
   /// The answer to an operator who wants to move a name.
@@ -60,10 +62,11 @@ class NameAllocator {
   /// Moves a name to `heir`, or else to the best of the others that wait (N9).
   [[nodiscard]] Moved move(Instant now, const std::string& name, std::optional<NodeId> heir);
 
-  /// An operator wants another promise (N8). Returns the promise that the configuration may get now
-  /// on the way to `wanted`, by a ChangeSettings. Ask again until it is `wanted`. None: not yet.
-  /// From now on grants last only as long as the shorter promise allows, so ask again when they are
-  /// over. If the operator gives up, ask for the present promise.
+  /// Returns the promise that the configuration may get now, by a ChangeSettings, on the way to the
+  /// promise `wanted` that an operator has asked for (N8). Call it again until it returns `wanted`.
+  /// None: no change is possible yet. From now on grants last only as long as the shorter promise
+  /// allows, so call it again when the longer grants are over. If the operator gives up, call it
+  /// with the present promise.
   ///
   /// A promise gets shorter by half at most, and then by half again. Heartbeats keep the pace of
   /// the present one, and a much shorter grant would be over before the next answer.
@@ -75,46 +78,51 @@ class NameAllocator {
   /// A name as an operator sees it.
   struct View {
     std::string name{};
-    std::optional<NodeId> holder{};
-    Token token{};                  ///< Of the holder.
-    Instant since{};                ///< When this goose first knew of the holder.
-    Instant free_at{};              ///< If nothing more is heard of the holder.
-    std::vector<NodeId> waiting{};  ///< Ascending.
-    bool leaves = false;            ///< Another node gets it as soon as its command has ended ...
-    Duration stop{0};               ///< ... which may take so long. 0: nobody knows.
+    std::optional<NodeId> holder{};  ///< The node that has the name. None: nodes only wait for it.
+    Token token{};                   ///< The token under which the holder has the name.
+    Instant since{};                 ///< When this goose first knew of the holder.
+    Instant free_at{};               ///< When the name becomes free if the holder stays silent.
+    std::vector<NodeId> waiting{};   ///< The nodes that wait for the name, ascending by id.
+    bool leaves = false;  ///< Another node gets the name as soon as the holder's command has ended.
+    Duration stop{0};     ///< The time that the holder's command may need to stop. 0: unknown.
   };
   /// All names that a node has or wants, ascending.
   [[nodiscard]] std::vector<View> view(Instant now) const;
   /// True once a node has asked for names in this tenure.
   [[nodiscard]] bool has_names() const { return !nodes_.empty(); }
-  /// Grows when a node gets a name, or says that a turn is over.
+  /// A counter that grows when a node gets a name, or says that its turn is over.
   [[nodiscard]] std::uint64_t changes() const { return admin_; }
 
   /// What the goose knows of a name. A name without an entry was not claimed in this tenure, or its
   /// last grant is over.
   struct Entry {
-    std::optional<Incarnation> holder{};  ///< None: the name is free, because its node said so.
+    /// The node that has the name. None: the last holder has said that the name is free.
+    std::optional<Incarnation> holder{};
     Token token{};
     /// When the last grant of this goose is over. If the name is free: when the entry is forgotten.
     Instant until{};
-    Instant since{};
-    bool late = false;             ///< See Grant. If the name is free: that of the next grant.
-    bool frees_vip = false;        ///< See Claim.
-    std::optional<NodeId> left{};  ///< This node has given it up, so it comes last in the choice.
-    bool moves = false;            ///< An operator wants another holder ...
-    std::optional<NodeId> heir{};  ///< ... this one, if it waits.
+    Instant since{};  ///< When this goose first knew of the holder.
+    /// Grant::late for the holder's grant, or for the next grant if the name is free.
+    bool late = false;
+    bool frees_vip = false;  ///< Claim::frees_vip, from the holder's last request.
+    /// The node that has just given the name up. It comes last in the choice of the next holder.
+    std::optional<NodeId> left{};
+    bool moves = false;  ///< An operator wants the name to move to another node.
+    /// The node to which the operator wants to move the name. None: the goose chooses.
+    std::optional<NodeId> heir{};
     bool operator==(const Entry&) const = default;
   };
   /// What the goose knows of a node.
   struct Node {
     Incarnation who{};
-    std::uint64_t number = 0;       ///< Of the last question.
-    std::uint64_t list_number = 0;  ///< Of the last one that had a list.
-    std::vector<Claim> list{};
-    Instant heard{};
-    Transport way = Transport::heartbeat;
-    bool has_asked = false;  ///< Since the last answer.
-    bool hurries = false;    ///< Its answer must not wait for a heartbeat.
+    std::uint64_t number = 0;  ///< The number of the node's last request.
+    /// The number of the last request that carried a list of claims.
+    std::uint64_t list_number = 0;
+    std::vector<Claim> list{};             ///< The claims of that request, ascending by name.
+    Instant heard{};                       ///< When the node's last request arrived.
+    Transport way = Transport::heartbeat;  ///< How that request travelled.
+    bool has_asked = false;                ///< A request has come since the last response.
+    bool hurries = false;  ///< The next response to the node must not wait for a heartbeat.
     bool operator==(const Node&) const = default;
   };
   /// All state on which the next answers depend. The simulator's search compares it.
@@ -123,9 +131,9 @@ class NameAllocator {
                     may_give_, is_waiting_);
   }
 
-  /// So many names are given away under one version of the configuration (N7).
+  /// The most tokens that can be made under one version of the configuration (N7).
   static constexpr std::uint64_t turns_max = 999;
-  /// The most nodes that ask at the same time. The others get no answer.
+  /// The most nodes whose requests the goose keeps. Further nodes get no response.
   static constexpr std::size_t nodes_max = 1024;
 
  private:
@@ -144,16 +152,21 @@ class NameAllocator {
 
   Tenure tenure_;
   Duration promise_;
-  Instant wait_until_;  ///< Before this time no name is free only because time has passed (N3).
+  /// The grants of earlier geese are over at this time. Until then an unclaimed name is not free
+  /// (N3).
+  Instant wait_until_;
   std::map<std::string, Entry> entries_;
   std::map<NodeId, Node> nodes_;
-  std::uint64_t version_ = 0;        ///< Of the configuration under which the last token was made.
-  std::uint64_t turns_ = 0;          ///< How many tokens were made under it.
-  std::optional<Duration> shorter_;  ///< The promise that an operator wants.
-  bool may_give_ = false;            ///< Something has changed, so a name may have to be given.
-  bool is_waiting_ = true;           ///< The end of the wait was not seen yet.
-  bool is_first_;
-  std::uint64_t admin_ = 0;
+  /// The version of the configuration under which tokens are made now.
+  std::uint64_t version_ = 0;
+  std::uint64_t turns_ = 0;  ///< The number of tokens that were made under `version_`.
+  /// The shorter promise that the configuration gets next. Grants last only as long as it allows.
+  /// None: no operator wants one.
+  std::optional<Duration> shorter_;
+  bool may_give_ = false;    ///< Something has changed, so a name may have to be given.
+  bool is_waiting_ = true;   ///< True until a call has noticed that `wait_until_` has passed.
+  bool is_first_;            ///< The cluster had no goose before this one.
+  std::uint64_t admin_ = 0;  ///< See changes().
 };
 
 }  // namespace duckduckgoose::names

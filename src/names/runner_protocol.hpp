@@ -9,96 +9,107 @@
 
 #include "names/messages.hpp"
 
-/// The line between a runner and the node of its machine: one JSON object a line, over a local
+/// The protocol between a runner and the node of its machine: one JSON object a line, over a local
 /// socket. wire/runner_protocol.hpp reads and writes it. A runner outlives many upgrades of its
 /// node, so both sides say first which versions they speak.
 ///
-///     runner: {"type":"runner", ...}   RunnerHello      node: {"type":"node", ...}    NodeHello
-///     runner: {"type":"ask", ...}      RunnerRequest              node: {"type":"answer", ...}
-///     RunnerResponse runner: {"type":"report", ...}   Report           node: {"type":"call"}
-///     RunnerWakeup
+///     from the runner                     from the node
+///     {"type":"runner"}  RunnerHello      {"type":"node"}    NodeHello
+///     {"type":"ask"}     RunnerRequest    {"type":"answer"}  RunnerResponse
+///     {"type":"report"}  Report           {"type":"call"}    RunnerWakeup
 ///
-/// A runner first reads the node's hello. Then it asks when its state changes, when it is called,
-/// and while it has the name as often as RunnerLease says. A runner that only waits says nothing.
+/// A runner first reads the node's hello. Then it sends a request when its state changes, when it
+/// gets a RunnerWakeup, and, while it has the name, as often as RunnerLease says. A runner that
+/// only waits sends nothing.
 namespace duckduckgoose::names {
 
 /// The name of the process of a runner. Its parent is its keeper.
 inline constexpr std::string_view runner_process = "ddg-runner";
 
-/// The lowest and the highest version of this line that a program speaks.
+/// The lowest and the highest version of this protocol that a program speaks.
 struct RunnerProtocolRange {
   std::uint32_t min = 1;
   std::uint32_t max = 1;
   bool operator==(const RunnerProtocolRange&) const = default;
 };
 
-/// The first line of a runner.
+/// The first message of a runner.
 struct RunnerHello {
   RunnerProtocolRange versions{};
-  std::string version{};               ///< Of the program; only shown to people.
-  std::array<std::uint8_t, 16> run{};  ///< The mark of this run, which its processes carry.
+  std::string version{};  ///< The version of the runner's program. It is only shown to people.
+  /// The DUCK_RUN_ID that all processes of this runner carry, as bytes.
+  std::array<std::uint8_t, 16> run{};
   std::string name{};
   std::uint8_t priority = priority_default;
-  bool hook = false;   ///< An on-duck hook has to undo the work, also if this runner dies.
-  bool alone = false;  ///< All its work ends with its process.
+  /// The runner has an on-duck hook, which has to undo the work even if the runner dies.
+  bool hook = false;
+  bool alone = false;  ///< All work of the runner ends with the runner's own process.
   bool operator==(const RunnerHello&) const = default;
 };
 
-/// The first line of a node. Without a common version the runner ends its command and itself.
+/// The first message of a node. If the two have no common version, the runner ends its command and
+/// itself.
 struct NodeHello {
   RunnerProtocolRange versions{};
   std::string version{};
-  std::string cluster = "default";  ///< Its name. With `id` for the environment of the command.
-  NodeId id{};                      ///< This node.
-  /// Why this runner gets no name here. None: it may have one.
+  /// The name of the cluster. The runner puts it and `id` into the environment of the command.
+  std::string cluster = "default";
+  NodeId id{};  ///< The id of the node that sends this hello.
+  /// Why the node refuses this runner, as a sentence. None: the runner may get its name.
   std::optional<std::string> refused{};
   bool operator==(const NodeHello&) const = default;
 };
 
-/// The runner's question: is the name mine, and until when?
+/// A runner's request to its node. It reports the runner's state, and asks whether the runner has
+/// its name, and until when.
 struct RunnerRequest {
-  std::uint64_t number = 0;  ///< Grows with each question on this line.
+  std::uint64_t number = 0;  ///< The serial number of the request on this connection.
   ClaimState is = ClaimState::waits;
-  std::optional<Token>
-      token{};  ///< As in a Claim: of this turn, or of the last one, which is over.
-  /// The cluster that gave the token. Another one does not hear of it.
+  /// The token of the present turn, or of the last one if that is over. See Claim::token.
+  std::optional<Token> token{};
+  /// The cluster that gave `token`. A node of another cluster does not take the turn over.
   std::optional<ClusterId> cluster_id{};
-  Duration left{0};  ///< With `runs` and `leaves`: so long the name is still the runner's own.
-  bool frees_vip = false;  ///< As in a Claim.
-  Duration stop{0};        ///< The same.
+  /// The time for which the runner still has the name. Set only with `runs` and `leaves`.
+  Duration left{0};
+  bool frees_vip = false;  ///< The node passes this on as Claim::frees_vip.
+  Duration stop{0};        ///< The node passes this on as Claim::stop.
   bool operator==(const RunnerRequest&) const = default;
 };
 
 /// News for people about the work on this machine. No decision depends on it.
 struct Report {
-  std::string trouble{};  ///< Why the work may not be done here, as a sentence. Empty: it may.
-  /// How the on-duck hook has failed: "exit code 2". None: it has succeeded last.
+  /// Why this machine may not do the work, as a sentence. Empty: nothing is wrong.
+  std::string trouble{};
+  /// How the on-duck hook has failed: "exit code 2". None: its last run has succeeded.
   std::optional<std::string> on_duck_failure{};
   std::vector<std::string> notes{};  ///< The risks in the runner's settings, each as a sentence.
   bool operator==(const Report&) const = default;
 };
 
-/// The node's answer.
+/// The node's response to a RunnerRequest.
 struct RunnerResponse {
-  std::uint64_t number = 0;  ///< That of the question.
-  /// The name is the runner's own under this token, for `lasts` from its question on (N2). None: it
-  /// is not, or a turn that it had may not go on any longer than it was told before.
+  std::uint64_t number = 0;  ///< The number of the request.
+  /// The token under which the runner has the name. None: the runner does not have the name, or a
+  /// turn that it has is not prolonged.
   std::optional<Token> token{};
+  /// How long the runner has the name, counted from the time at which it sent the request (N2).
   Duration lasts{0};
-  /// That of the cluster. The keeper of a runner needs it to know how long it may be silent. Only
-  /// with a token.
+  /// The cluster's promise, from which the runner's keeper computes how long the runner may be
+  /// silent. Set only with a token.
   Duration promise{0};
   std::optional<ClusterId> cluster_id{};  ///< The cluster that gives the name. Only with a token.
-  bool late = false;                      ///< As in a Grant.
-  bool end = false;                       ///< Hand the name over.
-  /// Where the name is, and why it is not here: only for people and for programs that wait. Both
-  /// come in an answer of their own, because the node may have to ask the goose first.
+  bool late = false;                      ///< Grant::late of this turn.
+  bool end = false;  ///< The runner must end its command and hand the name over.
+  /// `goose` says which machine has the name, and `why` says why this machine does not. They are
+  /// only for people and for programs that wait. Both come in a response of their own, because the
+  /// node may have to ask the goose first.
   std::string goose{};
   std::string why{};
   bool operator==(const RunnerResponse&) const = default;
 };
 
-/// Something has changed, so the runner asks again at once.
+/// A message by which the node tells a runner that something has changed. The runner then sends a
+/// request at once.
 struct RunnerWakeup {
   bool operator==(const RunnerWakeup&) const = default;
 };

@@ -10,24 +10,24 @@
 /// Tells where a host is. Only numbers_of() looks a name up.
 namespace duckduckgoose::net {
 
-/// A numeric IPv4 or IPv6 address, without brackets.
+/// True for a numeric IPv4 or IPv6 address, without brackets.
 [[nodiscard]] bool is_ip_literal(std::string_view host);
 
-/// A host name other than `localhost`. Only a lookup tells where it is.
+/// True for a host name other than `localhost`. Only a lookup tells where such a host is.
 [[nodiscard]] bool is_name(std::string_view host);
 
-/// The address of all interfaces: 0.0.0.0 or ::, in any spelling.
+/// True for the address of all interfaces: 0.0.0.0 or ::, in any spelling.
 [[nodiscard]] bool is_everywhere(std::string_view host);
 
-/// An address that only this machine can reach: `localhost` (RFC 6761), 127.0.0.0/8, ::1, or one of
-/// these mapped into IPv6.
+/// True for an address that only this machine can reach: `localhost` (RFC 6761), 127.0.0.0/8, ::1,
+/// or one of these mapped into IPv6.
 [[nodiscard]] bool is_loopback(std::string_view host);
 
-/// A numeric address that this machine has now.
+/// True for a numeric address that this machine has now.
 [[nodiscard]] bool is_here(const std::string& host);
 
-/// Another machine, by the text of its address. A name counts as elsewhere, even if a lookup would
-/// lead back to this machine.
+/// True if the text of the address names another machine. A host name counts as elsewhere, even if
+/// a lookup would lead back to this machine.
 [[nodiscard]] inline bool is_elsewhere(const std::string& host) {
   return !is_loopback(host) && !is_here(host);
 }

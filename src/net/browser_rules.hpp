@@ -15,8 +15,8 @@ enum class BrowserVerdict : std::uint8_t {
   host_unknown,    ///< 421: a foreign name that leads to this node (DNS rebinding).
   origin_at_peer,  ///< 403: a browser wants to be a peer.
   foreign_origin,  ///< 403: the page of another site asks for a change.
-  cross_site,      ///< 403: the same, but Sec-Fetch-Site tells it.
-  not_json,        ///< 415: a form of another site could have sent it.
+  cross_site,      ///< 403: Sec-Fetch-Site says that the page of another site asks for a change.
+  not_json,        ///< 415: the body is not JSON, so a form of another site could have sent it.
 };
 
 /// Judges a request. A page of another site may read, and may change nothing. If the name of that

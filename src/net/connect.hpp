@@ -16,7 +16,7 @@ namespace duckduckgoose::net {
 /// A connection, with TCP_NODELAY set, inside TLS if there were credentials.
 struct Connected {
   Stream stream;
-  std::string remote;  ///< Numeric.
+  std::string remote;  ///< The numeric address and port of the other side.
 };
 
 /// One attempt to connect. Destroying it gives up, and `done` is never called.

@@ -18,10 +18,10 @@ class DialBackoff {
 
   explicit DialBackoff(std::uint64_t seed) noexcept : prng_{seed} {}
 
-  /// The next wait. Call it once for each failure.
+  /// Returns the next backoff. Call it once for each failure.
   [[nodiscard]] Duration next();
 
-  /// The peer has answered. The next wait is at most `first`.
+  /// Starts the backoff again, because the peer has answered. The next one is at most `first`.
   void reset(Duration first = wait_min) noexcept { wait_ = first; }
 
  private:

@@ -17,13 +17,15 @@ namespace duckduckgoose::net {
 
 /// How to reach a peer, how long one attempt may take, and the limits of the new link.
 struct DialOptions {
-  std::optional<trust::Credentials> credentials{};  ///< None: without TLS.
+  /// The credentials for TLS. None: the dial uses no TLS.
+  std::optional<trust::Credentials> credentials{};
   bool or_plain = false;  ///< If TLS is refused, tries again without it. For tests only.
-  Duration lookup_time = std::chrono::seconds{2};   ///< To find the addresses of a name.
-  Duration connect_time = std::chrono::seconds{3};  ///< For all addresses together.
-  /// Begins another attempt after this time, while earlier ones still wait. The kernel repeats a
-  /// lost packet only after a second, and then after longer and longer waits. 0: tries each address
-  /// once.
+  Duration lookup_time = std::chrono::seconds{2};  ///< The timeout for resolving a host name.
+  /// The timeout for connecting, for all addresses together.
+  Duration connect_time = std::chrono::seconds{3};
+  /// The time after which another attempt begins, while earlier ones still wait. The kernel repeats
+  /// a lost packet only after a second, and then after longer and longer waits. 0: each address is
+  /// tried once.
   Duration repeat_after{0};
   LinkLimits link;
 };
@@ -31,7 +33,7 @@ struct DialOptions {
 /// Why there is no link, or no answer to exchange().
 struct DialError {
   enum class Kind : std::uint8_t {
-    bad_address,      ///< Not host:port.
+    bad_address,      ///< The address is not host:port.
     not_resolved,     ///< There is no such name.
     name_unanswered,  ///< No name server answered in time.
     refused,          ///< The machine answers, but no process listens on that port.

@@ -14,22 +14,25 @@ namespace duckduckgoose::net {
 
 /// One HTTP request.
 struct ClientRequest {
-  std::string_view address{};  ///< host:port
+  std::string_view address{};  ///< The server, as host:port.
   std::string_view method = "GET";
   std::string_view target = "/";
-  std::string_view body{};  ///< JSON: a merge patch (RFC 7396) in a PATCH. Every POST has one.
-  const trust::Credentials* credentials = nullptr;  ///< None: without TLS.
-  /// Proves who asks, to a server that is no node (RFC 6750). Empty: there is none.
+  /// The JSON body: a merge patch (RFC 7396) in a PATCH. Every POST has a body.
+  std::string_view body{};
+  /// The credentials for TLS. Null: the request uses no TLS.
+  const trust::Credentials* credentials = nullptr;
+  /// The bearer token for a server that is no node (RFC 6750). Empty: there is none.
   std::string_view token{};
-  /// For the connection alone. With less than the limit of the exchange, a machine that does not
-  /// answer is `no_answer`, and only a process that does not answer is `timeout`. None: that limit.
+  /// The timeout for connecting. If it is shorter than the limit of exchange(), a machine that does
+  /// not answer gives `no_answer`, and only a process that does not answer gives `timeout`. None:
+  /// the limit of exchange() counts.
   std::optional<Duration> connect_limit{};
   /// Gets each part of the body of a 200 as soon as it is there. The ClientResponse does not have
   /// the body then, and the limit of the exchange begins anew with each part.
   std::function<void(std::string_view part)> on_part{};
 };
 
-/// Its answer.
+/// The answer to a ClientRequest.
 struct ClientResponse {
   unsigned status = 0;
   std::string body;

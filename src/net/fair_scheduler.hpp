@@ -15,19 +15,20 @@ namespace duckduckgoose::net {
 
 /// A TLS handshake takes milliseconds of computing and a request some microseconds, and thousands
 /// of them may arrive together. If they ran at once, heartbeats would be late and the goose would
-/// lose its lease. So each step of a handshake and each request waits here. In each turn of the
+/// lose its lease. So each step of a handshake and each request waits here. In each pass of the
 /// loop they get `share`, and one request more. Then everything else that is ready runs first, such
 /// as heartbeats and timers.
 class FairScheduler {
  public:
   enum class Rank : std::uint8_t {
-    first,  ///< Dialled by this node, or from the address of a voter.
+    first,  ///< A connection that this node has dialled, or that comes from the address of a voter.
     /// A handshake after its first step, or a request after it. Otherwise thousands would begin and
     /// none would end.
     begun,
     last,     ///< The first step of any other handshake.
-    request,  ///< Without TLS. It takes microseconds, so there is always time for one.
+    request,  ///< A request without TLS. It takes microseconds, so there is always time for one.
   };
+  /// The time that the waiting steps get in each pass of the loop.
   static constexpr Duration share = std::chrono::milliseconds{1};
 
   explicit FairScheduler(boost::asio::io_context& io) noexcept : io_{io} {}
@@ -41,7 +42,7 @@ class FairScheduler {
   void work();
 
   boost::asio::io_context& io_;
-  std::array<std::deque<Step>, 4> waiting_;  ///< By rank.
+  std::array<std::deque<Step>, 4> waiting_;  ///< One queue for each Rank.
   bool is_working_ = false;                  ///< The loop will call work().
 };
 

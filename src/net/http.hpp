@@ -34,12 +34,12 @@ enum class Method : std::uint8_t { get, head, options, post, delete_, other };
 /// A request that keeps all limits and browser rules.
 struct Request {
   Method method = Method::get;
-  std::string target;              ///< As sent: "/status?confirm=quorum". Begins with '/'.
-  std::string body;                ///< At most ServerLimits::body_bytes_max.
-  std::string remote;              ///< Numeric address and port of the caller.
+  std::string target;  ///< The target as it was sent: "/status?confirm=quorum". It begins with '/'.
+  std::string body;    ///< The body, of at most ServerLimits::body_bytes_max bytes.
+  std::string remote;  ///< Numeric address and port of the caller.
   bool from_loopback = false;      ///< The caller has a loopback address.
-  trust::Caller caller{};          ///< What the caller's certificate proves.
-  bool takes_openmetrics = false;  ///< The caller wants metrics in this format.
+  trust::Caller caller{};          ///< The identity that the caller's certificate proves.
+  bool takes_openmetrics = false;  ///< The caller accepts metrics in the OpenMetrics format.
   bool takes_html = false;         ///< The caller is a browser that wants a page.
 
   [[nodiscard]] std::string_view path() const { return path_of(target); }
@@ -50,16 +50,17 @@ struct Request {
 struct Response {
   unsigned status = 200;
   std::string body{};
-  /// A literal, because it must outlive the answer.
+  /// The media type of the body. It must be a literal, because it has to outlive the answer.
   std::string_view content_type = "application/json";
-  std::vector<std::pair<std::string, std::string>> headers{};  ///< Allow, Retry-After, Location.
+  /// More headers, such as Allow, Retry-After or Location.
+  std::vector<std::pair<std::string, std::string>> headers{};
 
   /// The body is true only until this time: `mode:"goose"` until the end of the lease. The session
   /// looks at the clock just before it writes. If the time is over, it calls `refresh` for another
   /// answer.
   std::optional<Instant> valid_until{};
-  /// Set if valid_until is. Called on the loop, at most a few times. If it is empty, the session
-  /// sends 503 instead.
+  /// Makes a new answer when `valid_until` has passed. It is called on the loop, at most a few
+  /// times. If it is empty, the session sends 503 instead.
   std::function<Response()> refresh{};
   /// More follows after the body: see Responder::begin().
   bool goes_on = false;
@@ -75,14 +76,14 @@ class Feed;
 /// 503. An answer that comes after the end of the connection or of its time limit is dropped.
 class Responder {
  public:
-  class Sink;  ///< The session: see net/sink.hpp.
+  class Sink;  ///< The session that gets the answer: see net/sink.hpp.
   Responder(std::shared_ptr<Sink> sink, std::uint64_t request) noexcept
       : sink_{std::move(sink)}, request_{request} {}
   Responder(Responder&& other) noexcept = default;
   Responder& operator=(Responder&&) = delete;
   ~Responder();
 
-  /// Server::answers() counts the answer under this path, which is a literal.
+  /// Sets the path under which Server::answers() counts the answer. `path` must be a literal.
   void count_as(std::string_view path);
 
   /// Sends the answer. A second call has no effect.
@@ -96,7 +97,7 @@ class Responder {
   std::uint64_t request_;
 };
 
-/// Sends the rest of an answer that goes on. On the loop only.
+/// Sends the rest of a streamed answer, such as server-sent events. Use it only on the loop.
 class Feed {
  public:
   explicit Feed(std::shared_ptr<Responder::Sink> sink) noexcept : sink_{std::move(sink)} {}

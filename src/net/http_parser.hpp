@@ -17,24 +17,25 @@ struct RequestHead {
   Method method = Method::get;
   bool http_1_1 = true;
   bool keep_alive = true;
-  bool upgrade = false;                         ///< "Connection: upgrade".
-  bool to_websocket = false;                    ///< "Upgrade: websocket".
-  bool expect_continue = false;                 ///< "Expect: 100-continue".
-  bool takes_openmetrics = false;               ///< Accept names "application/openmetrics-text".
-  bool takes_html = false;                      ///< Accept names "text/html".
-  std::string target{};                         ///< As sent: "/status?hold=400".
-  std::optional<std::string> host{};            ///< Absent only in HTTP/1.0.
-  std::optional<std::string> origin{};          ///< RFC 6454.
-  std::optional<std::string> sec_fetch_site{};  ///< W3C Fetch Metadata.
+  bool upgrade = false;                 ///< The request has "Connection: upgrade".
+  bool to_websocket = false;            ///< The request has "Upgrade: websocket".
+  bool expect_continue = false;         ///< The request has "Expect: 100-continue".
+  bool takes_openmetrics = false;       ///< Accept names "application/openmetrics-text".
+  bool takes_html = false;              ///< Accept names "text/html".
+  std::string target{};                 ///< The target as it was sent: "/status?hold=400".
+  std::optional<std::string> host{};    ///< The Host header. Only HTTP/1.0 may leave it out.
+  std::optional<std::string> origin{};  ///< The Origin header (RFC 6454).
+  std::optional<std::string> sec_fetch_site{};  ///< The Sec-Fetch-Site header (W3C Fetch Metadata).
   std::optional<std::string> content_type{};
   std::optional<std::string> websocket_key{};
   std::optional<std::string> websocket_version{};
 };
 
-/// Why bytes are no request. The session sends this answer and then closes the connection.
+/// Why the received bytes are no valid request. The session sends this answer and then closes the
+/// connection.
 struct Rejection {
   unsigned status = 400;
-  std::string_view type;  ///< A literal.
+  std::string_view type;  ///< The `type` of the problem JSON. It must be a literal.
   std::string_view title;
   std::string detail;
 };
@@ -76,10 +77,10 @@ class ResponseParser {
   explicit ResponseParser(std::size_t body_bytes_max);
   ~ResponseParser();
 
-  /// As RequestParser::put(). The error is one sentence.
+  /// Takes bytes like RequestParser::put(). The error is one sentence.
   [[nodiscard]] std::expected<std::size_t, std::string> put(std::string_view bytes);
-  /// The other side has closed the connection. That is an error unless the response may end this
-  /// way.
+  /// Says that the other side has closed the connection. That is an error unless the response may
+  /// end this way.
   [[nodiscard]] std::expected<void, std::string> put_end();
 
   [[nodiscard]] bool done() const;

@@ -9,7 +9,7 @@
 /// Private to src/net: writes HTTP/1.1 messages.
 namespace duckduckgoose::net {
 
-/// What the request decides about the form of its answer.
+/// The properties of a request that decide the form of its answer.
 struct AnswerForm {
   bool keep_alive = true;
   bool http_1_1 = true;

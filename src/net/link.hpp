@@ -21,11 +21,14 @@ using Text = std::shared_ptr<const std::string>;
 struct LinkLimits {
   /// A longer frame from the peer ends the link.
   std::size_t frame_bytes_max = wire::frame_bytes_max;
-  std::size_t queue_bytes_max = 1024U * 1024U;        ///< If more wait to be sent, the link ends.
-  std::size_t queue_frames_max = 1024;                ///< The same, in frames.
-  Duration handshake_time = std::chrono::seconds{5};  ///< For the upgrade, and for closing.
-  Duration idle_time = std::chrono::seconds{30};  ///< Silence, also to pings, that ends the link.
-  Duration acknowledgement_time{0};               ///< See Link::limit_acknowledgement().
+  /// The link ends if more bytes than this wait to be sent.
+  std::size_t queue_bytes_max = 1024U * 1024U;
+  std::size_t queue_frames_max = 1024;  ///< The link ends if more frames than this wait to be sent.
+  /// The timeout for the upgrade, and for closing.
+  Duration handshake_time = std::chrono::seconds{5};
+  /// The link ends if the peer is silent for so long, even to pings.
+  Duration idle_time = std::chrono::seconds{30};
+  Duration acknowledgement_time{0};  ///< See Link::limit_acknowledgement().
 };
 
 /// Why a link ended.
@@ -35,9 +38,10 @@ enum class LinkEnd : std::uint8_t {
   lost,            ///< The connection ended without a close frame: the process or the network died.
   idle,            ///< Nothing was heard for LinkLimits::idle_time.
   queue_full,      ///< The peer reads slower than this node sends.
-  frame_too_large,  ///< Longer than LinkLimits::frame_bytes_max.
-  not_text,         ///< A binary message. The protocol has none.
-  protocol_error,   ///< Not WebSocket (RFC 6455), or not UTF-8.
+  frame_too_large,  ///< The peer sent a frame that is longer than LinkLimits::frame_bytes_max.
+  not_text,         ///< The peer sent a binary message. The protocol has none.
+  /// The peer broke the WebSocket protocol (RFC 6455), or sent text that is not UTF-8.
+  protocol_error,
 };
 
 /// One WebSocket connection for text frames, the same for both sides. It has one owner and is used
@@ -47,7 +51,7 @@ class Link {
  public:
   struct Impl;
   explicit Link(std::shared_ptr<Impl> impl) noexcept;
-  Link() noexcept;  ///< No link yet: only good to be assigned to.
+  Link() noexcept;  ///< Makes an empty Link, which can only be assigned to.
   Link(Link&&) noexcept;
   Link& operator=(Link&&) noexcept;
   ~Link();
@@ -79,14 +83,14 @@ class Link {
   void close(std::uint16_t code, std::string_view reason);
 
   [[nodiscard]] bool open() const;
-  /// That of the peer's close frame. 0: none has come.
+  /// The code in the peer's close frame. 0: no close frame has come.
   [[nodiscard]] std::uint16_t close_code() const;
   [[nodiscard]] Instant heard() const;              ///< When the last frame, ping or pong came.
   [[nodiscard]] const std::string& remote() const;  ///< The peer's numeric address and port.
   /// The numeric address and port of this side. Empty once the connection has ended.
   [[nodiscard]] std::string local() const;
-  [[nodiscard]] bool dialled() const;          ///< This node dialled; it did not accept.
-  [[nodiscard]] trust::Caller caller() const;  ///< What the peer's certificate proves.
+  [[nodiscard]] bool dialled() const;  ///< True if this node dialled, and false if it accepted.
+  [[nodiscard]] trust::Caller caller() const;  ///< The identity that the peer's certificate proves.
   [[nodiscard]] std::size_t queued_bytes() const;
 
  private:

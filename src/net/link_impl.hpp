@@ -24,8 +24,8 @@ inline constexpr std::size_t drain_bytes_max = 1024U * 1024U;
 void accept_link(Loop& loop, Stream stream, std::string remote, const std::string& request,
                  const LinkLimits& limits, std::function<void(Link)> done);
 
-/// Asks `host` (a Host field) for the upgrade at /peer. The error is a sentence without a subject:
-/// "answered 421 to the upgrade".
+/// Asks for the upgrade at /peer, with `host` in the Host header. The error is a sentence without a
+/// subject: "answered 421 to the upgrade".
 void dial_link(Loop& loop, Stream stream, std::string remote, const std::string& host,
                const LinkLimits& limits,
                std::function<void(std::expected<Link, std::string>)> done);

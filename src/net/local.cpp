@@ -85,7 +85,7 @@ struct LocalConnection::Impl : std::enable_shared_from_this<LocalConnection::Imp
     });
   }
 
-  /// Reads once, so that one busy line cannot keep the loop to itself. False: the line has ended.
+  /// Reads once, so that one busy connection cannot keep the loop to itself. False: it has ended.
   bool read() {
     std::array<char, line_bytes_max> bytes;  // NOLINT(*-member-init): recv() fills it
     const ssize_t count = recv(descriptor.native_handle(), bytes.data(), bytes.size(), 0);

@@ -21,9 +21,10 @@ namespace duckduckgoose::net {
 /// One connection over a local socket (AF_UNIX, SOCK_STREAM), for lines of text. Nothing blocks.
 class LocalConnection {
  public:
-  /// Both may destroy the LocalConnection. After that neither is called.
+  /// The callbacks of a connection. Both may destroy the LocalConnection, and neither is called
+  /// after that.
   struct Listener {
-    /// Without its end, '\n'. The view is valid during the call only.
+    /// Gets each line, without its line end. The view is valid during the call only.
     std::function<void(std::string_view line)> on_line;
     /// Called once, last: the other side has closed or does not read, or a line is too long.
     std::function<void()> on_end;
@@ -37,19 +38,19 @@ class LocalConnection {
   LocalConnection(const LocalConnection&) = delete;
   LocalConnection& operator=(const LocalConnection&) = delete;
 
-  /// Begins to read a line that a LocalServer has accepted. connect() does this itself.
+  /// Begins to read from a connection that a LocalServer has accepted. connect() does this itself.
   void listen(Listener listener);
 
-  /// Sends a text that ends with '\n', at most `line_bytes_max` bytes before that. False: the line
-  /// has ended, and on_end comes from the loop. It also ends if the kernel has no room for the
-  /// text, because the other side does not read.
+  /// Sends a text that ends with a line end, at most `line_bytes_max` bytes before that. False: the
+  /// connection has ended, and on_end comes from the loop. The connection also ends if the kernel
+  /// has no room for the text, because the other side does not read.
   bool send(std::string_view line);
 
   /// The user of the process at the other end, as the kernel says: the one that has connected, or
   /// has begun to listen. None: the user has no id in the user namespace of this process, so two
   /// such users may not be the same.
   [[nodiscard]] std::optional<std::uint32_t> user() const;
-  /// The process that has connected to a LocalServer. 0: it has no id here.
+  /// The process that has connected to a LocalServer. 0: it has no id in this PID namespace.
   [[nodiscard]] pid_t process() const { return process_; }
 
   static constexpr std::size_t line_bytes_max = 4096;
@@ -65,13 +66,14 @@ class LocalConnection {
   pid_t process_ = 0;
 };
 
-/// Listens at a path, and removes it at its end.
+/// Listens on a local socket at a path, and removes the socket when it is destroyed.
 class LocalServer {
  public:
-  /// Without a line: the socket is not at its path any more, so nobody finds this server. It is
-  /// told once, and may destroy the server.
+  /// Gets each new connection. A null connection says that the socket is not at its path any more,
+  /// so nobody finds this server. That is reported once, and the callback may destroy the server
+  /// then.
   using OnLine = std::function<void(std::unique_ptr<LocalConnection> line)>;
-  /// So often a server looks for its socket.
+  /// How often a server checks that its socket is still at its path.
   static constexpr Duration poll_interval = std::chrono::seconds{2};
 
   /// Makes the last folder of `path` if it is absent. Takes over a socket at which nobody listens

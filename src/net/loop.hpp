@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::net {
 
-/// Names one pending wake-up of a Loop. A default one names none.
+/// The id of one pending wake-up of a Loop. TimerId{} stands for none.
 struct TimerId {
   Instant at;
   std::uint64_t serial = 0;
@@ -31,7 +31,7 @@ class Timer {
 
   void cancel();
 
-  /// A wake-up was set since the last cancel(). It may have run already.
+  /// True if a wake-up was set since the last cancel(). It may have run already.
   [[nodiscard]] bool was_set() const { return loop_ != nullptr; }
 
  private:
@@ -52,8 +52,8 @@ class Loop {
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
-  /// os::now(). It goes on while the machine is suspended, and neither setting nor correcting the
-  /// wall clock changes it (docs/decisions.md, "One clock").
+  /// The time of os::now(). It goes on while the machine is suspended, and neither setting nor
+  /// correcting the wall clock changes it (docs/decisions.md, "One clock").
   [[nodiscard]] static Instant now();
 
   /// The wall clock, in Unix milliseconds. Only for printing and for token_base.
@@ -68,7 +68,7 @@ class Loop {
   /// earlier.
   TimerId wake_at(Instant at, std::move_only_function<void()> f);
 
-  /// As wake_at(), for a wake-up that may have to be cancelled.
+  /// Like wake_at(), for a wake-up that may have to be cancelled.
   [[nodiscard]] Timer timer_at(Instant at, std::move_only_function<void()> f) {
     return Timer{*this, wake_at(at, std::move(f))};
   }
@@ -76,7 +76,7 @@ class Loop {
   /// Cancels a wake-up. No effect if it has run already, or on TimerId{}.
   void cancel(TimerId timer);
 
-  /// Calls `f` once from run(). From any thread.
+  /// Calls `f` once from run(). Any thread may call post().
   void post(std::move_only_function<void()> f);
 
   /// Calls `f` for each SIGINT, SIGTERM and signal of `more`. The signal does not end the process
@@ -90,7 +90,7 @@ class Loop {
   /// from any thread and from callbacks.
   void stop();
 
-  /// How late each nearest wake-up was, because the process got no core or was busy.
+  /// How late the timers of the loop fired, because the process got no CPU or was busy.
   [[nodiscard]] const wire::Histogram& delays() const;
 
   struct Impl;

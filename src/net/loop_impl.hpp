@@ -42,8 +42,10 @@ struct Loop::Impl {
   using Descriptor = asio::posix::basic_stream_descriptor<Executor>;
   /// A timerfd, because Asio's timers stand still while the machine is suspended.
   Descriptor clock_;
-  Instant armed_ = Instant::max();
-  Instant due_;  ///< armed_, or the time at which it was armed if that is later.
+  Instant armed_ = Instant::max();  ///< The time for which `clock_` is set.
+  /// The time from which a timer counts as late: `armed_`, or the moment of arming if that was
+  /// later.
+  Instant due_;
   std::uint64_t serial_ = 0;
 
  public:
@@ -51,7 +53,7 @@ struct Loop::Impl {
   wire::Histogram delays;
 };
 
-/// "127.0.0.1:4001", "[::1]:4001".
+/// The endpoint as text: "127.0.0.1:4001", "[::1]:4001".
 [[nodiscard]] std::string to_string(const Endpoint& endpoint);
 
 }  // namespace duckduckgoose::net

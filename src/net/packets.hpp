@@ -14,7 +14,8 @@ namespace duckduckgoose::net {
 class Packets {
  public:
   struct Listener {
-    std::function<void(std::string_view)> on_packet;  ///< The view is valid during the call only.
+    /// Gets each packet. The view is valid during the call only.
+    std::function<void(std::string_view)> on_packet;
     std::function<void()> on_end;  ///< Called once, last: the other end is closed.
   };
 
@@ -25,7 +26,7 @@ class Packets {
   Packets(const Packets&) = delete;
   Packets& operator=(const Packets&) = delete;
 
-  /// False: the packet was not sent, because the other end does not read or is closed.
+  /// Sends one packet. False: it was not sent, because the other end does not read or is closed.
   bool send(std::string_view packet);
 
   static constexpr std::size_t packet_bytes_max = 64U * 1024U;

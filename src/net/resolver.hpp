@@ -18,7 +18,7 @@ namespace duckduckgoose::net {
 using Addresses = std::vector<boost::asio::ip::address>;
 /// Why there is no address.
 struct LookupError {
-  std::string clause;  ///< "no such name"
+  std::string clause;  ///< The reason in a few words: "no such name".
   /// No name server has answered so far, so nothing is known about the name.
   bool nobody_answered = false;
 };

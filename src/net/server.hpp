@@ -25,26 +25,28 @@ namespace duckduckgoose::net {
 /// All limits of the HTTP side. A sweep looks for sessions whose time is over, so each time may
 /// last a quarter longer.
 struct ServerLimits {
-  std::size_t header_bytes_max = 8U * 1024U;              ///< A longer one gets 431.
-  std::size_t target_bytes_max = wire::target_bytes_max;  ///< A longer one gets 414.
-  std::size_t body_bytes_max = 4U * 1024U;                ///< A longer one gets 413.
-  /// The number of sessions. If there are more, the server ends the one that has waited longest for
-  /// its client: for a request or the rest of it, a handshake, or the client reading the answer. If
+  std::size_t header_bytes_max = 8U * 1024U;              ///< A longer header gets 431.
+  std::size_t target_bytes_max = wire::target_bytes_max;  ///< A longer target gets 414.
+  std::size_t body_bytes_max = 4U * 1024U;                ///< A longer body gets 413.
+  /// The most sessions. If there are more, the server ends the one that has waited longest for its
+  /// client: for a request or the rest of it, a handshake, or the client reading the answer. If
   /// none waits, the new client gets 503.
   std::size_t connections_max = 4096;
-  /// The number of TLS handshakes that have begun. If there are more, the server ends the oldest,
+  /// The most TLS handshakes that may be under way. If there are more, the server ends the oldest,
   /// because each of them may need 180 kB of memory.
   std::size_t handshakes_max = 512;
-  /// For the TLS handshake, with its wait for computing time.
+  /// The timeout for the TLS handshake, with its wait in the FairScheduler.
   Duration handshake_time = std::chrono::seconds{10};
-  /// From the first byte to the last header. Then 408.
+  /// The timeout from the first byte of a request to its last header. Then the client gets 408.
   Duration header_time = std::chrono::seconds{5};
-  Duration body_time =
-      std::chrono::seconds{10};  ///< From the headers to the end of the body. Then 408.
-  Duration answer_time = std::chrono::seconds{40};  ///< For the handler. Then 503.
-  /// For the client to read the answer. Then the connection is cut.
+  /// The timeout from the headers to the end of the body. Then the client gets 408.
+  Duration body_time = std::chrono::seconds{10};
+  /// The timeout for the handler to answer. Then the client gets 503.
+  Duration answer_time = std::chrono::seconds{40};
+  /// The timeout for the client to read the answer. Then the connection is cut.
   Duration write_time = std::chrono::seconds{10};
-  /// Between requests, or between two pieces of an answer that goes on. Then the session is closed.
+  /// The longest wait between two requests, or between two pieces of a streamed answer. Then the
+  /// session is closed.
   Duration idle_time = std::chrono::seconds{60};
 };
 
@@ -61,10 +63,10 @@ inline constexpr std::size_t files_spare = 32;
 
 /// Where to listen, and the limits.
 struct ServerOptions {
-  /// "localhost" means all loopback addresses that this machine has (::1, 127.0.0.1). Otherwise an
-  /// address or a name.
+  /// The address or name to listen on. "localhost" means all loopback addresses that this machine
+  /// has (::1, 127.0.0.1).
   std::string host = "localhost";
-  std::uint16_t port = wire::port_default;  ///< 0: any free port, the same for all addresses.
+  std::uint16_t port = wire::port_default;  ///< The port for all addresses. 0: any free port.
   ServerLimits limits{};
   LinkLimits link_limits{};
 };
@@ -73,7 +75,7 @@ struct ServerOptions {
 struct ListenError {
   enum class Kind : std::uint8_t { in_use, not_permitted, no_such_address, other };
   Kind kind = Kind::other;
-  std::string text;  ///< One sentence: what, which address, why, what to do.
+  std::string text;  ///< One sentence that says what failed at which address, why, and what to do.
 };
 
 /// The one port of a node. It hands HTTP/1.1 requests to a handler, and makes links of WebSockets
@@ -104,12 +106,12 @@ class Server {
   /// TLS.
   void set_credentials(std::optional<trust::Credentials> credentials);
 
-  /// More names of this node, without port, that a page in a browser may use. `localhost` and IP
-  /// addresses are always allowed (browser_rules.hpp).
+  /// Sets more names of this node, without port, that a page in a browser may use. `localhost` and
+  /// IP addresses are always allowed (browser_rules.hpp).
   void set_hosts(std::vector<std::string> hosts);
 
-  /// The numeric addresses of the voters, without port. If many clients connect at once, those from
-  /// these addresses get their TLS handshakes first, and are ended last.
+  /// Sets the numeric addresses of the voters, without port. If many clients connect at once, the
+  /// clients from these addresses get their TLS handshakes first, and are ended last.
   void set_first(const std::vector<std::string>& addresses);
 
   [[nodiscard]] std::uint16_t port() const;

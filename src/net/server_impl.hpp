@@ -24,14 +24,16 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   struct Listener {
     Acceptor acceptor;
     Endpoint at;
-    TimerId delay;  ///< Until it goes off nobody is accepted, because there were no files left.
+    /// The listener accepts nobody until this timer fires, because there were no files left.
+    TimerId delay;
   };
 
   void accept(Listener& listener);
   void accepted(Socket socket);
   bool make_place();  ///< Ends the session that has waited longest. False: none waits.
   static void end_oldest(const Sessions& list);
-  [[nodiscard]] bool is_first(const Endpoint& remote) const;  ///< See set_first().
+  /// True if the client has an address of set_first().
+  [[nodiscard]] bool is_first(const Endpoint& remote) const;
   void forget(Sessions& list, Sessions::iterator session);
   [[nodiscard]] std::size_t sessions() const;
   void sweep();
@@ -50,19 +52,22 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Answers answers;
   std::vector<Listener> listeners;
   // In each list the oldest session is the first.
-  Sessions waiting;     ///< They wait for the client, since they began or since their last answer.
-  Sessions handshakes;  ///< TLS handshakes that have begun.
-  Sessions busy;        ///< They are being answered.
+  /// The sessions that wait for their client, since they began or since their last answer.
+  Sessions waiting;
+  Sessions handshakes;  ///< The sessions whose TLS handshake has begun.
+  Sessions busy;        ///< The sessions whose request is being answered.
   std::size_t sessions_max;
   std::size_t descriptors_max;
   Duration sweep_every;
-  /// At most sweep_every old, because reading the clock for each request would cost time.
+  /// The time of the last sweep, at most `sweep_every` ago. Reading the clock for each request
+  /// would cost time.
   Instant coarse_now;
   TimerId sweep_timer;
   TimerId shutdown_timer;
   bool stopping = false;
   std::function<void()> on_stopped;
-  /// For the answer that is being written. All sessions share it, so idle ones need no memory.
+  /// The buffer for the answer that is being written. All sessions share it, so idle ones need no
+  /// memory.
   std::string scratch;
 };
 

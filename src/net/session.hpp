@@ -30,13 +30,13 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   void end() override { close(); }
 
   [[nodiscard]] bool overdue(Instant now) const { return now >= deadline_; }
-  /// The client has the address of a voter.
+  /// True if the client has the address of a voter.
   [[nodiscard]] bool is_first() const { return is_first_; }
 
-  /// Its time is over: answers 408 or 503, or ends the connection.
+  /// Handles the timeout of the present phase: answers 408 or 503, or ends the connection.
   void run_out();
 
-  /// Ends after the answer that is under way. Without one it ends now.
+  /// Ends the session after the answer that is under way, or now if there is none.
   void retire();
 
   /// Ends the connection at once.
@@ -45,7 +45,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
  private:
   enum class Phase : std::uint8_t {
     idle,
-    greeted,  ///< The client began TLS, and waits for its turn.
+    greeted,  ///< The client began TLS, and waits in the FairScheduler.
     handshake,
     header,
     body,
@@ -77,14 +77,16 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   void written();
   void drain();
 
-  Server::Impl* server_;          ///< None once closed.
-  std::optional<Stream> stream_;  ///< None once closed, because a Responder may outlive the loop.
+  Server::Impl* server_;  ///< The server of this session. Null once the session is closed.
+  /// The connection. None once the session is closed, because a Responder may outlive the loop.
+  std::optional<Stream> stream_;
+  /// Where this session stands in its list of the server.
   std::list<std::shared_ptr<Session>>::iterator place_;
   std::string remote_;
-  bool from_loopback_;
-  bool on_loopback_;
+  bool from_loopback_;  ///< The client has a loopback address.
+  bool on_loopback_;    ///< The client has connected to a loopback address.
   bool is_first_;
-  bool has_shaken_hands_ = false;  ///< In TLS.
+  bool has_shaken_hands_ = false;  ///< The TLS handshake is complete.
   bool reading_ = false;
   bool keep_alive_ = true;
   bool http_1_1_ = true;
@@ -93,7 +95,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   Phase phase_ = Phase::idle;
   Instant deadline_;
   std::uint64_t request_ = 0;  ///< The number of the request that is being answered.
-  std::string_view path_ = Server::other_path;  ///< Its answer is counted under this path.
+  std::string_view path_ = Server::other_path;  ///< The path under which the answer is counted.
   std::size_t drained_ = 0;
   RequestParser parser_;
   std::vector<char> in_;  ///< The bytes from begin_ to end_ were received and not read yet.

@@ -15,7 +15,8 @@ class Responder::Sink {
   Sink(const Sink&) = delete;
   Sink& operator=(const Sink&) = delete;
   virtual ~Sink() = default;
-  /// Call it only from the handler, because later the session may have the next request.
+  /// Sets the path under which the answer is counted. Call it only from the handler, because later
+  /// the session may have the next request.
   virtual void count_as(std::string_view path) = 0;
   virtual void answer(std::uint64_t request, Response answer) = 0;
   // For an answer that goes on.

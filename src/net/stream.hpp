@@ -70,7 +70,8 @@ class Stream {
   void secure(FairScheduler& scheduler, FairScheduler::Rank rank,
               const trust::Credentials& credentials, trust::Tls::Side side,
               OnHandshake on_handshake);
-  [[nodiscard]] trust::Caller caller() const;  ///< A stranger if the connection has no TLS.
+  /// The identity of the other side. Without TLS its role is `stranger`.
+  [[nodiscard]] trust::Caller caller() const;
   /// Why TLS has failed, as a sentence without a subject. Empty: it has not failed.
   [[nodiscard]] const std::string& trouble() const;
 

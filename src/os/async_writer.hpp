@@ -21,7 +21,7 @@ class AsyncWriter {
  public:
   /// How many bytes can wait. Lines beyond that are lost.
   static constexpr std::size_t bytes_max = 256U * 1024U;
-  /// How long the last lines have to be written before the process exits.
+  /// How long the destructor waits for the last lines to be written.
   static constexpr Duration last_words_time = std::chrono::seconds{1};
 
   explicit AsyncWriter(int file = STDERR_FILENO);
@@ -31,11 +31,11 @@ class AsyncWriter {
   AsyncWriter(const AsyncWriter&) = delete;
   AsyncWriter& operator=(const AsyncWriter&) = delete;
 
-  /// Makes the line that stands for `count` lost ones.
+  /// Makes the line that tells the reader that `count` lines were lost.
   using TellLoss = std::function<std::string(std::uint64_t count)>;
 
-  /// `line` ends with its '\n'. If there is no room for it, it is lost, and `tell_loss` is called
-  /// before this returns.
+  /// Queues a line, which must have its line end. If there is no room, the line is lost, and
+  /// `tell_loss` is called before this function returns.
   void write(std::string_view line, const TellLoss& tell_loss);
 
  private:

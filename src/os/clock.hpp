@@ -13,10 +13,9 @@ namespace duckduckgoose::os {
 /// Source: clock_gettime(2), CLOCK_MONOTONIC_RAW; chrony.conf(5), maxslewrate.
 [[nodiscard]] Instant now();
 
-/// The same time for timerfd_settime(2) with TFD_TIMER_ABSTIME on a CLOCK_BOOTTIME timer, because
-/// no timer uses the clock of now(). It may expire early, after a day at the latest, so look at
-/// now() then.
-/// A time in the past makes the timer expire at once.
+/// Converts a time of now() for timerfd_settime(2) with TFD_TIMER_ABSTIME on a CLOCK_BOOTTIME
+/// timer, because no timer uses the clock of now(). The timer may expire early, after a day at the
+/// latest, so the caller checks now() then. A time in the past makes the timer expire at once.
 [[nodiscard]] itimerspec alarm_at(Instant at);
 
 }  // namespace duckduckgoose::os

@@ -6,8 +6,8 @@
 namespace duckduckgoose::exit_code {
 
 inline constexpr int success = 0;
-inline constexpr int no = 1;             ///< `status --quiet` on a duck; no such node.
-inline constexpr int usage = 2;          ///< The command line cannot be followed.
+inline constexpr int no = 1;     ///< The answer is no: `status --quiet` on a duck, or no such node.
+inline constexpr int usage = 2;  ///< The command line cannot be followed.
 inline constexpr int nobody = 69;        ///< No node answers.
 inline constexpr int system = 71;        ///< The kernel refuses a process, a timer or a socket.
 inline constexpr int in_use = 73;        ///< Another process has the data directory or the port.

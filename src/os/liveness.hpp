@@ -8,14 +8,18 @@
 
 namespace duckduckgoose::os {
 
-/// Memory that a node and its keeper share. Each of them writes here that it lives, and looks at
-/// the word of the other, in turns in which it is awake anyway. A message would wake a process each
+/// Memory that a node and its keeper share. Each of them writes here that it lives, and reads what
+/// the other has written, whenever it is awake anyway. A message would wake the other process each
 /// time.
 struct Liveness {
-  using Time = std::atomic<Duration::rep>;  ///< An Instant.
+  /// An Instant, in microseconds, that two processes can share.
+  using Time = std::atomic<Duration::rep>;
 
-  Time goose{};      ///< When the goose has said so last. 0: the node is a duck.
-  Time lease_end{};  ///< As in the Beat that the goose would send. Written before `goose`.
+  Time goose{};  ///< When the node last showed, as the goose, that it lives. 0: the node is a duck.
+  /// The end of the goose's lease, as a Beat would tell it to the keeper. The node writes it before
+  /// `goose`.
+  Time lease_end{};
+  /// The keeper raises this counter to show that it lives.
   std::atomic<std::uint64_t> keeper_passes{};
 
   static void set(Time& time, Instant to) { time = to.time_since_epoch().count(); }

@@ -18,9 +18,9 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-/// The reason why a node was removed: an operator wanted it, or it was silent for too long
-/// (upkeep). A node that an operator removed never votes again; one that the upkeep removed comes
-/// back under a new id.
+/// The party that removed a node: an operator, or the leader itself because the node was silent for
+/// too long (`upkeep`, see membership::reconcile()). A node that an operator removed never votes
+/// again. A node that the leader removed comes back under a new id.
 enum class RemovedBy { operator_, upkeep };
 
 /// The id of a removed node, and who removed it.
@@ -33,10 +33,10 @@ struct Removed {
 /// The limits within which a leader adds and drops voters by itself (docs/membership.md). They are
 /// part of the configuration, so that every leader keeps the same ones.
 struct Limits {
-  int voters = 5;  ///< At most so many voters; odd.
+  int voters = 5;  ///< The highest number of voters. It is odd.
   /// A voter that is silent for so long is replaced, if another node can vote.
   Duration replace_after = std::chrono::seconds{30};
-  /// If no other node can, and two voters are silent for so long, both are dropped.
+  /// If no other node can vote, and two voters are silent for so long, the leader drops both.
   Duration shrink_after = std::chrono::minutes{2};
   bool operator==(const Limits&) const = default;
 };
@@ -45,8 +45,10 @@ struct Limits {
 /// configurations replace older ones, so this value takes the place of Raft's log (Schultz, Zhou,
 /// Dardik, Tripakis: logless dynamic reconfiguration, OPODIS 2021).
 struct Configuration {
-  ConfigVersion stamp{};
-  std::uint64_t token_base = 0;  ///< Unix milliseconds; token = token_base + term.
+  ConfigVersion stamp{};  ///< Orders the configurations: the higher stamp is the newer one.
+  /// The base of all tokens, in Unix milliseconds: token = token_base + term.
+  std::uint64_t token_base = 0;
+  /// The time for which a voter that acknowledges a heartbeat votes for no other node.
   Duration promise = promise_default;
   Limits limits;
   std::vector<Member> members{};   ///< The voters, ascending by id.

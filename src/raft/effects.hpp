@@ -20,9 +20,10 @@ struct Tenure {
 
 /// The leader that this node knows, and the reason why it leads.
 struct Leadership {
-  std::optional<Tenure> mine{};         ///< None unless this node itself leads.
-  std::optional<Incarnation> leader{};  ///< None if this node knows no leader.
-  Term term{};                          ///< The leader's term; without a leader this node's own.
+  std::optional<Tenure> mine{};  ///< The tenure of this node. None: this node does not lead.
+  /// The process that leads. None: this node knows no leader.
+  std::optional<Incarnation> leader{};
+  Term term{};  ///< The leader's term; without a leader this node's own.
   Cause cause{};
   bool operator==(const Leadership&) const = default;
 };
@@ -36,23 +37,25 @@ enum class Outcome {
   change_in_flight,
   /// Too few voters have acknowledged the configuration (rule 7a), or the successor is silent.
   voters_silent,
-  lease_would_end,  ///< Too few of the next voters have acknowledged a heartbeat lately (rule 7b).
-  unknown_node,     ///< No voter has this id, the node was removed, or a successor may not lead.
-  is_leader,        ///< The leader cannot drop itself: it has to hand over first.
-  /// The only voter that may lead. src/membership refuses this before the core is asked.
+  /// Too few voters of the next configuration have acknowledged a recent heartbeat (rule 7b).
+  lease_would_end,
+  unknown_node,  ///< No voter has this id, the node was removed, or a successor may not lead.
+  is_leader,     ///< The leader cannot drop itself: it has to hand over first.
+  /// The node is the only voter that may lead. src/membership refuses this before the core is
+  /// asked.
   last_leader,
   no_successor,
   draining,
   nothing_to_undo,
-  too_many,  ///< More questions wait for an answer than the core keeps.
+  too_many,  ///< More requests wait for an answer than the core keeps.
   out_of_range,
 };
-/// The answer to the question with the same `ticket`. Each question is answered once, or never if
-/// the process ends first.
+/// The core's answer to the request with the same `ticket`. Each request is answered once, or never
+/// if the process ends first.
 struct Answer {
   Ticket ticket{};
   Outcome outcome = Outcome::in_force;
-  std::vector<NodeId> silent{};
+  std::vector<NodeId> silent{};  ///< The voters whose silence is the reason for a refusal.
   bool operator==(const Answer&) const = default;
 };
 
@@ -93,24 +96,26 @@ struct RefusedNode {
   bool operator==(const RefusedNode&) const = default;
 };
 
-/// The work of the host after a step. perform() does it in the right order.
+/// The work that the host has to do after a step. The host is the code that drives the core: a node
+/// or the simulator. perform() does the work in the right order.
 struct Effects {
   /// First: this tenure is over, and all that acts for the leader must stop.
   std::optional<Tenure> withdraw{};
-  /// Second: this must be on the disk before anything below is done.
+  /// Second: this record must be on the disk before anything below is done.
   std::optional<Record> persist{};
   /// Third: the messages to voters and observers. Any of them may get lost, arrive twice, or late.
   std::vector<Message> send{};
-  /// One notice for every linked node that is not among `rounds_to()`. It is encoded once, because
-  /// there may be thousands of them.
+  /// One notice for all linked nodes that get no heartbeats (see Raft::rounds_to()). The host
+  /// encodes it only once, because there may be thousands of such nodes.
   std::optional<Message> notice{};
   /// The answer to Hold: no Release leaves before this time. `now` means that there is no hold.
   std::optional<Instant> held{};
   std::vector<Answer> answers{};
   std::optional<Leadership> announce{};  ///< Last: the leader or the term has changed.
   std::optional<RefusedNode> refused{};  ///< The node whose LinkUp or message was refused.
-  std::vector<Trace> trace{};            ///< For logs and metrics. It decides nothing.
-  std::optional<Instant> wake_at{};  ///< When the next Tick is due. An earlier one does no harm.
+  /// The events of this step, for logs and metrics. No decision depends on them.
+  std::vector<Trace> trace{};
+  std::optional<Instant> wake_at{};  ///< When the next Tick is due. An earlier Tick does no harm.
 };
 
 /// The functions that perform() needs of its host. Only `persist` may fail.

@@ -39,8 +39,8 @@ struct LinkDown {
   NodeId who{};
 };
 
-/// Adds a voter. This is the first of the edits of a configuration (rule 7). An edit adds or drops
-/// at most one voter, and only one edit is in flight at a time.
+/// Adds a voter. Like each Edit, it adds or drops at most one voter, and only one edit is in flight
+/// at a time (rule 7).
 struct AddVoter {
   Member member;
   bool operator==(const AddVoter&) const = default;
@@ -48,7 +48,8 @@ struct AddVoter {
 /// Drops a voter, but never the leader itself.
 struct DropVoter {
   NodeId id{};
-  /// None: the node is only demoted, and may be promoted again.
+  /// The party that removes the node. None: the node is only demoted to an observer, and may be
+  /// promoted again.
   std::optional<RemovedBy> removed{};
   bool operator==(const DropVoter&) const = default;
 };
@@ -82,7 +83,8 @@ struct ChangeSettings {
 struct Undo {
   bool operator==(const Undo&) const = default;
 };
-/// Changes nothing but the version. The tokens of names contain it (rule N7).
+/// Changes nothing but the version of the configuration. The tokens of names contain the version,
+/// so a new one gives the leader more tokens (rule N7).
 struct RenewVersion {
   bool operator==(const RenewVersion&) const = default;
 };
@@ -101,8 +103,8 @@ struct Confirm {
   Ticket ticket{};
 };
 
-/// Asks for a hold: no Release of this incarnation leaves before the hold is over, so no other node
-/// leads before. Effects::held says how long it lasts.
+/// Asks for a hold: a time span in which this incarnation sends no Release, so that no other node
+/// can lead. Effects::held says when the hold ends.
 struct Hold {
   Duration wanted;
 };
@@ -126,9 +128,9 @@ struct Drain {
   Ticket ticket{};
 };
 
-/// Something is wrong on this node that may be fine on others: its health check fails, say. So it
-/// does not campaign before `until`, and a candidate gives up at once. The newest event counts, so
-/// one with an earlier `until` ends the wait.
+/// Tells the core that something is wrong on this node that may be fine on others, such as a
+/// failing health check. The node does not campaign before `until`, and a candidate gives up at
+/// once. The newest event counts, so an event with an earlier `until` ends the wait.
 struct StandAside {
   Instant until{};
 };

@@ -15,7 +15,7 @@ class IncarnationTable {
  public:
   explicit IncarnationTable(const std::vector<Seen>& seen);
 
-  /// None if messages of `who` may be read, else the reason to refuse them.
+  /// Returns the reason to refuse the messages of `who`. None: they may be read.
   [[nodiscard]] std::optional<Refusal> judge(Incarnation who, std::uint64_t saves) const;
 
   /// True if `who` is the newest incarnation that this node has met of that node.
@@ -42,7 +42,7 @@ class IncarnationTable {
  private:
   struct Known {
     Seen seen;
-    bool cloned = false;
+    bool cloned = false;  ///< Two processes were met that started from copies of this node's data.
   };
   std::vector<Known> known_;
 };

@@ -20,12 +20,12 @@ namespace duckduckgoose {
 static_assert(minus_clock_drift(std::chrono::milliseconds{1010}) == std::chrono::milliseconds{989});
 static_assert(minus_clock_drift(promise_min) > Duration{0});
 
-/// A message to all voters that asks for promises. An answer to it counts with the promise that it
-/// was sent with. Example: if the cluster's promise is raised from 1 s to 10 s meanwhile, the
-/// voters that answer this round are still bound for 1 s only.
+/// A message to all voters that asks for promises: a heartbeat or a vote request. An answer counts
+/// with the promise that its round was sent with. Example: if the cluster's promise is raised from
+/// 1 s to 10 s meanwhile, the voters that answer this round are still bound for 1 s only.
 struct SentRound {
   Round id;
-  Instant stamp;  ///< The time just before it was sent.
+  Instant stamp;  ///< The time just before the round was sent.
   Duration promise;
 };
 
@@ -49,8 +49,9 @@ class Lease {
   /// others, so its lease runs from its own last round.
   [[nodiscard]] Instant ends(const Configuration& config, NodeId leader) const;
 
-  /// The promise that bound this majority until `end`, which is ends(). None: there is no majority.
-  /// While the cluster's promise changes, the lease rests on the old one for a while.
+  /// The length of the promise on which the lease rests. `end` is the result of ends(). None: no
+  /// majority is bound. After a change of the cluster's promise, the lease rests on the old length
+  /// for a while.
   [[nodiscard]] std::optional<Duration> promise_until(Instant end) const;
 
   /// The stamp of the newest round that a majority of `config` has acknowledged, or long ago if
@@ -65,11 +66,11 @@ class Lease {
  private:
   struct Counted {
     NodeId voter;
-    Instant deadline;
-    Duration promise;  ///< That of the round behind the deadline.
-    Instant heard;
+    Instant deadline;  ///< The voter is surely bound until this time, by the leader's clock.
+    Duration promise;  ///< The promise of the round that gave `deadline`.
+    Instant heard;     ///< The stamp of the newest round that the voter has acknowledged.
   };
-  std::deque<SentRound> rounds_;  ///< Ascending by id.
+  std::deque<SentRound> rounds_;  ///< The last rounds that were sent, ascending by id.
   std::vector<Counted> counted_;
 };
 

@@ -29,11 +29,12 @@ enum class ReleaseReason {
 /// voters may forget what they promised to it (rule 8).
 struct Release {
   Incarnation incarnation{};
-  Term term{};  ///< Does not count if `reason` is dead: see until().
+  Term term{};  ///< The last term that is released. A dead node releases all terms: see until().
   ReleaseReason reason = ReleaseReason::handover;
-  std::optional<NodeId> successor{};  ///< Campaigns at once. The other voters wait for their turns.
-  /// The proof of the death, if that is the reason. It is checked before the Release gets to the
-  /// core: the hash of these bytes must be the nonce of the incarnation.
+  /// The voter that campaigns at once. The other voters wait, and campaign one after the other.
+  std::optional<NodeId> successor{};
+  /// The proof of the death, if `reason` is dead. The node checks the proof before the Release gets
+  /// to the core: the hash of these bytes must be the nonce of the incarnation.
   std::optional<DeathProof> proof{};
   bool operator==(const Release&) const = default;
 
@@ -56,17 +57,18 @@ enum class CauseCode {
 /// A cause and its details. `code` says which of the other members are set.
 struct Cause {
   CauseCode code = CauseCode::none_yet;
-  std::optional<NodeId> previous{};
+  std::optional<NodeId> previous{};  ///< The former leader.
   std::optional<ReleaseReason> release{};
   Duration quiet{0};
   std::uint32_t heard = 0;
   std::uint32_t of = 0;
-  std::vector<NodeId> electors{};  ///< The voters of the new leader, itself included.
+  /// The voters that elected the new leader, with the leader itself.
+  std::vector<NodeId> electors{};
   bool operator==(const Cause&) const = default;
 };
 
-/// From the leader to all voters and some observers, ten times in each promise. A node that
-/// acknowledges it has promised to vote for no other node (rule 4).
+/// A message from the leader to all voters and some observers, ten times in each promise. A node
+/// that acknowledges it has promised to vote for no other node (rule 4).
 struct Heartbeat {
   Round round{};
   Duration promise{0};
@@ -81,7 +83,8 @@ enum class HeartbeatRefusal { term_is_old, incarnation_was_released };
 struct HeartbeatReply {
   Round round{};
   std::optional<HeartbeatRefusal> refused{};
-  /// The sender stands aside for so long, so it is no successor. None: it could lead.
+  /// The sender does not want to lead for so long (see StandAside), so the leader does not choose
+  /// it as a successor. None: the sender could lead.
   std::optional<Duration> aside{};
   bool operator==(const HeartbeatReply&) const = default;
 };
@@ -90,7 +93,7 @@ struct HeartbeatReply {
 /// (thesis 9.6).
 struct VoteRequest {
   bool pre = false;
-  Term asked{};  ///< The sender's own term. With `pre` the one after it.
+  Term asked{};  ///< The term of the election: the sender's own, or with `pre` the next one.
   Round round{};
   Duration promise{0};
   std::optional<Release> release{};  ///< The last Release that the sender has accepted (rule 8).
@@ -152,8 +155,8 @@ using Body =
 struct Message {
   ClusterId cluster{};
   Incarnation from{};
-  NodeId to{};  ///< NodeId{} in a Notice only: for every linked node.
-  /// How often the sender's record was saved before it sent this (rule 9).
+  NodeId to{};  ///< The receiver. A Notice has NodeId{}, because it goes to all linked nodes.
+  /// How often the sender had saved its record when it sent this message (rule 9).
   std::uint64_t saves = 0;
   Term term{};            ///< The sender's term.
   ConfigVersion stamp{};  ///< The stamp of the sender's configuration.

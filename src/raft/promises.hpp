@@ -7,11 +7,11 @@
 
 namespace duckduckgoose {
 
-/// Until `until` this node votes only for `to`, and does not campaign (rule 4). A leader's promise
-/// to itself is like any other one: it bars all other nodes.
+/// A promise of this node: until `until` it votes only for `to`, and does not campaign (rule 4). A
+/// leader's promise to itself is like any other one: it bars all other nodes.
 struct Promise {
   Incarnation to;
-  Term term;  ///< The highest term in which it was given.
+  Term term;  ///< The highest term in which the promise was given.
   Instant until;
 };
 
@@ -35,7 +35,7 @@ class Promises {
   /// binds now.
   [[nodiscard]] std::optional<Instant> barred_until(Incarnation candidate, Instant now) const;
 
-  /// For how long the longest promise still binds.
+  /// The time for which the longest promise still binds.
   [[nodiscard]] Duration longest_left(Instant now) const;
 
   [[nodiscard]] const auto& state() const { return given_; }  ///< See Raft::state().

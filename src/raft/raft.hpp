@@ -18,18 +18,19 @@
 
 namespace duckduckgoose {
 
-/// Waits for a leader, or follows one. Nodes that may not campaign are followers, too: observers,
-/// witnesses, removed nodes, and nodes that have just restarted. The record and the time tell which
-/// of these a node is.
+/// The state of a node that follows a leader or waits for one. Nodes that may not campaign are
+/// followers, too: observers, witnesses, removed nodes, and nodes that have just restarted. The
+/// record and the time tell which of these a node is.
 struct Follower {
   std::optional<Incarnation> leader{};
-  Instant heard{};  ///< When the leader was last heard. Without a leader: since when none is known.
+  /// When the leader was last heard. Without a leader: since when this node knows none.
+  Instant heard{};
   Instant campaign_at{};  ///< When this node campaigns, if it hears of no leader until then.
   Cause cause{};
 };
 
-/// Asks the voters whether it would win an election (thesis 9.6). Its term and its vote are as
-/// before.
+/// The state of a node that asks the voters whether it would win an election (pre-vote, thesis
+/// 9.6). Its term and its vote are as before.
 struct PreCandidate {
   Round round{};
   Term asked{};
@@ -38,7 +39,7 @@ struct PreCandidate {
   std::vector<NodeId> granted{};
 };
 
-/// Has raised its term, has voted for itself, and asks for votes.
+/// The state of a node that has raised its term, has voted for itself, and asks for votes.
 struct Candidate {
   SentRound round{};
   Instant give_up_at{};
@@ -47,8 +48,8 @@ struct Candidate {
   std::vector<NodeId> refused{};
 };
 
-/// Leads as long as its lease lasts. A node whose lease has ended leads no more, whatever comes
-/// later (rule 5).
+/// The state of a node that leads as long as its lease lasts. A node whose lease has ended leads no
+/// more, whatever comes later (rule 5).
 struct Leader {
   Tenure tenure{};
   Cause cause{};
@@ -56,34 +57,37 @@ struct Leader {
   Instant since{};
   Instant round_at{};  ///< When the last round went out.
   Instant heartbeat_at{};
-  /// When the observers that get no heartbeats are told next, if nothing changes before.
+  /// When the next Notice goes to the observers that get no heartbeats, if nothing changes before.
   Instant notice_at{};
 
   /// The leader's view of a node that gets heartbeats.
   struct Progress {
     NodeId id{};
-    Instant heard{};  ///< The stamp of the newest round that it has acknowledged.
-    std::optional<ConfigVersion>
-        acknowledged{};     ///< The newest configuration that it has acknowledged.
-    Instant aside_until{};  ///< It does not want to lead before this time.
+    Instant heard{};  ///< The stamp of the newest round that the node has acknowledged.
+    /// The newest configuration that the node has acknowledged.
+    std::optional<ConfigVersion> acknowledged{};
+    Instant aside_until{};  ///< The node does not want to lead before this time.
   };
   std::vector<Progress> progress{};
   [[nodiscard]] const Progress* find(NodeId id) const;
 
   struct Change {
     Ticket ticket{};
-    std::optional<Configuration> before{};  ///< None if this change is an undo itself.
+    /// The configuration that an Undo brings back. None: this change is an Undo itself.
+    std::optional<Configuration> before{};
   };
-  std::optional<Change> change{};  ///< In flight until a majority has acknowledged it.
+  std::optional<Change> change{};  ///< The change in flight, until a majority has acknowledged it.
   /// The stamp that the configuration had before the leader wrote its own term into it.
   std::optional<ConfigVersion> inherited{};
 
+  /// A Confirm that waits for its answer.
   struct Question {
     Ticket ticket{};
     Instant asked{};  ///< The answer needs a round that was stamped at this time or later.
   };
   std::vector<Question> questions{};
 
+  /// The request to hand over, while a hold or the command delays it.
   std::optional<Drain> drain{};
 };
 
@@ -103,7 +107,7 @@ class Raft {
  public:
   struct Options {
     Nonce nonce{};           ///< Drawn for this incarnation.
-    std::uint64_t seed = 0;  ///< For the random generator in the state.
+    std::uint64_t seed = 0;  ///< The seed of the random generator in the state.
     /// The longest random wait of a node that may campaign without waiting for a promise, for
     /// example after a Release. If n1 and n2 campaigned at the same moment, they would split the
     /// votes. 2 ms suits a local network. The program never measures the network: where a round
@@ -113,13 +117,13 @@ class Raft {
     /// If votes come too late, a candidate may ask for a promise that is up to so many times
     /// longer. The search through small worlds sets 1, because each length would be another state.
     int longer_elections_max = 6;
-    Cause cause{};  ///< Why there is no leader at the start, if this is known.
-    /// The node wants no vote. So it does not acknowledge heartbeats as long as it has none, and no
-    /// leader can promote it.
+    Cause cause{};  ///< Why there is no leader at the start, if the host knows it.
+    /// The node wants no vote (--observer). As long as it is no voter it acknowledges no
+    /// heartbeats, so no leader can promote it.
     bool only_watches = false;
   };
 
-  /// `record` is what started_again() returned, and is on the disk.
+  /// `record` is the result of started_again(), and must be on the disk already.
   Raft(Record record, const Options& options, Instant now);
 
   /// Takes in one event, and returns what has to be done. `now` never goes back.
@@ -135,23 +139,24 @@ class Raft {
   [[nodiscard]] Leadership leadership() const;
   [[nodiscard]] const Leader* leader() const { return std::get_if<Leader>(&role_); }
 
-  /// When the lease ends; none if this node does not lead. Compare it with the clock for every
-  /// answer.
+  /// When the lease ends. None: this node does not lead. Compare the time with the clock before
+  /// each answer that says that this node leads.
   [[nodiscard]] std::optional<Instant> lease_end() const;
-  /// The promise that counts while the leader has this lease. None: it does not lead.
+  /// The length of the promise on which the present lease rests. None: this node does not lead.
   [[nodiscard]] std::optional<Duration> lease_promise() const;
 
-  /// The end of the last hold. No Release leaves before.
+  /// The end of the last hold. No Release leaves before this time.
   [[nodiscard]] Instant held_until() const { return held_until_; }
 
-  /// For a leader: true once the configuration has the leader's own term, as rule 7 demands before
-  /// any change. Until then a new leader refuses changes, and sends its next round early.
+  /// True once the leader has written its own term into the configuration, as rule 7 demands before
+  /// any change. Until then a new leader refuses changes, and sends its next round early. Only a
+  /// leader may call this.
   [[nodiscard]] bool has_claimed_configuration() const {
     return record_.config.stamp.term == record_.term;
   }
 
-  /// For a leader: true if a majority has acknowledged its configuration as it is now. Then every
-  /// later leader has it too, or a newer one.
+  /// True if this node leads, and a majority has acknowledged its present configuration. Then every
+  /// later leader has this configuration too, or a newer one.
   [[nodiscard]] bool configuration_is_in_force() const;
 
   /// When this node last heard of a new leader without knowing that the leader before it had
@@ -168,15 +173,17 @@ class Raft {
     return promises_.barred_until(self_, now_);
   }
 
-  [[nodiscard]] const std::vector<LinkedPeer>& links() const { return links_; }  ///< By id.
+  /// The linked peers, ascending by id.
+  [[nodiscard]] const std::vector<LinkedPeer>& links() const { return links_; }
 
-  /// The nodes that get heartbeats, ascending by id: the voters, the voters that a change drops
-  /// which is not in force yet, and some linked observers. Those that the host prefers come first.
+  /// The nodes that get heartbeats, ascending by id: the voters, the voters that a change in flight
+  /// drops, and some linked observers. Among the observers, those that the host prefers are chosen
+  /// first.
   [[nodiscard]] std::vector<NodeId> rounds_to() const;
 
   /// All state on which the next steps depend, except the random generator, the time, and how long
-  /// votes take. The simulator's search compares it, to go on from only one of several states that
-  /// are alike.
+  /// votes take. The simulator's search compares this state, so that it explores only one of
+  /// several states that are alike.
   [[nodiscard]] auto state() const {
     return std::tie(record_, self_, may_vote_at_, promises_, releases_, incarnations_, links_,
                     rounds_, role_, aside_until_, held_until_, works_, owed_, preferred_);
@@ -284,30 +291,36 @@ class Raft {
   Record record_;
   Incarnation self_;
   Prng prng_;
-  Duration short_wait_;
+  Duration short_wait_;  ///< See Options for this member and the next two.
   int longer_elections_max_;
   bool only_watches_;
-  std::vector<NodeId> preferred_;  ///< By the host: see Prefer.
+  std::vector<NodeId> preferred_;  ///< The nodes of the last Prefer event, the best first.
   Instant now_;
-  Instant may_vote_at_;  ///< The promises of the last start are over by then (rule 6).
+  /// The promises that this node gave before its restart are over at this time (rule 6).
+  Instant may_vote_at_;
   Promises promises_;
   Releases releases_;
   /// The newest term that this node has led, or whose leader released its lease while this node
   /// followed it.
   Term freed_;
-  Instant last_unreleased_;
+  Instant last_unreleased_;  ///< See last_unreleased().
   IncarnationTable incarnations_;
-  std::vector<LinkedPeer> links_;  ///< Ascending by id.
+  std::vector<LinkedPeer> links_;  ///< The linked peers, ascending by id.
   std::uint64_t rounds_;           ///< The last round id that was used.
-  Duration stagger_{0};     ///< The random part of the election timeout, drawn anew for each try.
-  SentRound given_up_{};    ///< The last election that this node has lost.
-  Duration votes_took_{0};  ///< How long this node has waited for the votes of an election.
+  Duration stagger_{0};  ///< The random part of the election timeout, drawn anew for each try.
+  /// The round of the last election that this node has lost. Late votes for it show how slow the
+  /// network is.
+  SentRound given_up_{};
+  /// How long the votes of this node's last election took to arrive. If they were slow, the next
+  /// election asks for a longer promise.
+  Duration votes_took_{0};
   Role role_;
 
-  Instant aside_until_;          ///< No campaign before this time.
-  Instant held_until_;           ///< The end of the last hold, in whatever tenure it was given.
-  bool works_ = false;           ///< The leader's command runs.
-  std::optional<Release> owed_;  ///< Waits until a hold or a command is over.
+  Instant aside_until_;  ///< This node does not campaign before this time.
+  Instant held_until_;   ///< The end of the last hold, in whatever tenure it was given.
+  bool works_ = false;   ///< The leader's command runs.
+  /// A Release that is not sent yet, because a hold lasts or the command still runs.
+  std::optional<Release> owed_;
 
   Effects out_;  ///< The effects of the present step so far.
 };

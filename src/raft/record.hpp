@@ -15,7 +15,8 @@ namespace duckduckgoose {
 struct Seen {
   Incarnation who{};
   std::uint64_t saves = 0;
-  /// This stands in `saves` if an old copy of the node's data was met. No later start shows more.
+  /// `saves` has this value if an old copy of the peer's data was met. No later start can show more
+  /// saves, so all of them are refused.
   static constexpr std::uint64_t old_copy_was_met = std::numeric_limits<std::uint64_t>::max();
   bool operator==(const Seen&) const = default;
 };
@@ -35,20 +36,23 @@ struct Record {
     bool operator==(const Cluster&) const = default;
   };
 
-  std::uint64_t saves = 0;  ///< Raised by every save.
+  /// The number of saves so far. Peers recognise an old copy of the data by it (rule 9).
+  std::uint64_t saves = 0;
   Node node;
-  std::uint64_t starts = 0;  ///< Raised at every process start.
+  std::uint64_t starts = 0;  ///< The number of process starts so far.
   Cluster cluster;
   Term term{};
   std::optional<NodeId> voted_for{};
   Duration promise_max{0};  ///< No promise of this node binds for longer than this.
   Configuration config;
-  /// For rule 9. It is saved with other changes, or alone in a quiet moment.
+  /// The voters' newest incarnations, by which this node refuses clones and old copies (rule 9).
+  /// The list is saved together with other changes, or alone in a quiet moment.
   std::vector<Seen> seen{};
   /// The address at which this node has reached itself, if it was not told its own address: it
   /// dialled all addresses of --join, and here its own id answered.
   std::optional<std::string> slot{};
-  std::vector<std::string> addresses{};  ///< Where peers were last met. Saved like `seen`.
+  /// The addresses at which peers were last met. They are saved like `seen`.
+  std::vector<std::string> addresses{};
   bool operator==(const Record&) const = default;
 
   [[nodiscard]] bool is_fresh() const { return cluster.id == ClusterId{}; }

@@ -16,7 +16,7 @@ class Releases {
   /// Remembers a Release. False if it says nothing new.
   bool accept(const Release& release);
 
-  /// True if `who` has released `term`, or if a later start of its node has released anything.
+  /// True if `who` has released `term`, or if a later start of the same node has sent any Release.
   [[nodiscard]] bool covers(Incarnation who, Term term) const;
 
   /// The last Release that was accepted. Vote requests carry it to the other voters.

@@ -11,7 +11,8 @@ struct Voter {
   const Record& record;
   const Promises& promises;
   const Releases& releases;
-  Instant may_vote_at;  ///< The promises of the last start are over by then (rule 6).
+  /// The promises that the voter gave before its restart are over at this time (rule 6).
+  Instant may_vote_at;
 };
 
 /// Decides on a vote or pre-vote request (thesis 3.4, 3.6, 4.2.3, 9.6; rules 2 and 3), and changes

@@ -31,8 +31,8 @@ class Directory {
   [[nodiscard]] static std::expected<Directory, StoreError> open(Files& files,
                                                                  const std::string& path);
 
-  /// The record. None if this directory never had one: no save has ever returned, or only before a
-  /// reset.
+  /// Reads the record. None: this directory never had one, because no save has returned yet, or
+  /// none since a reset.
   ///
   /// Errors: `damaged`, `unknown_format`, `vanished` (a save has returned, and the record is gone);
   /// `disk`.
@@ -56,10 +56,11 @@ class Directory {
   ///         Recover from fsync Failures? (USENIX ATC 2020).
   [[nodiscard]] std::expected<void, StoreError> save(const Record& record);
 
-  /// The number in the record on the disk. 0: there is none.
+  /// Record::saves of the record on the disk. 0: there is no record.
   [[nodiscard]] std::uint64_t saves() const { return saves_.value_or(0); }
 
-  /// True if a save of `record` would be hot, because its cold part is the one that was saved last.
+  /// True if a save of `record` would be hot, so that one sector is written in place. That is so if
+  /// its cold part is the one that was saved last (see `hot_bytes`).
   [[nodiscard]] bool is_hot(const Record& record) const;
 
   /// Saves the parts of the record that do not bind the node, for example addresses. Call it while
@@ -76,23 +77,23 @@ class Directory {
   /// Errors: as save(). The directory then has the old record, or none.
   [[nodiscard]] std::expected<std::optional<std::string>, StoreError> reset();
 
-  /// The note that the last process in this directory has left about its run; empty if there is
-  /// none. It tells how to find processes that the run has left behind. So it has to survive a
-  /// crash of the process, but not one of the machine.
+  /// The text of the os::RunMarker that the last process in this directory has left. Empty: there
+  /// is none. The marker tells how to find the processes that the run has left behind. So it has to
+  /// survive a crash of the process, but not one of the machine.
   [[nodiscard]] std::expected<std::string, StoreError> run_marker() const;
   [[nodiscard]] std::expected<void, StoreError> write_run_marker(std::string_view text) const;
 
   /// True if an operator has said that this host must not lead. This outlives the record and its
   /// id: the next node in this directory is cordoned, too.
   [[nodiscard]] bool is_cordoned() const { return is_cordoned_; }
-  /// Returns when that survives a power cut. After an error is_cordoned() is what was asked for,
-  /// but the next process may see the old mark.
+  /// Saves the mark, and returns when it survives a power cut. After an error is_cordoned() has the
+  /// new value, but the next process may see the old one.
   [[nodiscard]] std::expected<void, StoreError> set_cordoned(bool is_cordoned);
 
   /// The absolute path.
   [[nodiscard]] const std::string& path() const { return path_; }
 
-  static constexpr int resets_max = 100;  ///< So many records are kept aside.
+  static constexpr int resets_max = 100;  ///< The most old records that reset() keeps aside.
 
  private:
   Directory(Files& files, std::string path, OpenFile directory, OpenFile lock);
@@ -101,7 +102,7 @@ class Directory {
   struct Written {
     OpenFile file;
     std::string cold;  ///< The text behind the hot part.
-    Record record;     ///< What the file says now.
+    Record record;     ///< The record that the file holds now.
   };
 
   [[nodiscard]] Expected<void> put(const Record& record);
@@ -124,12 +125,12 @@ class Directory {
   std::string path_;
   OpenFile directory_;
   OpenFile lock_;
-  std::optional<Written> written_;  ///< None before the first save.
-  /// Of the record on the disk; none before load() has returned.
+  std::optional<Written> written_;  ///< The file of the last save. None before the first save.
+  /// Record::saves of the record on the disk. None before load() has returned.
   std::optional<std::uint64_t> saves_;
   bool marked_ = false;               ///< `record.held` is on the disk.
-  bool is_cordoned_ = false;          ///< `cordoned` should be on the disk ...
-  bool is_cordon_noted_ = true;       ///< ... and the disk agrees.
+  bool is_cordoned_ = false;          ///< The file `cordoned` should be on the disk.
+  bool is_cordon_noted_ = true;       ///< The disk agrees with `is_cordoned_`.
   std::optional<StoreError> failed_;  ///< The first save or reset that failed.
 };
 

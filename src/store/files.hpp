@@ -20,12 +20,12 @@ enum class Handle : int {};
 
 /// How a file is opened.
 enum class Mode {
-  read,     ///< It must exist.
-  replace,  ///< For writing: made, or emptied.
-  keep,     ///< For writing: made, or left as it is.
+  read,     ///< The file is read, and must exist.
+  replace,  ///< The file is made or emptied, for writing.
+  keep,     ///< The file is made or left as it is, for writing.
 };
 
-/// Which file it is, how many names it has, and how long it is.
+/// The result of stat(2): which file this is, how many names it has, and how long it is.
 struct Status {
   std::uint64_t device = 0;
   std::uint64_t inode = 0;
@@ -34,12 +34,12 @@ struct Status {
   bool operator==(const Status&) const = default;
 };
 
-/// The system calls that the store needs, one function for each. Tests replace them by a pretended
-/// disk, which loses what was not synced, and fails whenever the test wants. Names are relative to
-/// the handle of a directory. So a save goes to the directory that was locked, even if another one
-/// was moved to its path.
-/// Errors: that of the call. A call interrupted by a signal is made again, but never `sync`,
-/// `sync_data` or `close`.
+/// The system calls that the store needs, one function for each. Tests replace them by a fake disk,
+/// which loses what was not synced, and fails whenever the test wants. Names are relative to the
+/// handle of a directory. So a save goes to the directory that was locked, even if another one was
+/// moved to its path.
+/// Errors: the error of the system call. A call that a signal interrupts is made again, but never
+/// `sync`, `sync_data` or `close`.
 /// Source: open(2), mkdir(2), flock(2), read(2), write(2), pwrite(2), truncate(2), fsync(2),
 /// fdatasync(2), stat(2), close(2), rename(2), unlink(2).
 class Files {
@@ -48,12 +48,12 @@ class Files {
 
   [[nodiscard]] virtual Result<Handle> open_directory(const std::string& path) = 0;
 
-  /// Only its owner may enter the new directory.
+  /// Makes a directory that only its owner may enter.
   [[nodiscard]] virtual Result<void> make_directory(const std::string& path) = 0;
   [[nodiscard]] virtual Result<void> remove_directory(const std::string& path) = 0;
 
-  /// Only its owner may read and write a new file. The call never waits: a pipe in the place of a
-  /// file is an error, or looks empty.
+  /// Opens a file. Only its owner may read and write a new one. The call never waits: a pipe in the
+  /// place of a file is an error, or looks empty.
   [[nodiscard]] virtual Result<Handle> open(Handle directory, const std::string& name,
                                             Mode mode) = 0;
 
@@ -70,7 +70,7 @@ class Files {
   [[nodiscard]] virtual Result<std::size_t> write_at(Handle file, std::size_t offset,
                                                      std::string_view text) = 0;
 
-  /// Cuts the file to so many bytes.
+  /// Cuts the file to `bytes` bytes.
   [[nodiscard]] virtual Result<void> truncate(Handle file, std::size_t bytes) = 0;
 
   /// Returns when the file, or the names in the directory, survive a power cut. After an error
@@ -78,7 +78,7 @@ class Files {
   /// lost.
   [[nodiscard]] virtual Result<void> sync(Handle handle) = 0;
 
-  /// As sync(), but saves only those attributes of the file that reading needs. So it costs one
+  /// Like sync(), but saves only those attributes of the file that reading needs. So it costs one
   /// write to the disk if nothing was allocated.
   [[nodiscard]] virtual Result<void> sync_data(Handle file) = 0;
 
@@ -87,7 +87,7 @@ class Files {
   /// The status of the file with that name. For a symbolic link it is that of the link itself.
   [[nodiscard]] virtual Result<Status> status(Handle directory, const std::string& name) = 0;
 
-  /// The handle is closed even if this returns an error.
+  /// Closes the handle, even if the result is an error.
   [[nodiscard]] virtual Result<void> close(Handle handle) = 0;
 
   /// Gives the file `from` the name `to`. A file that had this name is replaced in the same
@@ -122,16 +122,16 @@ class OpenFile {
 /// Writes all of `text`, in as many calls as that takes.
 [[nodiscard]] Result<void> write_all(Files& files, Handle file, std::string_view text);
 
-/// The rest of the file. If that is longer than `bytes_max`, only a part, which is longer than
-/// `bytes_max` too.
+/// Reads the rest of the file. If the rest is longer than `bytes_max`, the result is only a part of
+/// it, but longer than `bytes_max` too, so the caller can tell.
 [[nodiscard]] Result<std::string> read_all(Files& files, Handle file, std::size_t bytes_max);
 
-/// The disk or the quota is full.
+/// True if the disk or the quota is full.
 [[nodiscard]] inline bool is_full(std::error_code error) {
   return error == std::errc::no_space_on_device || error.value() == EDQUOT;
 }
 
-/// Something is short that may be there again in a moment: space, open files or memory. All other
+/// True if a resource is short that may be back in a moment: space, open files or memory. All other
 /// errors mean that the disk refuses to work.
 [[nodiscard]] inline bool is_shortage(std::error_code error) {
   return is_full(error) || error == std::errc::too_many_files_open ||

@@ -23,8 +23,8 @@ inline constexpr std::size_t hot_bytes = 512;
 /// A longer file is refused, and never written. A record of five voters has about 1 kB.
 inline constexpr std::size_t record_bytes_max = std::size_t{256} * 1024;
 
-/// Why this version can read no record in a text. `detail` ends a sentence that begins with the
-/// path of the file.
+/// Why this version of the program cannot read a text as a record. `detail` ends a sentence that
+/// begins with the path of the file.
 struct Unreadable {
   enum class Why { damaged, unknown_format };
   Why why = Why::damaged;
@@ -32,13 +32,13 @@ struct Unreadable {
   bool operator==(const Unreadable&) const = default;
 };
 
-/// The bytes of a record, which people can read, too (docs/record.md). `version` is that of the
-/// program.
+/// The bytes of a record, which people can read, too (docs/record.md). `version` is the version of
+/// the program.
 [[nodiscard]] std::string to_text(const Record& record, std::string_view version);
 
-/// A whole record made of the lines of `head` and the text `cold`. The hot part is `head`, filled
-/// up, and the lines that end a hot part in every format, with the length and the checksum of both
-/// parts. If `head` is too long, the result cannot be read.
+/// Makes the text of a whole record from the lines of `head` and the text `cold`. The hot part is
+/// `head`, then padding, then the lines that end a hot part in every format, with the length and
+/// the checksum of both parts. If `head` is too long, the result cannot be read.
 [[nodiscard]] std::string sealed(std::string_view head, std::string_view cold);
 
 /// The record in `text`, or the reason why there is none. Lengths, checksums and a strict grammar

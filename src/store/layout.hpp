@@ -6,9 +6,11 @@
 namespace duckduckgoose::store {
 
 inline constexpr const char* record_name = "record";
-/// A save under way, or one that was cut off, or room for the next one.
+/// The file of a save that is under way or was cut off. Between saves it reserves room for the next
+/// one.
 inline constexpr const char* new_name = "record.new";
-inline constexpr const char* held_name = "record.held";  ///< Exists once a save has returned.
+/// This file exists once a save has returned.
+inline constexpr const char* held_name = "record.held";
 inline constexpr const char* reset_prefix = "record.reset-";
 inline constexpr const char* lock_name = "lock";
 inline constexpr const char* run_name = "run";          ///< See Directory::run_marker().

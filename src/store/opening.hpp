@@ -14,9 +14,9 @@ namespace duckduckgoose::store {
 /// the next is made in it.
 [[nodiscard]] Expected<OpenFile> open_or_make(Files& files, const std::string& path);
 
-/// Locks the open directory and its lock file, and writes the process id into the file. The first
-/// lock lasts as long as the directory is open, the second one as long as the result.
-/// Errors: `in_use` with the process that has it; `disk`.
+/// Locks the open directory and its lock file, and writes the process id into the file. The lock on
+/// the directory lasts as long as the directory is open, and the lock on the file as long as the
+/// result. Errors: `in_use` with the process that has it; `disk`.
 [[nodiscard]] Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& path);
 
 }  // namespace duckduckgoose::store

@@ -23,11 +23,11 @@ namespace duckduckgoose::store {
 [[nodiscard]] std::string text_of(RemovedBy by);
 [[nodiscard]] std::string text_of(const Nonce& nonce);
 
-/// With blanks between the numbers; "none" if there are no numbers.
+/// The numbers with blanks between them, or "none" if there are no numbers.
 [[nodiscard]] std::string text_of(const std::vector<std::uint64_t>& numbers);
 
-/// In quotes. Control characters, quotes, backslashes and bytes that are no readable UTF-8 become
-/// \xNN. So the text stays one line, and does a terminal no harm.
+/// The text in quotes. Control characters, quotes, backslashes and bytes that are no readable UTF-8
+/// become \xNN. So the text stays one line, and does a terminal no harm.
 [[nodiscard]] std::string text_of(const std::string& text);
 
 /// True if `text` is exactly what text_of(value) returns. Otherwise `value` must not be used.
@@ -40,8 +40,8 @@ namespace duckduckgoose::store {
 [[nodiscard]] bool parse(std::string_view text, ClusterId& value);
 [[nodiscard]] bool parse(std::string_view text, std::optional<NodeId>& value);
 [[nodiscard]] bool parse(std::string_view text, RemovedBy& value);
-/// Also takes a decimal number of 64 bits, as the first 8 bytes. A record with such a nonce is of a
-/// start that is over, so the nonce only has to differ from all others.
+/// Reads a nonce in hex. A decimal number of 64 bits is read too, as the first 8 bytes. A record
+/// with such a nonce is of a start that is over, so the nonce only has to differ from all others.
 [[nodiscard]] bool parse(std::string_view text, Nonce& value);
 [[nodiscard]] bool parse(std::string_view text, std::vector<std::uint64_t>& value);
 [[nodiscard]] bool parse(std::string_view text, std::string& value);

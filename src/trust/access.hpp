@@ -15,8 +15,8 @@ enum class Action : std::uint8_t {
   peer,    ///< Makes the caller a peer, by a link to the node.
 };
 
-/// Whether `role` may do this; docs/security.md has the same table. `from_here`: the request came
-/// over loopback.
+/// True if `role` may do `action`; docs/security.md has the same table. `from_here`: the request
+/// came over loopback.
 [[nodiscard]] bool may(Role role, bool from_here, Action action);
 
 }  // namespace duckduckgoose::trust

@@ -10,8 +10,9 @@
 /// The parts of OpenSSL that several files of this folder use. No other folder includes this.
 namespace duckduckgoose::trust {
 
-/// Must run before any other call of OpenSSL. Otherwise OpenSSL reads the system's configuration
-/// (/etc/ssl/openssl.cnf or $OPENSSL_CONF), which may allow older versions of TLS or forbid ours.
+/// Initialises OpenSSL, and must run before any other call of OpenSSL. Otherwise OpenSSL reads the
+/// system's configuration (/etc/ssl/openssl.cnf or $OPENSSL_CONF), which may allow older versions
+/// of TLS or forbid ours.
 void begin_openssl();
 
 /// Frees an object with the OpenSSL function for its type.

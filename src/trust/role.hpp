@@ -4,10 +4,10 @@
 
 namespace duckduckgoose::trust {
 
-/// What the holder of a certificate may do.
+/// The role that a certificate gives its holder. may() says what each role may do.
 enum class Role : std::uint8_t {
-  stranger,   ///< Has no certificate.
-  operator_,  ///< May change the cluster, and is never a member.
+  stranger,   ///< The caller has shown no certificate.
+  operator_,  ///< The caller may change the cluster, and is never a member.
   node,
 };
 

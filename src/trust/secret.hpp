@@ -17,7 +17,8 @@ namespace duckduckgoose::trust {
 /// to guess it. 0: none.
 using KeyName = Strong<struct KeyNameTag>;
 
-/// 32 random bytes. All authorities of a cluster are made from them. They never expire.
+/// The secret of a cluster: 32 random bytes, from which all its certificate authorities are made. A
+/// secret never expires.
 class Secret {
  public:
   static constexpr std::size_t bytes = 32;
@@ -28,9 +29,9 @@ class Secret {
   /// `text`.
   [[nodiscard]] static std::expected<Secret, std::string> parse(std::string_view text);
 
-  /// "duckduckgoose_" and 56 letters and digits: the bytes and the first three of their SHA-256, in
-  /// lower-case base32 (RFC 4648). A double click selects all of it, because no character in it
-  /// ends a word.
+  /// The secret as text: "duckduckgoose_" and 56 letters and digits: the bytes and the first three
+  /// of their SHA-256, in lower-case base32 (RFC 4648). A double click selects all of it, because
+  /// no character in it ends a word.
   [[nodiscard]] std::string text() const;
 
   [[nodiscard]] KeyName name() const;
@@ -62,9 +63,9 @@ class Secrets {
 
   /// Where the secret with this name stands in the file.
   enum class Standing : std::uint8_t {
-    current,  ///< In the first line.
-    old,      ///< In another line.
-    none,     ///< In no line.
+    current,  ///< The secret is in the first line.
+    old,      ///< The secret is in another line.
+    none,     ///< The secret is not in the file.
   };
   [[nodiscard]] Standing standing(KeyName key) const;
 
@@ -83,7 +84,8 @@ struct SecretFile {
   bool read_by_others = false;
 };
 
-/// Somebody has written the secret where its file has to be named. No message may show it.
+/// True if somebody has written the secret itself where the path of its file belongs. Then no
+/// message may show the path.
 [[nodiscard]] bool is_secret_itself(std::string_view path);
 
 /// Reads a secret file. Refuses a file that other users can write to. The error is one sentence

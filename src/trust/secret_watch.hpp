@@ -10,8 +10,8 @@
 
 namespace duckduckgoose::trust {
 
-/// The result of reading a secret file once: the secrets, or a sentence that says why it cannot be
-/// used.
+/// The result of reading a secret file once: the secrets, or a sentence that says why the file
+/// cannot be used.
 using SecretRead = std::expected<Secrets, std::string>;
 
 /// Decides which reads of a secret file are changes to report. A change counts only if two reads in
@@ -25,7 +25,7 @@ class SecretChanges {
   [[nodiscard]] std::optional<SecretRead> add(SecretRead now);
 
  private:
-  SecretRead last_;
+  SecretRead last_;  ///< The result of the last read.
   SecretRead told_;  ///< The result that was reported last.
 };
 
@@ -42,7 +42,8 @@ class SecretWatch {
   /// The change since the last call. None: the file has not changed.
   [[nodiscard]] std::optional<SecretRead> take();
 
-  static constexpr Duration delay = std::chrono::milliseconds{200};  ///< Between two reads.
+  /// The time between two reads.
+  static constexpr Duration delay = std::chrono::milliseconds{200};
   static_assert(3 * delay < std::chrono::seconds{1},
                 "docs/security.md promises a second: two looks, and the call of take()");
 

@@ -18,9 +18,10 @@
 namespace duckduckgoose::trust {
 
 /// What the certificate of the other side proves.
+/// The identity that the certificate of the other side proves.
 struct Caller {
   Role role = Role::stranger;
-  KeyName key;  ///< Names the secret behind its certificate. Secrets::standing() judges it.
+  KeyName key;  ///< The name of the secret behind the certificate. Secrets::standing() judges it.
   bool operator==(const Caller&) const = default;
 };
 
@@ -28,13 +29,14 @@ struct Caller {
 /// secret file changes, new credentials are made, and open connections keep the old ones.
 class Credentials {
  public:
-  /// `names`: the names and numeric addresses at which others reach this node.
+  /// The credentials of a node. `names`: the names and numeric addresses at which others reach the
+  /// node.
   [[nodiscard]] static Credentials of_node(const Secrets& secrets, NodeId id,
                                            const std::vector<std::string>& names);
   [[nodiscard]] static Credentials of_operator(const Secrets& secrets);
-  /// Those of a client without a secret and a certificate. It trusts a server whose certificate is
-  /// for `host` and comes from an authority in the PEM file `authorities`. None: that file has no
-  /// certificate.
+  /// The credentials of a client that has neither a secret nor a certificate. The client trusts a
+  /// server whose certificate is for `host` and comes from an authority in the PEM file
+  /// `authorities`. None: that file has no certificate.
   [[nodiscard]] static std::optional<Credentials> of_stranger(const std::string& authorities,
                                                               const std::string& host);
 
@@ -51,14 +53,14 @@ class Credentials {
 class Tls {
  public:
   enum class Side : std::uint8_t { server, client };
-  /// The caller keeps the socket.
+  /// Begins TLS on a connected socket, which the caller still owns.
   Tls(const Credentials& credentials, int socket, Side side);
   Tls(Tls&&) noexcept;
   Tls& operator=(Tls&&) noexcept;
   ~Tls();
 
   enum class Need : std::uint8_t {
-    none,   ///< Done; `bytes` says how much.
+    none,   ///< The call is done. Progress::bytes says how many bytes it has moved.
     read,   ///< Call again when the socket is readable.
     write,  ///< Call again when the socket is writable.
     end,    ///< The other side sends nothing more.
@@ -67,20 +69,22 @@ class Tls {
     Need need = Need::none;
     std::size_t bytes = 0;
   };
-  /// An error is a sentence without a subject: "shows a certificate of another secret". After an
-  /// error the connection cannot be used any more.
+  /// Takes the handshake as far as it goes without waiting. An error is a sentence without a
+  /// subject: "shows a certificate of another secret". After an error the connection cannot be used
+  /// any more.
   [[nodiscard]] std::expected<Progress, std::string> shake_hands();
-  /// Call it until it needs something, because decrypted bytes may wait here while the socket has
-  /// none. For a client the first call also reports if the server has refused its certificate.
+  /// Reads decrypted bytes. Call it until it returns a Need, because decrypted bytes may wait here
+  /// while the socket has none. For a client the first call also reports if the server has refused
+  /// its certificate.
   [[nodiscard]] std::expected<Progress, std::string> read(std::span<char> into);
-  /// May write only the first part of `bytes`. If it needs something, the next call must begin with
-  /// the same bytes.
+  /// Writes the first part of `bytes`, or all. If the call returns a Need, the next call must begin
+  /// with the same bytes.
   [[nodiscard]] std::expected<Progress, std::string> write(std::span<const char> bytes);
   /// Tells the other side that nothing more comes (close_notify), if that is possible without
   /// waiting.
   void finish();
 
-  /// Only after the handshake.
+  /// The identity of the other side. Call it only after the handshake.
   [[nodiscard]] Caller caller() const;
 
   struct Impl;

@@ -22,21 +22,23 @@ struct Address {
 /// Where a node listens if nothing else is said.
 inline constexpr std::uint16_t port_default = 4001;
 
-/// Hosts and clusters have names of letters, digits, '.', '_' and '-'.
+/// True for a character that may stand in the name of a host or cluster: a letter, a digit, '.',
+/// '_' or '-'.
 [[nodiscard]] bool is_host_char(char c);
 
 /// Reads "localhost:4001", "10.0.0.7:4001" or "[::1]:4001".
 [[nodiscard]] std::expected<Address, WireError> parse_address(std::string_view text);
 
-/// Reads a list as in DUCK_JOIN: "a:4001,b:4001,c:4001", with hosts in small letters. It may have
-/// all that items_in() takes, but no address twice, and at most `addresses_max` addresses.
+/// Reads a list as in DUCK_JOIN, "a:4001,b:4001,c:4001", and puts the hosts into lower case. The
+/// list may have any form that items_in() takes, but no address twice, and at most `addresses_max`
+/// addresses.
 [[nodiscard]] std::expected<std::vector<Address>, WireError> parse_addresses(std::string_view text);
 
 /// Reads a port that others can connect to: 1 to 65535.
 [[nodiscard]] std::expected<std::uint16_t, WireError> parse_port(std::string_view text);
 
-/// Nodes that found a cluster together compare their lists as text. So each of them needs the hosts
-/// in small letters, whatever its settings have.
+/// Puts the host into lower case. Nodes that found a cluster together compare their lists as text,
+/// so all of them need the same spelling, whatever their settings have.
 [[nodiscard]] Address to_lower(Address address);
 
 /// Writes the form that parse_address() reads.

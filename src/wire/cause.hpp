@@ -40,14 +40,14 @@ struct WaitingToFound {
 /// This node is linked to too few voters. It counts itself if it votes.
 struct NoMajority {
   std::size_t voters = 0;
-  std::vector<Unreachable> unreachable{};
+  std::vector<Unreachable> unreachable{};  ///< The voters that this node does not reach.
   /// The voters were silent for long, or other nodes answer at their addresses.
   bool may_be_for_ever = false;
 };
 
 /// This node may not vote or campaign yet.
 struct Promised {
-  Duration left{0};
+  Duration left{0};  ///< The time until this node may vote.
   /// Set after a restart: the node waits until everything that it may have promised before has
   /// ended (docs/protocol.md, rule 6). None: it has promised its vote to the node `to`.
   std::optional<Duration> restarted_ago{};
@@ -56,8 +56,8 @@ struct Promised {
 
 /// This node has met another cluster with the name of its own. The two are never merged.
 struct ForeignCluster {
-  std::string address{};  ///< Of a node of the other cluster.
-  std::string cluster{};  ///< The name of both.
+  std::string address{};  ///< The address of a node of the other cluster.
+  std::string cluster{};  ///< The name that both clusters have.
   ClusterId theirs{};
   ClusterId mine{};
 };
@@ -70,17 +70,18 @@ struct DiskFailed {
 /// This node could not do the goose's work, and waits for another node to become the goose.
 struct StandingAside {
   Duration left{0};
-  std::string why{};  ///< "its command fails again and again".
+  std::string why{};  ///< The reason, such as "its command fails again and again".
 };
 
 /// The on-duck hook of this node fails, and is tried again and again.
 struct HookFailed {
-  std::string how{};  ///< "exit code 2".
+  std::string how{};  ///< How the hook has failed, such as "exit code 2".
 };
 
 /// This node cleans up its host before it may be the goose.
 struct CleaningUp {
-  std::string what{};  ///< "runs its on-duck hook before it may become the goose"
+  /// The activity, such as "runs its on-duck hook before it may become the goose".
+  std::string what{};
 };
 
 /// This node is linked to a majority, and no promise is in the way. So there will be a goose in a
@@ -90,15 +91,15 @@ struct Electing {
   std::string since_then{};  ///< Why the last goose is gone. Empty: this node has known no goose.
 };
 
-/// Why this node knows no goose. The Cause says why the last goose is gone.
+/// Why this node knows no goose now. A Cause, in contrast, says why the last goose is gone.
 using NoGoose = std::variant<WaitingToFound, NoMajority, Promised, ForeignCluster, DiskFailed,
                              StandingAside, HookFailed, CleaningUp, Electing>;
 
-/// "waiting_to_found", "no_majority", "promised", "foreign_cluster", "disk_failed",
-/// "standing_aside", "hook_failed", "cleaning_up", "electing".
+/// The `cause_code` for this reason: "waiting_to_found", "no_majority", "promised",
+/// "foreign_cluster", "disk_failed", "standing_aside", "hook_failed", "cleaning_up" or "electing".
 [[nodiscard]] std::string_view code_of(const NoGoose& why);
 [[nodiscard]] std::string message_of(const NoGoose& why);
-/// The sentence without the list of the voters that are unreachable.
+/// Like message_of(), but without the list of the voters that are unreachable.
 [[nodiscard]] std::string summary_of(const NoGoose& why);
 [[nodiscard]] bool is_about_this_node(const NoGoose& why);
 

@@ -53,8 +53,8 @@ constexpr std::size_t arity() {
   }
 }
 
-/// All members of T are described. Without this check a member that was added to the struct alone
-/// would be missing in the JSON, and no test would see it.
+/// True if all members of T are described. Without this check a member that was added to the struct
+/// alone would be missing in the JSON, and no test would see it.
 template <class T>
 inline constexpr bool fully_described = arity<T>() == boost::mp11::mp_size<MembersOf<T>>::value;
 
@@ -69,11 +69,11 @@ inline constexpr std::size_t words_of =
   return name.ends_with('_') ? name.substr(0, name.size() - 1) : name;
 }
 
-/// The key of a member that has another name in JSON. Empty: it has the same.
+/// The JSON key of a member, if it differs from the member's name. Empty: the key is the name.
 template <auto Member>
 inline constexpr std::string_view other_key{};
 
-/// The key of a member. That of a Duration ends with its unit.
+/// The JSON key of a member. The key of a Duration ends with its unit, "_us".
 template <class T, auto Member>
 [[nodiscard]] std::string key_of(std::string_view name) {
   std::string key{other_key<Member>.empty() ? name : other_key<Member>};
@@ -86,12 +86,12 @@ template <class T, auto Member>
 template <class T>
 struct Mirror;
 
-/// T has a Mirror.
+/// The types that have a Mirror.
 template <class T>
 concept Mirrored = requires { typename Mirror<T>::Text; };
 
-/// Types that are only shown and decide nothing. If a newer program writes an unknown word into an
-/// optional member of such a type, the reader takes the member as missing.
+/// True for types that are only shown and decide nothing. If a newer program writes an unknown word
+/// into an optional member of such a type, the reader takes the member as missing.
 template <class T>
 inline constexpr bool informative = false;
 
@@ -100,15 +100,15 @@ inline constexpr bool informative = false;
 template <DescribedEnum E>
 inline constexpr std::optional<E> unknown_word{};
 
-/// The member is left out of the JSON while it has the value that it has in a new object.
+/// True for a member that is left out of the JSON while it has its default value.
 template <auto Member>
 inline constexpr bool mostly_usual = false;
 
-/// The member has a `min` and a `max`, and is written as [min, max].
+/// True for a member that has a `min` and a `max`, and is written as [min, max].
 template <auto Member>
 inline constexpr bool is_range = false;
 
-/// An optional T without a value is written as null. All others are left out.
+/// True if an optional T without a value is written as null. Other empty optionals are left out.
 template <class T>
 inline constexpr bool null_if_none = false;
 

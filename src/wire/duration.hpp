@@ -11,17 +11,18 @@
 
 namespace duckduckgoose::wire {
 
-/// Reads "250ms", "1.5s", "5m", "1h", "1500us" and so all that to_text() of raft/text.hpp writes. A
-/// bare number is refused: nobody can tell its unit.
+/// Reads a duration such as "250ms", "1.5s", "5m", "1h" or "1500us", and so all that to_text() of
+/// raft/text.hpp writes. A bare number is refused, because nobody can tell its unit.
 [[nodiscard]] std::expected<Duration, WireError> parse_duration(std::string_view text);
 
 /// The longest duration that parse_duration() takes.
 inline constexpr Duration duration_max = std::chrono::days{366};
 
-/// For sentences: "740 ms", "1.0 s", "48 s", "5 min", "3 h", "2 d". Rounded down.
+/// Formats a duration for a sentence, rounded down: "740 ms", "1.0 s", "48 s", "5 min", "3 h", "2
+/// d".
 [[nodiscard]] std::string format_duration(Duration duration);
 
-/// An instant for people; the wall clock decides nothing.
+/// A time of the wall clock. It is only shown to people, and decides nothing.
 using WallTime = std::chrono::sys_time<std::chrono::milliseconds>;
 
 using duckduckgoose::to_text;

@@ -18,7 +18,8 @@ namespace duckduckgoose::wire {
 [[nodiscard]] std::string events_between(const NameStatus& before, const NameStatus& after,
                                          const History& history);
 
-/// A comment. It is sent so that proxies and clients do not take a silent connection for dead.
+/// A comment line of an event stream. The node sends it so that proxies and clients do not take a
+/// silent connection for dead.
 inline constexpr std::string_view comment_line = ":\n";
 
 }  // namespace duckduckgoose::wire

@@ -28,12 +28,12 @@ struct ProtocolRange {
 /// The highest version that both nodes speak. None: there is no such version.
 [[nodiscard]] std::optional<std::uint32_t> agree(ProtocolRange mine, ProtocolRange theirs);
 
-/// The part of a fresh node in founding a cluster together with others: its own age and the
+/// The data of a fresh node that founds a cluster together with others: its own age, and the
 /// settings that all founders must share.
 struct Founding {
-  std::uint64_t born = 0;              ///< When its id was made, in Unix milliseconds.
+  std::uint64_t born = 0;              ///< When the node's id was made, in Unix milliseconds.
   std::vector<std::string> slots{};    ///< The host:port of all founders, ascending.
-  Duration promise = promise_default;  ///< Of the cluster.
+  Duration promise = promise_default;  ///< The promise of the new cluster.
   Limits limits{};
   bool operator==(const Founding&) const = default;
 };
@@ -41,12 +41,15 @@ struct Founding {
 /// The first frame of each side. It says which node speaks on this link.
 struct Hello {
   ProtocolRange protocol = protocol_spoken();
+  /// The speaker's membership::Profile, as words that a receiver may ignore.
   std::vector<std::string> features{};
-  std::string version{};  ///< Of the program; only shown to people.
+  std::string version{};  ///< The version of the speaker's program. It is only shown to people.
   /// The name of the cluster. A fresh node gives the name of the one that it looks for.
   std::string cluster = "default";
   std::optional<ClusterId> cluster_id{};  ///< None: the node is fresh and in no cluster yet.
   Incarnation incarnation{};
+  /// Record::saves of the speaker, by which the receiver recognises an old copy of the data (rule
+  /// 9).
   std::uint64_t saves = 0;
   std::string address{};  ///< The address at which others can reach the speaker.
   bool may_lead = true;
@@ -55,7 +58,7 @@ struct Hello {
   /// between the same nodes, this number tells which one is newer. 0: the speaker does not count
   /// them.
   std::uint64_t link = 0;
-  /// Only if the speaker is fresh and founds a cluster with others.
+  /// Set only if the speaker is fresh and founds a cluster with others.
   std::optional<Founding> founding{};
   bool operator==(const Hello&) const = default;
 };
@@ -75,7 +78,7 @@ struct Welcome {
     bool operator==(const Enrolment&) const = default;
   };
   std::string cluster = "default";
-  std::optional<Enrolment> enrolment{};  ///< None: the speaker is fresh too.
+  std::optional<Enrolment> enrolment{};  ///< The cluster to join. None: the speaker is fresh too.
   std::optional<KnownGoose> goose{};     ///< None: the speaker knows no goose.
   bool operator==(const Welcome&) const = default;
 };
@@ -89,16 +92,17 @@ struct Invite {
 /// A request for the goose that came to a duck. The duck passes it on over its link to the goose,
 /// and the goose never passes it on again.
 struct Call {
-  std::uint64_t id = 0;  ///< The Reply has the same. The caller counts its calls on this link.
+  /// The number of the call on this link. The Reply carries the same number.
+  std::uint64_t id = 0;
   std::string method{};  ///< "GET", "POST" or "DELETE".
-  std::string target{};  ///< As in HTTP: "/members/9f3c1a7be204d856".
+  std::string target{};  ///< The target as in HTTP: "/members/9f3c1a7be204d856".
   std::string body{};    ///< JSON text, or empty.
   bool operator==(const Call&) const = default;
 };
 /// The goose's answer to a Call.
 struct Reply {
   std::uint64_t id = 0;
-  std::uint32_t status = 0;  ///< As in HTTP.
+  std::uint32_t status = 0;  ///< The status code as in HTTP.
   std::string body{};        ///< JSON text, or empty.
   bool operator==(const Reply&) const = default;
 };
@@ -109,8 +113,8 @@ struct Unsupported {
   bool operator==(const Unsupported&) const = default;
 };
 
-/// The key `names` of a heartbeat (an Answer) and of a heartbeat_reply (a Question). Programs that
-/// know no names ignore it.
+/// The key `names` of a heartbeat (a RenewResponse) and of a heartbeat_reply (a RenewRequest).
+/// Programs that know no names ignore it.
 using AboutNames = std::variant<std::monostate, names::RenewRequest, names::RenewResponse>;
 
 /// A message of the core as it travels. The frame does not name the sender and the receiver,
@@ -132,8 +136,8 @@ struct Unknown {
   bool operator==(const Unknown&) const = default;
 };
 
-/// A Question and an Answer of a frame of their own are for nodes that have nothing else to say
-/// now.
+/// All kinds of frames. A RenewRequest or RenewResponse is a frame of its own only if it cannot
+/// wait for a heartbeat.
 using Frame = std::variant<Hello, Welcome, Invite, Call, Reply, Unsupported, names::RenewRequest,
                            names::RenewResponse, Unbound, Unknown>;
 
@@ -143,9 +147,9 @@ using Frame = std::variant<Hello, Welcome, Invite, Call, Reply, Unsupported, nam
 
 /// The nodes at both ends of a link, as their hellos have said.
 struct Binding {
-  ClusterId cluster{};  ///< That of the other side; 0 while the other side is fresh.
-  Incarnation from{};   ///< The other side.
-  NodeId to{};          ///< This node.
+  ClusterId cluster{};  ///< The cluster of the other side. 0 while the other side is fresh.
+  Incarnation from{};   ///< The process at the other side.
+  NodeId to{};          ///< The id of this node.
   bool operator==(const Binding&) const = default;
 };
 
@@ -162,7 +166,8 @@ struct Binding {
 [[nodiscard]] std::string encode(const Unsupported& unsupported);
 [[nodiscard]] std::string encode(const names::RenewRequest& question);
 [[nodiscard]] std::string encode(const names::RenewResponse& answer);
-/// Does not write cluster, from and to, because the binding of the link has them.
+/// Writes a message of the core without `cluster`, `from` and `to`, because the Binding of the link
+/// has them.
 [[nodiscard]] std::string encode(const Message& message, const AboutNames& about_names = {});
 
 /// The type of a message's frame: "heartbeat", "vote_reply".

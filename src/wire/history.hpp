@@ -16,7 +16,8 @@ namespace duckduckgoose::wire {
 /// A present or former goose.
 struct NamedGoose {
   NodeId id{};
-  std::optional<std::string> address{};  ///< None: the node that answers does not know it.
+  /// The goose's address. None: the node that answers does not know it.
+  std::optional<std::string> address{};
   bool operator==(const NamedGoose&) const = default;
 };
 
@@ -25,18 +26,19 @@ struct PastTenure {
   NamedGoose goose{};
   Term term{};
   Token token{};
-  WallTime from{};                  ///< By the clock of that node, as is `until`.
-  std::optional<WallTime> until{};  ///< None: the node did not see it end.
+  WallTime from{};  ///< When the tenure began, by the wall clock of the node that saw it.
+  /// When the tenure ended, by the same clock. None: the node did not see it end.
+  std::optional<WallTime> until{};
   /// How long the tenure lasted, or has lasted until now, by a clock that nobody can set. None: an
-  /// earlier program saw it.
+  /// older version of the program has recorded the tenure.
   std::optional<std::uint64_t> lasted_ms{};
   /// The time without a goose before this tenure. None: unknown.
   std::optional<std::uint64_t> gap_ms{};
-  std::string cause{};  ///< Why it began: one sentence.
+  std::string cause{};  ///< Why the tenure began, in one sentence.
   std::string cause_code{};
-  std::optional<std::string> because{};  ///< The reason that an operator gave for it.
-  /// Those of the keys `from`, `until`, `lasted_ms` and `gap_ms` whose values are guesses, because
-  /// the node was not there at that moment. None: there is no guess.
+  std::optional<std::string> because{};  ///< The reason that an operator gave for the handover.
+  /// The keys among `from`, `until`, `lasted_ms` and `gap_ms` whose values are guesses, because the
+  /// node was not there at that moment. None: there is no guess.
   std::optional<std::vector<std::string>> about{};
   bool operator==(const PastTenure&) const = default;
 
@@ -44,21 +46,22 @@ struct PastTenure {
   void mark_guess(std::string_view key, bool is_guess = true);
 };
 
-/// The machines that have had a name. The machine is the goose of the name.
+/// The history of one name: the machines that have had it. Each of them was the goose of that name.
 struct NamedHistory {
   std::string name{};
-  std::vector<PastTenure> tenures{};  ///< The newest first.
+  std::vector<PastTenure> tenures{};  ///< The tenures of the name, the newest first.
   bool operator==(const NamedHistory&) const = default;
 };
 
 /// The answer to GET /history. A node also keeps this on its disk.
 struct History {
   ClusterId cluster_id{};
-  std::vector<PastTenure> tenures{};  ///< The newest first.
-  /// The clock of the node when it answered, by which a reader can compare it with another clock.
-  /// None in the file, and in the answer of an earlier program.
+  std::vector<PastTenure> tenures{};  ///< The tenures of the cluster's geese, the newest first.
+  /// The node's wall clock when it answered, so that a reader can compare it with its own clock.
+  /// None in the file, and in the answer of an older program.
   std::optional<WallTime> now{};
-  /// Only in the file and between nodes, and only if the cluster has had names.
+  /// The history of each name. Set only in the file and between nodes, and only if the cluster has
+  /// had names.
   std::optional<std::vector<NamedHistory>> names{};
   bool operator==(const History&) const = default;
 };

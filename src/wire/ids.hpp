@@ -18,7 +18,7 @@ using duckduckgoose::hex_text;
 using duckduckgoose::to_text;
 [[nodiscard]] std::string to_text(ClusterId id);
 
-/// The first 8 digits, for tables with little room. Two nodes may have the same.
+/// The first 8 digits of the id, for tables with little room. Two nodes may share them.
 [[nodiscard]] std::string short_text(NodeId id);
 
 /// Reads exactly two hex digits for each of `bytes`.
@@ -38,10 +38,10 @@ struct NodeName {
   std::string address;
 };
 
-/// The nodes that an operator means by `word`: the one with this address, to which `port_default`
-/// may be missing. If there is none, those on the host with this name, to which its domain may be
-/// missing: `a` means a.example:4002. If there is none, those whose id begins with it. That needs
-/// `id_digits_min` digits. Otherwise `a` could mean any node.
+/// The nodes that an operator means by `word`. First choice: the node with this address, where
+/// `port_default` may be left out. Second choice: the nodes on the host with this name, where the
+/// domain may be left out, so that `a` means a.example:4002. Last choice: the nodes whose id begins
+/// with `word`, which needs `id_digits_min` digits, because otherwise `a` could mean any node.
 [[nodiscard]] std::vector<NodeId> nodes_meant(std::string_view word,
                                               const std::vector<NodeName>& nodes);
 inline constexpr std::size_t id_digits_min = 4;

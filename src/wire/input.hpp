@@ -14,7 +14,7 @@ namespace duckduckgoose::wire {
 enum class Encoding : std::uint8_t {
   utf8,
   utf8_with_mark,  ///< A byte-order mark stands before the first line.
-  utf16,           ///< "Unicode" of Notepad, or a file that `>` of PowerShell has written.
+  utf16,           ///< UTF-16: "Unicode" of Notepad, or a file that `>` of PowerShell has written.
 };
 [[nodiscard]] Encoding encoding_of(std::string_view bytes);
 
@@ -35,15 +35,15 @@ enum class Encoding : std::uint8_t {
 /// brackets, as in `['a:4001', 'b:4001']`.
 [[nodiscard]] std::vector<std::string> items_in(std::string_view list);
 
-/// What is wrong with a value that a rule has refused, if it is a common mistake: "has a comment
-/// behind it: ...". Empty: it is none.
+/// Names a common mistake in a value that a rule has refused: "has a comment behind it: ...".
+/// Empty: the value shows no such mistake.
 [[nodiscard]] std::string common_mistake(std::string_view value);
 
 /// Changes the letters of ASCII only. Names of hosts have no others (RFC 4343).
 [[nodiscard]] std::string to_lower(std::string_view text);
 [[nodiscard]] std::string to_upper(std::string_view text);
 
-/// The two differ at most in small and capital letters.
+/// True if the two texts are equal but for upper and lower case.
 [[nodiscard]] bool is_same_name(std::string_view one, std::string_view other);
 
 }  // namespace duckduckgoose::wire

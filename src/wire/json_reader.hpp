@@ -41,8 +41,9 @@ template <DescribedEnum E>
 /// rules.hpp are checked. Reading ends at the first error.
 class Reader {
  public:
-  /// In the request of a person or a script an integer may be a string, because templates such as
-  /// those of Ansible make one of each value. Between nodes it may not.
+  /// `is_of_people`: the JSON is a request of a person or a script. There an integer may be a
+  /// string, because templates such as those of Ansible make a string of each value. Between nodes
+  /// it may not.
   explicit Reader(bool is_of_people = false) : is_of_people_{is_of_people} {}
 
   template <class T>
@@ -51,7 +52,7 @@ class Reader {
   template <class T>
   [[nodiscard]] bool read_member(const boost::json::object& from, std::string key, T& to);
 
-  /// Keeps the broken rule with the present place in the tree. Returns false.
+  /// Notes the broken rule as the error, with the present place in the tree. Returns false.
   bool fail(std::string rule);
   [[nodiscard]] WireError error() const { return WireError{reason_}; }
 
@@ -101,9 +102,10 @@ class Reader {
   template <Mirrored T>
   [[nodiscard]] bool read_as(const boost::json::value& from, T& to);
 
-  std::vector<Step> path_;
+  std::vector<Step> path_;  ///< The way from the root to the value that is being read.
   std::string reason_;
-  bool lenient_ = false;  ///< Inside a type that is informative<>.
+  /// The reader is inside a type that is informative<>, so unknown words are no error.
+  bool lenient_ = false;
   bool is_of_people_;
 };
 

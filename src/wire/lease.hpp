@@ -13,11 +13,11 @@ namespace duckduckgoose::wire {
 /// The fields of a Lease of Kubernetes (coordination.k8s.io/v1) that this program reads. Empty or
 /// 0: the Lease does not have the field.
 struct Lease {
-  std::string version{};             ///< Differs after each write.
+  std::string version{};             ///< The resourceVersion, which differs after each write.
   std::string record{};              ///< The annotation `duckduckgoose/record`.
-  std::string holder{};              ///< spec.holderIdentity
-  std::chrono::seconds duration{0};  ///< spec.leaseDurationSeconds
-  std::string strategy{};            ///< spec.strategy
+  std::string holder{};              ///< The field spec.holderIdentity.
+  std::chrono::seconds duration{0};  ///< The field spec.leaseDurationSeconds.
+  std::string strategy{};            ///< The field spec.strategy.
   bool operator==(const Lease&) const = default;
 };
 

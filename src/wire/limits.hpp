@@ -10,12 +10,12 @@ namespace duckduckgoose::wire {
 /// 8259, 6).
 inline constexpr std::uint64_t integer_max = (std::uint64_t{1} << 53U) - 1;
 
-inline constexpr std::size_t depth_max = 32;  ///< Objects and arrays inside each other.
+inline constexpr std::size_t depth_max = 32;  ///< How deep objects and arrays may be nested.
 inline constexpr std::size_t frame_bytes_max = std::size_t{256} * 1024;
-inline constexpr std::size_t body_bytes_max =
-    std::size_t{96} * 1024;  ///< Of a Call and of a Reply.
+/// The longest body of a Call or a Reply.
+inline constexpr std::size_t body_bytes_max = std::size_t{96} * 1024;
 
-/// For an HTTP answer that a client reads: /status and pages of /members.
+/// The longest HTTP answer that a client reads, such as /status or a page of /members.
 inline constexpr std::size_t answer_bytes_max = std::size_t{4} * 1024 * 1024;
 
 inline constexpr std::size_t type_bytes_max = 64;
@@ -23,11 +23,15 @@ inline constexpr std::size_t cluster_name_bytes_max = 64;
 inline constexpr std::size_t version_bytes_max = 64;
 inline constexpr std::size_t feature_bytes_max = 64;
 inline constexpr std::size_t features_max = 32;
-inline constexpr std::size_t because_bytes_max = 200;  ///< For the operator's reason.
-inline constexpr std::size_t host_bytes_max = 253;     ///< RFC 1035, 2.3.4, as text.
+/// The longest reason that an operator may give for a handover.
+inline constexpr std::size_t because_bytes_max = 200;
+/// The longest host name, as text (RFC 1035, 2.3.4).
+inline constexpr std::size_t host_bytes_max = 253;
 inline constexpr std::size_t address_bytes_max = host_bytes_max + sizeof("[]:65535") - 1;
-inline constexpr std::size_t addresses_max = 64;  ///< In a list such as that of DUCK_JOIN.
-/// For a Call. HTTP takes shorter targets, so this is enough even if each byte becomes U+FFFD.
+/// The most addresses in a list such as DUCK_JOIN.
+inline constexpr std::size_t addresses_max = 64;
+/// The longest target of a Call. HTTP takes only shorter targets, so this is enough even if each
+/// byte becomes U+FFFD.
 inline constexpr std::size_t target_bytes_max = std::size_t{8} * 1024;
 
 static_assert(2 * body_bytes_max + 6 * target_bytes_max + 1024 <= frame_bytes_max,

@@ -20,8 +20,8 @@ using Tally = std::map<std::string_view, std::uint64_t>;
 /// Counts durations, in ranges between fixed bounds.
 class Histogram {
  public:
-  /// 1, 2, 3 and 5 times each power of ten from 100 us to 10 s. So there is a bound near every
-  /// fraction of a usual promise.
+  /// The upper bounds of the buckets: 1, 2, 3 and 5 times each power of ten from 100 us to 10 s. So
+  /// there is a bound near every fraction of a usual promise.
   static constexpr std::array<Duration, 24> bounds = [] {
     std::array<Duration, 24> all{};
     Duration power{100};
@@ -37,8 +37,8 @@ class Histogram {
 
   void add(Duration took);
 
-  /// One number for each bound: how often it took at most that long, and longer than the bound
-  /// before. The last number counts all that took longer than the last bound.
+  /// One count for each bound: the durations that were at most that long, and longer than the bound
+  /// before. The last count is for all durations beyond the last bound.
   [[nodiscard]] const std::array<std::uint64_t, bounds.size() + 1>& counts() const {
     return counts_;
   }
@@ -69,7 +69,8 @@ class MetricsWriter {
   MetricsWriter& gauge(std::string_view name, std::string_view help);
   MetricsWriter& counter(std::string_view name, std::string_view help);
   MetricsWriter& add(std::uint64_t value, Labels labels = {});
-  MetricsWriter& add(Duration value, Labels labels = {});  ///< Written in seconds.
+  /// Adds a sample, which is written in seconds.
+  MetricsWriter& add(Duration value, Labels labels = {});
 
   /// Writes a complete metric.
   void histogram(std::string_view name, std::string_view help, const Histogram& histogram);

@@ -22,52 +22,60 @@ struct NamePath {
   std::string_view name{};
   std::string_view rest{};
 };
-/// None: the path is another one, or its name breaks the rule for names.
+/// Splits a path about one name. None: the path is not below /names/, or its name breaks the rule
+/// for names.
 [[nodiscard]] std::optional<NamePath> parse_name_path(std::string_view path);
-/// The path back. With an empty name it is the rest alone, which is about the whole cluster.
+/// The reverse of parse_name_path(). With an empty name the result is `rest` alone, which is about
+/// the whole cluster.
 [[nodiscard]] std::string target_of(std::string_view name, std::string_view rest);
 
 /// A node whose machine waits for a name.
 struct WaitingNode {
   NodeId id{};
-  std::optional<std::string> address{};  ///< None: the goose does not know it.
+  std::optional<std::string> address{};  ///< The node's address. None: the goose does not know it.
   bool operator==(const WaitingNode&) const = default;
 };
 
 /// One name as the goose of the cluster knows it.
 struct SharedName {
   std::string name{};
-  /// The node that has the name. Its machine may be silent: see `free_in_ms`. None: no node has it,
-  /// or has claimed it from a new goose.
+  /// The node that has the name. Its machine may be silent: see `free_in_ms`. None: no node has the
+  /// name, or its holder has not yet claimed it from a new goose.
   std::optional<GooseStatus> goose{};
-  /// Why no machine gets the name, however long it waits. None: one has it, or gets it soon.
+  /// Why no machine gets the name, however long it waits. None: a machine has the name, or gets it
+  /// soon.
   std::optional<std::string> cause{};
   std::optional<Token> token{};
-  std::optional<std::uint64_t> since_ms{};  ///< How long it has had the name.
-  /// True: it has had the name for longer. Another goose has given it away.
+  std::optional<std::uint64_t> since_ms{};  ///< How long the holder has had the name.
+  /// True: the holder has had the name for longer than `since_ms`, because an earlier goose granted
+  /// it.
   std::optional<bool> longer{};
-  /// The machine that has the name is silent, or no machine has claimed it yet. So it is free only
-  /// after this time, if nothing more is heard.
+  /// The time after which the name is free if nothing more is heard. Set only if the machine that
+  /// has the name is silent, or no machine has claimed the name yet.
   std::optional<std::uint64_t> free_in_ms{};
-  /// True: another machine gets the name as soon as its command has ended.
+  /// True: another machine gets the name as soon as the holder's command has ended.
   std::optional<bool> leaves{};
-  std::uint64_t runners = 0;           ///< On so many machines that answer it runs or waits.
-  std::vector<WaitingNode> waiting{};  ///< The first ones by id, at most `waiting_shown_max`.
+  /// The number of machines that answer, and that have the name or wait for it.
+  std::uint64_t runners = 0;
+  /// The nodes that wait for the name, ascending by id, at most `waiting_shown_max`.
+  std::vector<WaitingNode> waiting{};
   bool operator==(const SharedName&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;
 };
-/// A name becomes part of commands that somebody types, so it must keep the rule for names.
+/// Checks that the name keeps the rule for names, because it becomes part of commands that people
+/// type.
 [[nodiscard]] std::optional<std::string> flaw_in(const SharedName& name);
-/// "its machine c:4001 is silent; free in 1.1 s": why no machine surely has the name. Empty: one
-/// has it, or gets it in a moment.
+/// Says why no machine surely has the name: "its machine c:4001 is silent; free in 1.1 s". Empty: a
+/// machine has the name, or gets it in a moment.
 [[nodiscard]] std::string trouble_with(const SharedName& name);
 
 /// The answer to GET /names, ascending by name. A duck reads it from the goose in pages, because a
 /// frame has a limit.
 struct NamesPage {
   std::vector<SharedName> names{};
-  std::optional<std::string> next{};  ///< Ask for those after this name next. None: these are all.
+  /// The name after which the next page begins. None: this is the last page.
+  std::optional<std::string> next{};
   bool operator==(const NamesPage&) const = default;
 };
 [[nodiscard]] std::string to_json(const NamesPage& page);
@@ -80,9 +88,13 @@ struct NamesPage {
 /// written. So the same code answers both.
 struct NameStatus : Status {
   std::string name{};
-  std::optional<bool> longer{};             ///< As in SharedName.
-  std::optional<std::uint64_t> priority{};  ///< Of the runner on this machine. None: there is none.
-  /// False: that runner says that the work may not be done here. It hides the key of the node.
+  /// True: the holder has had the name for longer than `since_ms`, because an earlier goose granted
+  /// it.
+  std::optional<bool> longer{};
+  /// The priority of the runner on this machine. None: this machine has no runner for the name.
+  std::optional<std::uint64_t> priority{};
+  /// False: the runner on this machine says that the work may not be done here. This member hides
+  /// Status::healthy, which is about the node.
   std::optional<bool> healthy{};
   bool operator==(const NameStatus&) const = default;
 };

@@ -9,9 +9,9 @@
 #include "names/runner_protocol.hpp"
 #include "wire/error.hpp"
 
-/// The line between a runner and the node of its machine, as bytes: one JSON object a line.
+/// The protocol between a runner and the node of its machine, as bytes: one JSON object a line.
 /// docs/protocol.md says it in full. Any bytes give a value or an error, and an error ends the
-/// line.
+/// connection.
 namespace duckduckgoose::wire {
 
 /// The longest line, without its end.

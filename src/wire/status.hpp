@@ -27,18 +27,18 @@ enum class ShownRole : std::uint8_t {
   witness,
   waiting,  ///< The cluster is not founded yet.
   joining,
-  /// It may not vote yet, because it may have promised its vote before the restart
+  /// The node may not vote yet, because it may have promised its vote before its restart
   /// (docs/protocol.md, rule 6).
   restarting,
   removed,
 };
 
-/// The place of the secret behind a member's certificate in the secret file of the node that
+/// Where the secret behind a member's certificate stands in the secret file of the node that
 /// answers.
 enum class KeyStanding : std::uint8_t {
-  current,  ///< The first line of the file.
-  old,      ///< Another line of the file.
-  none,     ///< None of its lines, or the member has shown no certificate.
+  current,  ///< The secret is the first line of the file.
+  old,      ///< The secret is another line of the file.
+  none,     ///< The secret is not in the file, or the member has shown no certificate.
 };
 
 /// A member as the node that answers sees it. None means unknown.
@@ -47,14 +47,16 @@ struct MemberStatus {
   std::string address{};
   bool voter = false;
   std::optional<Mode> mode{};
-  bool connected = false;
-  std::optional<std::uint64_t> heard_ms{};
+  bool connected = false;  ///< The node that answers has a working link to the member.
+  std::optional<std::uint64_t> heard_ms{};  ///< How long ago the member was last heard.
   std::optional<std::string> version{};
-  std::optional<KeyStanding> key{};      ///< None if the node that answers has no secret.
-  std::optional<std::string> trouble{};  ///< Why this node has no link to it.
-  std::optional<bool> cordoned{};        ///< True: an operator does not want it to be the goose.
-  /// The work that other nodes are there for, and that this one cannot do, as in Status::undone.
-  /// None: it can do all work, or is not known well enough.
+  /// Which secret the member uses. None if the node that answers has no secret.
+  std::optional<KeyStanding> key{};
+  /// Why the node that answers has no link to the member, as words for people.
+  std::optional<std::string> trouble{};
+  std::optional<bool> cordoned{};  ///< True: an operator does not want the member to be the goose.
+  /// The work that other nodes have announced, and that this member cannot do, in the words of
+  /// Status::undone. None: the member can do all work, or too little is known of it.
   std::optional<std::vector<std::string>> lacks{};
   bool operator==(const MemberStatus&) const = default;
 };
@@ -72,12 +74,14 @@ struct GooseStatus {
 struct FatalHost {
   std::string host{};
   std::uint64_t votes = 0;
-  /// With so few voters any host may fail. None: only nodes on other hosts help.
+  /// The lower number of voters with which any one host could fail. None: only nodes on other hosts
+  /// would help.
   std::optional<std::uint64_t> better_voters{};
   bool operator==(const FatalHost&) const = default;
 };
 
-/// How many of some events took longer than a tenth of the promise, since the node started.
+/// Counts events of one kind since the node started: all of them, and those that took longer than a
+/// tenth of the promise.
 struct Slowness {
   std::uint64_t all = 0;
   std::uint64_t slow = 0;
@@ -93,22 +97,26 @@ struct RoundTrip {
 
 /// A risk in the settings of a machine. All works as long as nothing else goes wrong.
 struct Note {
-  std::optional<std::string> name{};  ///< Of the service. None: the settings are those of the node.
-  std::string what{};                 ///< One sentence, which says what to change.
+  /// The service that the note is about. None: the note is about the settings of the node.
+  std::optional<std::string> name{};
+  std::string what{};  ///< One sentence, which says what to change.
   bool operator==(const Note&) const = default;
 };
 
 /// The figures of a node from which `status --all` judges its machine.
 struct Figures {
-  Slowness saves{};                      ///< Of its record.
-  Slowness timers{};                     ///< How late it was for them.
-  std::vector<RoundTrip> round_trips{};  ///< Empty: the node is not the goose.
-  std::vector<std::string> names{};      ///< Those for which a runner runs on its machine.
-  std::vector<std::string> ill_names{};  ///< Their work may not be done there.
+  Slowness saves{};   ///< The saves of the node's record.
+  Slowness timers{};  ///< The node's timers, which count as slow if they fired late.
+  /// The round trip to each voter. Empty: the node is not the goose.
+  std::vector<RoundTrip> round_trips{};
+  std::vector<std::string> names{};  ///< The names for which a runner runs on the node's machine.
+  /// The names whose runners say that their work may not be done on this machine.
+  std::vector<std::string> ill_names{};
   std::vector<Note> notes{};
   bool operator==(const Figures&) const = default;
 };
-/// The names become parts of commands that somebody types, so they must keep the rule for names.
+/// Checks that all names keep the rule for names, because they become parts of commands that people
+/// type.
 [[nodiscard]] std::optional<std::string> flaw_in(const Figures& figures);
 
 /// Two parts of Status::cause, for a reader that shows the rest in another place.
@@ -131,20 +139,24 @@ struct Status {
   std::optional<Term> term{};
   std::optional<Token> token{};
   std::optional<std::uint64_t> lease_ms{};
-  /// The shortest lease left at a renewal within the last hour.
+  /// The least time that was left of the lease at a renewal, within the last hour.
   std::optional<std::uint64_t> lease_slack_ms{};
   std::optional<GooseStatus> goose{};
   std::vector<MemberStatus> members{};
   std::optional<std::uint64_t> voters{};
   std::optional<std::uint64_t> voters_connected{};
+  /// The number of voters that may fail at the same time.
   std::optional<std::uint64_t> tolerates{};
-  std::optional<std::uint64_t> tolerates_hosts{};  ///< So many hosts may fail at the same time.
-  std::optional<FatalHost> fatal_host{};           ///< None: there is no such host.
+  /// The number of hosts that may fail at the same time.
+  std::optional<std::uint64_t> tolerates_hosts{};
+  /// A host whose failure alone leaves the cluster without a goose. None: there is no such host.
+  std::optional<FatalHost> fatal_host{};
   std::optional<std::uint64_t> observers{};
   std::optional<ConfigVersion> config{};
   std::string cause{};
   std::string cause_code{};
-  /// None: this node is healthy and knows a goose, or its program is older. See cause_parts_of().
+  /// `cause` in parts. None: this node is healthy and knows a goose, or its program is older. Read
+  /// it with cause_parts_of().
   std::optional<CauseParts> cause_parts{};
   std::optional<WallTime> since{};
   std::optional<std::uint64_t> since_ms{};
@@ -152,8 +164,8 @@ struct Status {
   std::optional<std::uint64_t> was_goose_ms{};
   std::uint64_t sequence = 0;
   bool healthy = true;
-  /// How the on-duck hook has failed here: "exit code 2". None: it has succeeded last, or there is
-  /// none.
+  /// How the on-duck hook has failed here: "exit code 2". None: its last run has succeeded, or the
+  /// node has no such hook.
   std::optional<std::string> on_duck_failure{};
   bool draining = false;
   bool guarded = false;
@@ -162,42 +174,45 @@ struct Status {
   /// "vip=10.0.0.5". The digits are a short hash of the words, so two nodes can be compared. None:
   /// it does nothing, or its program is older.
   std::optional<std::vector<std::string>> job{};
-  /// This host has the addresses of --vip. None: the node has no --vip.
+  /// True: this host has the addresses of --vip now. None: the node has no --vip.
   std::optional<bool> has_vip{};
-  /// If this machine falls silent, it does not answer at these addresses any more when its lease
-  /// ends. None: the node has no --vip.
+  /// True: if this machine falls silent, it stops answering at the addresses of --vip when its
+  /// lease ends. None: the node has no --vip.
   std::optional<bool> frees_vip{};
   /// Why clients may not reach the goose at an address of --vip, and what to do. None: this node
   /// knows of no such reason.
   std::optional<std::string> vip_trouble{};
-  /// The work that other nodes are there for, and that the goose cannot do. So nobody does it. The
-  /// words are those of the `features` of a hello (docs/protocol.md, section 3). None: the goose
-  /// can do all work.
+  /// The work that other nodes have announced, and that the goose cannot do, so that nobody does
+  /// it. The words are those of the `features` of a hello (docs/protocol.md, section 3). None: the
+  /// goose can do all work.
   std::optional<std::vector<std::string>> undone{};
   bool insecure = false;
-  /// The node has a secret. None: it runs a version without secrets.
+  /// True: the node has a secret. None: the node runs a version without secrets.
   std::optional<bool> secure{};
   std::optional<std::uint64_t> promise_ms{};
   ProtocolRange protocol = protocol_spoken();
   std::string version{};
   std::optional<WallTime> started{};
   std::uint64_t starts = 0;
-  std::optional<Figures> figures{};            ///< Only if the request asked for them.
-  std::optional<std::uint64_t> held_for_ms{};  ///< Only if the request asked for a `hold`.
-  std::optional<bool> confirmed{};             ///< Only if the request asked for `confirm`.
+  /// The node's figures. Set only if the request asked for them.
+  std::optional<Figures> figures{};
+  /// How long the hold lasts. Set only if the request asked for a `hold`.
+  std::optional<std::uint64_t> held_for_ms{};
+  /// A majority has just confirmed the goose. Set only if the request asked for `confirm`.
+  std::optional<bool> confirmed{};
   bool operator==(const Status&) const = default;
 
-  /// `members` has all voters and at most so many observers.
+  /// The most observers in `members`, which also has all voters.
   static constexpr std::size_t observers_shown_max = 64;
 
-  /// Null: it is not among `members`.
+  /// The entry of a member. Null: the node is not among `members`.
   [[nodiscard]] const MemberStatus* find(NodeId member) const;
 };
 
-/// One line of JSON. The order of the keys never changes.
+/// The status as one line of JSON. The order of the keys never changes.
 [[nodiscard]] std::string to_json(const Status& status);
-/// Reads what to_json() writes, also that of a newer program with more keys and words. The error
-/// names what is missing or wrong.
+/// Reads what to_json() writes, also the status of a newer program with more keys and words. The
+/// error names what is missing or wrong.
 [[nodiscard]] std::expected<Status, WireError> parse_status(std::string_view json);
 
 /// Names of work, such as those in `undone`, as the options of a node: "a command, --vip 10.0.0.5".
@@ -215,7 +230,8 @@ struct Status {
 /// up to the given limit.
 struct MembersPage {
   std::vector<MemberStatus> members{};
-  std::optional<NodeId> next{};  ///< Ask for those after this id next. None: these were the last.
+  /// The id after which the next page begins. None: this is the last page.
+  std::optional<NodeId> next{};
   bool operator==(const MembersPage&) const = default;
 };
 [[nodiscard]] std::string to_json(const MembersPage& page);
@@ -225,7 +241,7 @@ struct MembersPage {
 /// force yet.
 struct Done {
   bool in_force = true;
-  std::string detail{};  ///< One sentence.
+  std::string detail{};  ///< What was done, in one sentence.
   bool operator==(const Done&) const = default;
 };
 [[nodiscard]] std::string to_json(const Done& done);
@@ -233,10 +249,10 @@ struct Done {
 
 /// An error over HTTP, application/problem+json (RFC 9457).
 struct Problem {
-  std::string type{};   ///< A word: "no_quorum".
-  std::string title{};  ///< The same for all problems of one type.
+  std::string type{};   ///< The kind of the problem, as one word: "no_quorum".
+  std::string title{};  ///< A short text that all problems of one type share.
   std::uint32_t status = 0;
-  std::string detail{};  ///< One sentence with names and numbers.
+  std::string detail{};  ///< What is wrong, in one sentence with names and numbers.
   bool operator==(const Problem&) const = default;
 };
 [[nodiscard]] std::string to_json(const Problem& problem);

@@ -24,7 +24,8 @@ struct Typed {
   std::string type;
 };
 
-/// `what` the text should be, for the error: "a frame".
+/// Parses a JSON object, and reads its type. `what` names the expected thing in an error: "a
+/// frame".
 [[nodiscard]] inline std::expected<Typed, WireError> parse_typed(std::string_view text,
                                                                  std::size_t bytes_max,
                                                                  std::string_view what) {

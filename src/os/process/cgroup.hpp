@@ -27,15 +27,15 @@ class Cgroup {
   [[nodiscard]] static std::optional<Cgroup> of_run(const std::string& path,
                                                     const std::string& run_id);
 
-  /// The group in which systemd starts this unit. It need not exist yet.
+  /// The group in which systemd starts `unit`. The group need not exist yet.
   [[nodiscard]] static Cgroup of_unit(std::string_view slice, const std::string& unit);
   [[nodiscard]] static Cgroup at(std::string path) { return Cgroup{std::move(path)}; }
 
   [[nodiscard]] const std::string& path() const { return path_; }
 
-  /// As fork(2), but the child is in the group from its first moment. To move it there takes 10 ms
-  /// and more, because the kernel waits for all cores. None: this is not possible here, and there
-  /// is no child. Source: clone(2), CLONE_INTO_CGROUP (Linux 5.7).
+  /// Like fork(2), but the child is in the group from its first moment. To move it there later
+  /// takes 10 ms and more, because the kernel waits for all CPUs. None: the kernel cannot do this
+  /// here, and there is no child. Source: clone(2), CLONE_INTO_CGROUP (Linux 5.7).
   [[nodiscard]] std::optional<pid_t> fork_into() const;
   /// Moves the calling process into the group. False: the kernel refused.
   [[nodiscard]] bool enter() const;
@@ -43,10 +43,10 @@ class Cgroup {
   [[nodiscard]] std::vector<pid_t> processes() const;
   /// Sends SIGKILL to all processes in the group.
   void kill() const;
-  /// No living process is in the group.
+  /// True if no living process is in the group.
   [[nodiscard]] bool is_empty() const;
-  /// Like kill(), and a process that another program puts into the group later can do nothing,
-  /// until thaw(). True: there was a process to kill.
+  /// Like kill(), but also freezes the group until thaw(). So a process that another program puts
+  /// into the group later can do nothing. True: there was a process to kill.
   [[nodiscard]] bool freeze_and_kill() const;
   void thaw() const;
   /// Returns when the last process has ended, a signal has come, or `limit` is over.

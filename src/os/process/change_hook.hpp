@@ -12,17 +12,17 @@
 
 namespace duckduckgoose::os {
 
-/// A shell command that runs after each change. Only one run at a time.
+/// The on-change hook: a shell command that runs after each change of the goose, one run at a time.
 struct ChangeHook {
   std::string command;
   std::string run_id;  ///< Marks all processes of the command: see Containment::choose().
   std::function<void(const std::string& message)> say;  ///< Gets a sentence about each failure.
-  std::span<char* const> main_words{};                  ///< The words as main() got them.
+  std::span<char* const> main_words{};                  ///< The arguments of main(), for show_as().
   Duration limit = std::chrono::seconds{30};            ///< A run that takes longer is killed.
 };
 
-/// Starts the process that runs the hook, and returns the line on which tell_change() reports
-/// changes. When all copies of the line are closed, the process kills the hook if it still runs,
+/// Starts the process that runs the hook, and returns the socket on which tell_change() reports
+/// changes. When all copies of the socket are closed, the process kills the hook if it still runs,
 /// and ends.
 ///
 /// Call this before any thread is started, and before the Containment for the goose's command is

@@ -15,8 +15,9 @@ namespace duckduckgoose::os {
 /// first word, the end of the last words is lost. Source: proc(5), cmdline; prctl(2).
 void show_as(std::string_view name, std::span<char* const> words);
 
-/// The words of a text for a shell that only names a program and its arguments, perhaps in quotes.
-/// None: a shell may do more with it than to start that program, or may know the first word itself.
+/// Splits a shell command that only names a program and its arguments, perhaps in quotes, into its
+/// words. None: a shell may do more with the text than start that program, or the first word may be
+/// built into the shell.
 [[nodiscard]] std::optional<std::vector<std::string>> simple_command(std::string_view text);
 
 }  // namespace duckduckgoose::os

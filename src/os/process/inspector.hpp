@@ -12,20 +12,20 @@
 
 namespace duckduckgoose::os {
 
-/// Looks at another process again and again, to see whether that process could have answered. Never
+/// Samples the state of another process, to see whether that process could have answered. Never
 /// blocks. Source: proc(5), /proc/PID/stat; clock_getcpuclockid(3).
 class ProcessInspector {
  public:
   explicit ProcessInspector(pid_t process);
 
-  /// Looks at the process. None: it is gone, or /proc does not show it.
+  /// Takes a sample. None: the process is gone, or /proc does not show it.
   [[nodiscard]] std::optional<ProcessSample> sample();
 
-  /// tell() counts from the last look before this call.
+  /// Makes the last sample the one from which tell() counts CPU time and page faults.
   void mark() { marked_ = seen_; }
 
-  /// Describes the last look: "it was stopped (state T, in do_signal_stop); since its last word it
-  /// had a core for 0 ms and read 0 pages from a disk".
+  /// Describes the last sample for people: "it was stopped (state T, in do_signal_stop); since its
+  /// last word it had a core for 0 ms and read 0 pages from a disk".
   [[nodiscard]] std::string tell() const;
 
  private:
@@ -37,9 +37,9 @@ class ProcessInspector {
 
   pid_t process_;
   Descriptor stat_;
-  clockid_t cores_{};
-  Seen seen_;
-  Seen marked_;
+  clockid_t cores_{};  ///< The clock of the process's CPU time.
+  Seen seen_;          ///< The last sample.
+  Seen marked_;        ///< The sample that was the last one at mark().
 };
 
 }  // namespace duckduckgoose::os

@@ -16,7 +16,8 @@ class KillTimer {
   KillTimer(const KillTimer&) = delete;
   KillTimer& operator=(const KillTimer&) = delete;
 
-  /// Sets the time. The earlier one does not count any more. None: it kills nobody.
+  /// Sets the time at which the kernel kills this process, in place of any earlier setting. None:
+  /// the timer is off.
   void set(std::optional<Instant> at);
 
  private:

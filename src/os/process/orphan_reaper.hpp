@@ -11,36 +11,40 @@
 
 namespace duckduckgoose::os {
 
-/// A node keeps this on its disk. If node and keeper are killed in the same instant, the next run
-/// finds the processes that they left behind.
+/// Identifies the processes of one run of a node. The node keeps its marker on the disk. So if node
+/// and keeper are killed in the same instant, the next run finds the processes that they left
+/// behind.
 struct RunMarker {
   std::string run_id;  ///< The DUCK_RUN_ID of all processes that the node starts.
   /// Names the boot of the machine and the PID namespace, because process ids mean something only
   /// there.
   std::string world;
   Process node;
-  Process keeper;      ///< Without an id if it was dead when the note was written.
-  std::string cgroup;  ///< The path of its control group. Empty: it had none, or nobody knows it.
-  /// Set if another program has told of this run, and any user may start that program. Then only
-  /// processes of this user are killed, or of all users if it is root, and the keeper is not.
+  /// The keeper's process. Its id is 0 if it was dead when the marker was written.
+  Process keeper;
+  /// The path of the run's control group. Empty: the run had none, or the path is unknown.
+  std::string cgroup;
+  /// Set if the marker did not come from this node's disk, but from a program that any user may
+  /// start: the user of that program. Then only processes of this user are killed, or of all users
+  /// if it is root, and the keeper is not killed.
   std::optional<uid_t> teller{};
 };
 
-/// The note of the calling process. It is a node, and its parent is the keeper.
+/// The marker of the calling process, which must be a node whose parent is the keeper.
 [[nodiscard]] RunMarker marker_of_this_run(const Containment& containment);
 
 /// One line for each value: "run_id 9f3c1a7be204d856".
 [[nodiscard]] std::string to_text(const RunMarker& note);
 
-/// Reads the note of an earlier run. None: there is nothing to clean up. Either the note is
+/// Reads the marker of an earlier run. None: there is nothing to clean up. Either the marker is
 /// incomplete, or the machine or container has restarted since, so no process of that run lives. Or
-/// the node of the note still runs: then this data directory is a copy, and the processes belong to
-/// that node.
+/// the node of the marker still runs: then this data directory is a copy, and the processes belong
+/// to that node.
 [[nodiscard]] std::optional<RunMarker> marker_of_earlier_run(std::string_view text);
 
-/// The run_id of a note, if its node is dead and the machine has not restarted since, although its
-/// container may have. Empty: otherwise. Then the note may come from another machine with the same
-/// name.
+/// The run_id in a marker, if the marker's node is dead and the machine has not restarted since,
+/// although its container may have. Empty in all other cases, because then the marker may come from
+/// another machine with the same name.
 [[nodiscard]] std::string last_run_in(std::string_view text);
 
 /// Kills the processes that an earlier run has left behind. A thread does it, because reading /proc

@@ -17,41 +17,43 @@ namespace duckduckgoose::os {
 struct Process {
   pid_t id = 0;
   pid_t parent = 0;
-  std::uint64_t started = 0;  ///< Distinguishes it from an earlier process with the same id.
-  bool is_ending = false;     ///< It is ending or has ended, so it adopts no more orphans.
-  bool has_ended = false;     ///< It is a zombie: its parent has not reaped it yet.
+  /// The start time in clock ticks since the boot. It tells the process from an earlier one with
+  /// the same id.
+  std::uint64_t started = 0;
+  bool is_ending = false;  ///< The process is ending or has ended, so it adopts no more orphans.
+  bool has_ended = false;  ///< The process is a zombie: its parent has not reaped it yet.
 };
 
 /// The fields of /proc/PID/stat that this program uses.
 struct Stat {
-  char state = '?';  ///< A letter, see proc(5).
+  char state = '?';  ///< The state as a letter: see proc(5).
   pid_t parent = 0;
   std::uint32_t flags = 0;       ///< PF_* of the kernel's sched.h.
   std::uint64_t pages_read = 0;  ///< Major faults: pages that had to be read from a disk.
   unsigned threads = 0;
   std::uint64_t started = 0;
 };
-/// None: `text` is not the content of such a file.
+/// Parses the content of /proc/PID/stat. None: `text` has another form.
 [[nodiscard]] std::optional<Stat> read_stat(std::string_view text);
 
 /// The id that this process has in /proc. That is another one than getpid() gives, if this /proc
 /// belongs to another PID namespace. 0: there is no /proc, or it does not show this process.
 [[nodiscard]] pid_t own_id_in_proc();
 
-/// False: there is no /proc, or it belongs to another PID namespace, where the same id means
-/// another process.
+/// True if /proc shows this process under its own id. False: there is no /proc, or it belongs to
+/// another PID namespace, where the same id means another process.
 [[nodiscard]] bool proc_shows_us();
 
-/// None: the process is dead and reaped, or this user may not see it.
+/// Reads the state of a process. None: the process is dead and reaped, or this user may not see it.
 [[nodiscard]] std::optional<Process> find_process(pid_t id);
 
-/// False also for a process that is just ending.
+/// True if the process lives. False also for a process that is just ending.
 [[nodiscard]] bool is_alive(pid_t id);
 
 /// The ids of all processes that can be seen, with zombies. One that starts or ends meanwhile may
 /// be missing.
 [[nodiscard]] std::vector<pid_t> all_processes();
-/// None: the system has no more files or memory, so nobody knows which processes there are.
+/// Like all_processes(). None: the system has no more files or memory, so the list cannot be read.
 [[nodiscard]] std::optional<std::vector<pid_t>> try_all_processes();
 
 /// The children of a process without threads, with zombies. If that process adopts orphans and this
@@ -60,14 +62,15 @@ struct Stat {
 /// killed all its descendants. It may kill them by their ids, because the kernel does not reuse the
 /// id of a zombie.
 [[nodiscard]] std::vector<pid_t> children_of(pid_t parent);
-/// None: as for try_all_processes().
+/// Like children_of(). None: the system has no more files or memory, so the list cannot be read.
 [[nodiscard]] std::optional<std::vector<pid_t>> try_children_of(pid_t parent);
 
-/// The same process still exists. False: it was reaped, and its id may belong to another one now.
+/// True if this very process still exists. False: it was reaped, and its id may belong to another
+/// process now.
 [[nodiscard]] bool is_still(const Process& process);
 
-/// The process began with this entry in its environment: "NAME=value". False: it did not, or this
-/// user may not see it.
+/// True if the process began with this entry in its environment: "NAME=value". False: it did not,
+/// or this user may not see it.
 [[nodiscard]] bool has_in_environment(pid_t process, std::string_view entry);
 
 /// The soft limit of file locks (RLIMIT_LOCKS) of a living process. None: it has no limit.
@@ -78,7 +81,7 @@ struct Stat {
 /// are no descriptors left, or the kernel is too old. Source: pidfd_open(2).
 [[nodiscard]] Descriptor descriptor_of(pid_t process);
 
-/// All threads of the process of descriptor_of() have ended.
+/// True if all threads of the process behind this pidfd have ended.
 [[nodiscard]] bool has_ended(const Descriptor& process);
 
 /// Sends SIGKILL to the process of descriptor_of(). If that process still lives, everything that
@@ -89,7 +92,7 @@ void kill_process(const Descriptor& process);
 /// PR_SET_CHILD_SUBREAPER.
 void adopt_orphans();
 
-/// "/proc/PID/NAME"
+/// Returns "/proc/PID/NAME".
 [[nodiscard]] std::string proc_path(pid_t process, std::string_view name);
 /// Reads a small file of the kernel. Empty: it cannot be read.
 [[nodiscard]] std::string contents_of(const std::string& path);

@@ -15,25 +15,27 @@ namespace duckduckgoose::os {
 
 /// The processes of a program that get SIGTERM when it has to end. Source: systemd.kill(5).
 enum class KillMode : std::uint8_t {
-  group,  ///< All of its process group. They all have the time to finish.
-  mixed,  ///< Only the first one. When that has ended, the others are killed.
+  group,  ///< The whole process group gets SIGTERM, and all its processes have time to finish.
+  mixed,  ///< Only the first process gets SIGTERM. When it has ended, the others are killed.
 };
 
 /// A program to start. Its words go to it as they are, without a shell.
 struct Program {
-  std::vector<std::string> words;  ///< The first one is searched in PATH.
-  /// "NAME=value" each. The program gets no other variables.
+  /// The program and its arguments. The program is searched in PATH.
+  std::vector<std::string> words;
+  /// The whole environment of the program, each entry as "NAME=value".
   std::vector<std::string> environment;
-  /// It inherits the descriptors above 2 that are not close-on-exec.
+  /// The program inherits the descriptors above 2 that are not close-on-exec.
   bool keeps_descriptors = true;
-  bool keeps_input = false;  ///< Its standard input is that of this process. Else it is empty.
+  /// The program shares the standard input of this process. False: its input is empty.
+  bool keeps_input = false;
   KillMode kill_mode = KillMode::group;
 };
 
 /// The exit code that a shell would report for this status of waitpid(2).
 [[nodiscard]] int exit_code_of(int status);
 
-/// The same in words: "exit code 3", "signal 9".
+/// An exit code of exit_code_of() in words: "exit code 3", "signal 9".
 [[nodiscard]] std::string how_ended(int exit_code);
 
 /// The signals that a process passes on to the program that it runs.
@@ -49,7 +51,7 @@ inline constexpr std::array for_services{SIGHUP, SIGUSR1};
 /// more than one program with plain arguments, and has no `exec`. A shell passes no signal on.
 [[nodiscard]] bool stays_in_shell(const std::vector<std::string>& words);
 
-/// Why `word` cannot be started: a sentence, and the exit code that a shell would give.
+/// Why a program cannot be started: a sentence, and the exit code that a shell would give.
 struct CannotRun {
   int exit_code = exit_code::not_found;
   std::string message;
@@ -76,7 +78,7 @@ void add_unless_ignored(int signal, sigset_t& set);
 /// this writes the reason to standard error and exits.
 [[noreturn]] void become(const Program& program, const sigset_t& mask);
 
-/// "CALL failed: why", with the text of errno.
+/// Returns "CALL failed: why", with the text of errno.
 [[nodiscard]] std::string last_error(const std::string& call);
 
 /// Writes "duckduckgoose: SENTENCE" to standard error in one call, so a process can also use it

@@ -181,7 +181,7 @@ class Runner {
   Catcher output_;
   Catcher errors_;
   std::optional<std::vector<std::string>> due_;  ///< The newest request that was not begun.
-  std::string number_;                           ///< Of the last request that was begun.
+  std::string number_;                           ///< The number of the last request that was begun.
   pid_t running_ = 0;                            ///< 0: no program runs.
   Descriptor ended_;                             ///< Readable once the program has ended.
   Instant until_;

@@ -30,7 +30,7 @@ void close_all() {
 }
 
 /// Reads the time again whenever it wakes, because the parent may have put it off since. So a
-/// standby that was late itself does not kill too early.
+/// watchdog that was late itself does not kill too early.
 [[noreturn]] void stand_by(const Containment& containment, const std::atomic<Instant>& last) {
   const Descriptor parent = descriptor_of(containment.living_chooser());
   while (containment.living_chooser() != 0 && now() < last.load()) {

@@ -17,22 +17,24 @@ namespace duckduckgoose::os {
 /// kernel forgets it when that process changes its user, as under runuser(1). Source: prctl(2).
 class WatchdogProcess {
  public:
-  /// Starts the process as a child of the caller, which must have chosen the containment. It kills
-  /// when the caller is dead, or at `last`. `main_words`: the words as main() got them. If the
-  /// system gives no process, this does nothing and reports nothing.
+  /// Starts the watchdog as a child of the caller, which must have chosen the containment. The
+  /// watchdog kills the containment's processes when the caller is dead, or at `last`.
+  /// `main_words`: the arguments of main(). If the system gives no process, there is no watchdog,
+  /// and no error either.
   WatchdogProcess(const Containment& containment, Instant last, std::span<char* const> main_words);
   /// Ends the process. The caller reaps it like its other children.
   ~WatchdogProcess();
   WatchdogProcess(const WatchdogProcess&) = delete;
   WatchdogProcess& operator=(const WatchdogProcess&) = delete;
 
-  /// -1: the system gave no process.
+  /// The id of the watchdog's process. -1: the system gave no process.
   [[nodiscard]] pid_t id() const { return id_; }
 
-  /// Gives the caller more time.
+  /// Moves the deadline at which the watchdog kills to `last`.
   void put_off(Instant last) const;
 
  private:
+  /// The deadline, in memory that the watchdog shares.
   std::shared_ptr<std::atomic<Instant>> last_;
   pid_t id_ = -1;
   Descriptor process_;

@@ -18,8 +18,8 @@ namespace duckduckgoose::os {
 /// it does less and reports nothing.
 class WatchdogThread {
  public:
-  /// How long the child has to act itself after the chooser's death. Shorter than what other nodes
-  /// wait for.
+  /// How long the thread waits after the chooser's death, so that the main thread can kill first.
+  /// This is shorter than the time for which other nodes wait.
   static constexpr Duration timeout = std::chrono::milliseconds{5};
 
   /// `containment` must outlive this object.
@@ -28,19 +28,20 @@ class WatchdogThread {
   WatchdogThread(const WatchdogThread&) = delete;
   WatchdogThread& operator=(const WatchdogThread&) = delete;
 
-  /// Kills at `last`, or `timeout` after the chooser's death if that is earlier. Another call with
-  /// a later time, or disarm(), puts this off. Once it has begun to kill, it goes on until all
-  /// processes are dead.
+  /// Makes the thread kill at `last`, or `timeout` after the chooser's death if that is earlier.
+  /// Another call with a later time, or disarm(), puts this off. Once the thread has begun to kill,
+  /// it goes on until all processes are dead.
   void arm(Instant last);
 
   /// Begins to kill now, and does not wait until all are dead, because that takes long with
   /// thousands. True: all are dead. Call it again until then.
   [[nodiscard]] bool kill();
 
-  /// Stops killing. Waits until the present look at all processes has ended.
+  /// Stops killing. Waits until the present sweep over all processes has ended.
   void disarm();
 
-  /// It has begun to kill since disarm() was last called. Also true if there was nothing to kill.
+  /// True if the thread has begun to kill since the last disarm(), even if there was nothing to
+  /// kill.
   [[nodiscard]] bool has_killed() const;
 
  private:
@@ -52,15 +53,16 @@ class WatchdogThread {
   void ring_at(Instant at) const;
 
   const Containment& containment_;
-  Descriptor alarm_;
-  Descriptor chooser_;
-  mutable std::mutex mutex_;  ///< For the members below.
+  Descriptor alarm_;          ///< A timerfd that wakes the thread.
+  Descriptor chooser_;        ///< A pidfd of the chooser.
+  mutable std::mutex mutex_;  ///< Guards the members below.
   std::condition_variable is_idle_;
-  std::optional<Instant> due_;
-  Instant limit_ = Instant::max();  ///< Set to an earlier time when the chooser has died.
+  std::optional<Instant> due_;  ///< When the thread kills. None: it is disarmed.
+  /// The latest time to kill. It is set to `timeout` after the chooser's death.
+  Instant limit_ = Instant::max();
   bool has_killed_ = false;
   bool is_killing_ = false;
-  bool are_dead_ = false;  ///< All processes that it had to kill.
+  bool are_dead_ = false;  ///< All processes that the thread had to kill are dead.
   std::jthread thread_;    ///< The last member, because the thread uses all others.
 };
 

@@ -9,11 +9,12 @@
 /// Where a virtual address is valid, and how packets come from there and go there.
 namespace duckduckgoose::os {
 
-/// Such an address (fe80::/10) is valid only on its interface. The machine may have the same one on
-/// another interface, for another reason.
+/// True for a link-local address (fe80::/10), which is valid only on its interface. The machine may
+/// have the same address on another interface, for another reason.
 [[nodiscard]] bool is_link_local(const VirtualAddress& address);
 
-/// ff02::1:ff00:0/104 and the last 24 bits of an IPv6 address: all nodes that may have it.
+/// The solicited-node multicast group of an IPv6 address: ff02::1:ff00:0/104 and the last 24 bits
+/// of the address. It reaches all machines that may have the address.
 [[nodiscard]] std::string group_of(const VirtualAddress& address);
 
 /// The first address of the network that has this prefix and the address `bytes`.
@@ -23,7 +24,7 @@ namespace duckduckgoose::os {
 /// neighbours on an interface that has no other address.
 [[nodiscard]] KernelAnswer keep_route(const VirtualAddress& address, std::chrono::seconds lifetime);
 
-/// Removes that route. The kernel removes the IPv4 one itself, with the address.
+/// Removes the route of keep_route(). The kernel removes an IPv4 route itself, with the address.
 void remove_route(const VirtualAddress& address);
 
 /// Removes the route that leads packets for the address to this machine. The kernel adds it

@@ -9,26 +9,28 @@
 
 namespace duckduckgoose::os {
 
-/// As on Ethernet.
+/// A MAC address, as on Ethernet.
 using HardwareAddress = std::array<std::uint8_t, 6>;
 
-/// Hears which other machines of the network say that they have an address. They say so when they
-/// get it, and when they are asked. If the interface has no hardware address, this object hears
-/// nothing.
+/// Finds out by ARP or NDP which other machines of the network have an address. A machine announces
+/// an address when it gets it, and when it is asked. If the interface has no hardware address, the
+/// probe hears nothing.
 class ArpNdpProbe {
  public:
-  /// Listens from now on.
+  /// Begins to listen for announcements of the address.
   explicit ArpNdpProbe(const VirtualAddress& address);
 
   /// Asks all machines of the network. A machine that has the address answers at once.
   void ask() const;
 
-  /// Another machine that has said so since the last call. None: no other one. Does not wait.
+  /// The next other machine that has announced the address. None: there is no further announcement.
+  /// The call does not wait.
   [[nodiscard]] std::optional<HardwareAddress> next() const;
 
  private:
   VirtualAddress address_;
-  Descriptor packets_;  ///< Gets only packets in which a machine says that it has the address.
+  /// A socket that gets only packets in which a machine announces the address.
+  Descriptor packets_;
 };
 
 }  // namespace duckduckgoose::os

@@ -8,13 +8,13 @@
 
 namespace duckduckgoose::os {
 
-/// Resets the TCP connections that have an address on our side, a few in each turn, because a
-/// thousand take some 30 ms. The clients are told, and dial again.
+/// Resets the TCP connections to one address of this machine, so that the clients dial again. Each
+/// call resets only a few, because a thousand take some 30 ms.
 class ConnectionReset {
  public:
   explicit ConnectionReset(const VirtualAddress& address) : address_{address} {}
 
-  /// Resets connections for so long, or a little longer. True: none is left.
+  /// Resets connections for `time`, or a little longer. True: none is left.
   [[nodiscard]] bool resume(Duration time);
 
  private:
@@ -22,8 +22,9 @@ class ConnectionReset {
   [[nodiscard]] bool reset_all(std::string_view list);
 
   VirtualAddress address_;
-  int lists_ = 0;          ///< So many lists have begun.
-  bool found_any_ = true;  ///< In the present round of lists, or in the one before.
+  int lists_ = 0;  ///< The number of times that the kernel was asked for a list of connections.
+  /// A connection was found in the present round of lists, or in the round before.
+  bool found_any_ = true;
   Descriptor list_;
   Descriptor kernel_;
 };

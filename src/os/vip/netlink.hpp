@@ -60,23 +60,23 @@ class NetlinkRequest {
 /// The kernel's answer to a request to change something.
 struct KernelAnswer {
   int error = 0;       ///< An errno. 0: the change is made.
-  std::string text{};  ///< The error in the kernel's own words. Empty: it has none.
+  std::string text{};  ///< The error in the kernel's own words. Empty: the kernel gave no words.
 };
 
-/// Sends a request to change something, or several. It needs NLM_F_ACK. If one of several fails,
-/// this is the answer to that one.
+/// Sends one or several requests to change something. Each needs NLM_F_ACK. If one of several
+/// requests fails, the result is the answer to that request.
 [[nodiscard]] KernelAnswer change(int protocol, const std::string& requests);
 [[nodiscard]] inline KernelAnswer change(int protocol, const NetlinkRequest& request) {
   return change(protocol, request.bytes());
 }
 
-/// Sends a question, and returns the content of each message of the answer. None: the kernel has
-/// refused it, or what it lists has changed too often meanwhile.
+/// Sends a query, and returns the content of each message of the answer. None: the kernel has
+/// refused the query, or the listed objects have changed too often meanwhile.
 [[nodiscard]] std::optional<std::vector<std::string>> ask(int protocol,
                                                           const NetlinkRequest& request);
 
-/// The value of the first attribute of that type. Empty: there is none. `content` is that of a
-/// message, and begins with a structure of `head` bytes.
+/// The value of the first attribute of this type. Empty: there is none. `content` is the content of
+/// a message, and begins with a structure of `head` bytes.
 [[nodiscard]] std::string_view attribute(std::string_view content, std::size_t head,
                                          std::uint16_t type);
 

@@ -28,14 +28,14 @@ inline constexpr std::int32_t loopback_index = 1;
 [[nodiscard]] std::string is(std::string_view bytes);
 [[nodiscard]] std::string is_in(const char* set);
 [[nodiscard]] std::string is_not_in(const char* set);
-/// Puts what was loaded into a set, or keeps it there, for this time from now on.
+/// Puts the loaded bytes into a set, or keeps them there, for `time` from now on.
 [[nodiscard]] std::string put_into(const char* set, Duration time);
 
-/// The packet has come in on lo.
+/// Matches a packet that has come in on lo.
 [[nodiscard]] std::string is_from_loopback();
-/// The kernel has the destination of the packet as an address of this machine.
+/// Matches a packet whose destination is an address of this machine.
 [[nodiscard]] std::string is_for_this_machine();
-/// `protocol`: IPPROTO_ICMPV6, for example.
+/// Matches a packet of this protocol, such as IPPROTO_ICMPV6.
 [[nodiscard]] std::string has_protocol(std::uint8_t protocol);
 
 [[nodiscard]] std::string drop();
@@ -45,11 +45,12 @@ enum class Family : std::uint8_t { ip, ip6, arp, netdev };
 
 /// The place where a chain sees the packets of all interfaces, before any usual firewall does.
 enum class Hook : std::uint8_t {
-  in,   ///< Before their way is chosen, and before a port is translated.
-  out,  ///< Those that this machine sends.
+  in,   ///< Sees incoming packets, before routing and before a port is translated.
+  out,  ///< Sees the packets that this machine sends.
 };
 
-/// Changes of tables that have one name. They come into force together, or not at all.
+/// Changes to the nftables tables with one name. The changes come into force together, or not at
+/// all.
 class Batch {
  public:
   explicit Batch(std::string name) : name_{std::move(name)} {}
@@ -59,20 +60,20 @@ class Batch {
   /// Replaces the table of this family by an empty one. The calls below fill it.
   void add_table(Family family);
 
-  /// A set of addresses of so many bytes.
+  /// Adds a set whose elements are addresses of `size` bytes.
   void add_set(const char* name, std::size_t size);
   void put(std::string_view address, const char* set, Duration time);
   void add_chain(const std::string& name, Hook hook);
   void add_rule(const std::string& chain, const std::string& parts);
 
-  /// False: the kernel has refused one of the changes, so none is made.
+  /// Sends all changes to the kernel. False: the kernel has refused one, so none is made.
   [[nodiscard]] bool commit() const;
 
  private:
   void add(std::uint8_t type, std::uint16_t name_type, const std::string& attributes = {});
 
   std::string name_;
-  Family family_{};  ///< Of the last table.
+  Family family_{};  ///< The family of the table that is being filled.
   std::string requests_;
 };
 

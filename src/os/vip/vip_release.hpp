@@ -15,7 +15,7 @@ namespace duckduckgoose::os {
 /// Takes the addresses of the goose off this machine, in three steps:
 ///
 /// 1. begin(): this machine receives nothing for them any more. Now another machine may have them.
-/// 2. As soon as another machine says that it has them, or after patience, their connections are
+/// 2. As soon as another machine says that it has them, or after `timeout`, their connections are
 ///    reset. If that happened in the first step, a client would dial again while no machine has the
 ///    address. Its first packet would be lost, and TCP sends the next one only after 1 s.
 /// 3. They are removed.
@@ -35,7 +35,7 @@ class VipRelease {
 
   explicit VipRelease(std::vector<VirtualAddress> addresses) : addresses_{std::move(addresses)} {}
 
-  /// The first step. False: one of the addresses may still be here. Then call it again.
+  /// Takes the first step. False: one of the addresses may still be here, so call it again.
   [[nodiscard]] bool begin(Instant now);
 
   void resume(Instant now);

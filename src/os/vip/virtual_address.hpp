@@ -14,14 +14,14 @@ namespace duckduckgoose::os {
 /// An address that moves between machines, and the interface that gets it. The functions below need
 /// CAP_NET_ADMIN and CAP_NET_RAW.
 struct VirtualAddress {
-  std::string text{};       ///< "10.0.0.5"
-  std::string interface{};  ///< "eth0"
+  std::string text{};       ///< The address as text: "10.0.0.5".
+  std::string interface{};  ///< The name of the interface: "eth0".
   int family = 0;           ///< AF_INET or AF_INET6.
-  std::string bytes{};      ///< 4 or 16 bytes in network order.
+  std::string bytes{};      ///< The address as 4 or 16 bytes in network order.
   /// The prefix of the network to which the address brings a route: 24 in "10.0.0.5/24@eth0". None:
   /// it brings no route.
   std::optional<int> prefix{};
-  bool is_guarded = false;  ///< An AddressGuard works for it.
+  bool is_guarded = false;  ///< An AddressGuard works for this address.
   bool operator==(const VirtualAddress&) const = default;
 };
 
@@ -40,8 +40,9 @@ struct VirtualAddress {
 [[nodiscard]] std::expected<void, std::string> check_that_none_else_has_set(
     const VirtualAddress& address);
 
-/// How long the connections of an address that leaves may be reset. The route of an IPv6 address
-/// outlives it by so much. Without the route the kernel could not tell the clients.
+/// The longest time for resetting the connections of an address that leaves this machine. The route
+/// of an IPv6 address outlives the address by this time, because without the route the kernel could
+/// not tell the clients.
 inline constexpr std::chrono::seconds reset_time{5};
 
 /// Adds the address and its route for `lifetime`. If they are there already, their lifetime begins
@@ -49,13 +50,14 @@ inline constexpr std::chrono::seconds reset_time{5};
 [[nodiscard]] std::expected<void, std::string> keep_address(const VirtualAddress& address,
                                                             std::chrono::seconds lifetime);
 
-/// This machine has the address, and keep_address() has set it. Also true if the kernel does not
-/// say.
+/// True if this machine has the address, and keep_address() has set it. Also true if the kernel
+/// does not answer.
 [[nodiscard]] bool is_set(const VirtualAddress& address);
 
-/// From now on this machine receives nothing for the address, and does not answer neighbours that
-/// ask for it. So another machine may have it. The connections to the address can still be reset.
-/// To be called only if is_set(), and followed by remove_address(). False: the kernel refuses it.
+/// Closes the address: from now on this machine receives nothing for the address, and does not
+/// answer neighbours that ask for it. So another machine may have it. The connections to the
+/// address can still be reset. To be called only if is_set(), and followed by remove_address().
+/// False: the kernel refuses it.
 [[nodiscard]] bool close_address(const VirtualAddress& address);
 
 /// Removes the address and its route, if keep_address() has set them. False: the address is still
@@ -68,10 +70,13 @@ void announce_address(const VirtualAddress& address);
 
 /// Which machines can reach an address on its interface.
 enum class Reach : std::uint8_t {
-  network,        ///< Those of its network, as it should be. Always if the address has a prefix.
-  only_here,      ///< None: the interface is lo.
-  no_network,     ///< None: the interface has no other address, and no route to a network.
-  other_network,  ///< Hardly any: the interface is in other networks only.
+  network,    ///< The machines of its network reach the address. This always holds with a prefix.
+  only_here,  ///< No other machine reaches it, because the interface is lo.
+  /// No other machine reaches it, because the interface has no other address, and no route to a
+  /// network.
+  no_network,
+  /// Hardly any machine reaches it, because the interface is in other networks only.
+  other_network,
 };
 [[nodiscard]] Reach reach_of(const VirtualAddress& address);
 
