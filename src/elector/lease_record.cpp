@@ -42,7 +42,7 @@ bool parse(std::string_view text, std::uint64_t& number, std::uint64_t max, int 
 }
 
 /// False: the value is not one that this key can have.
-bool take(LeaseRecord& record, std::string_view key, std::string_view value) {
+bool set_field(LeaseRecord& record, std::string_view key, std::string_view value) {
   using std::chrono::milliseconds;
   if (std::string* const word = word_in(record, key)) {
     *word = value;
@@ -110,7 +110,8 @@ std::optional<LeaseRecord> parse_record(std::string_view text) {
     const std::size_t sign = pair.find('=');
     if (sign == std::string_view::npos) return std::nullopt;
     const bool is_new = keys.insert(pair.substr(0, sign)).second;
-    if (!is_new || !take(record, pair.substr(0, sign), pair.substr(sign + 1))) return std::nullopt;
+    if (!is_new || !set_field(record, pair.substr(0, sign), pair.substr(sign + 1)))
+      return std::nullopt;
   }
   return std::ranges::includes(keys, needed) ? std::optional{std::move(record)} : std::nullopt;
 }

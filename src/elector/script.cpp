@@ -39,23 +39,23 @@ std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file) 
   return ScriptChannels{*std::move(requests), *std::move(watch)};
 }
 
-Script::Script(net::Loop& loop, ScriptChannels lines, Duration limit, StoreListener listener)
+Script::Script(net::Loop& loop, ScriptChannels channels, Duration limit, StoreListener listener)
     : loop_{loop},
       limit_{limit},
       listener_{std::move(listener)},
       requests_{loop,
-                lines.requests.release(),
+                channels.requests.release(),
                 {.on_packet =
                      [this](std::string_view packet) {
                        const os::ProgramReport report = os::parse_report(packet);
-                       if (report.number == std::to_string(number_)) answered(&report);
+                       if (report.number == std::to_string(number_)) on_response(&report);
                      },
                  .on_end = [this] { listener_.on_dead(); }}},
-      watch_{
-          loop,
-          lines.watch.release(),
-          {.on_packet = [this](std::string_view packet) { watch_says(os::parse_report(packet)); },
-           .on_end = [this] { is_watched_ = false; }}} {}
+      watch_{loop,
+             channels.watch.release(),
+             {.on_packet =
+                  [this](std::string_view packet) { on_watch_report(os::parse_report(packet)); },
+              .on_end = [this] { is_watched_ = false; }}} {}
 
 void Script::read(OnRead on_read) {
   ask({"read"}, [this, on_read = std::move(on_read)](const os::ProgramReport* report) {
@@ -84,10 +84,10 @@ void Script::ask(const std::vector<std::string>& words, OnReport on_report) {
   on_report_ = std::move(on_report);
   const bool is_sent = requests_.send(os::request_of(std::to_string(++number_), words));
   timer_ = loop_.timer_at(net::Loop::now() + (is_sent ? limit_ + reserve : Duration{0}),
-                          [this] { answered(nullptr); });
+                          [this] { on_response(nullptr); });
 }
 
-void Script::answered(const os::ProgramReport* report) {
+void Script::on_response(const os::ProgramReport* report) {
   timer_.cancel();
   if (on_report_) std::exchange(on_report_, nullptr)(report);
 }
@@ -117,7 +117,7 @@ void Script::watch(std::function<void()> on_change) {
 void Script::start_watch() { static_cast<void>(watch_.send(os::request_of("0", {"watch"}))); }
 
 /// A script without `watch` ends at once. So only one that has printed something counts.
-void Script::watch_says(const os::ProgramReport& report) {
+void Script::on_watch_report(const os::ProgramReport& report) {
   is_watched_ = report.exit_code.empty();
   if (is_watched_) return on_change_();
   watch_timer_ = loop_.timer_at(net::Loop::now() + watch_interval, [this] { start_watch(); });

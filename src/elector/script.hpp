@@ -53,7 +53,7 @@ struct ScriptChannels {
 class Script final : public Store {
  public:
   /// `limit` is the timeout of a request: ScriptFile::limit.
-  Script(net::Loop& loop, ScriptChannels lines, Duration limit, StoreListener listener);
+  Script(net::Loop& loop, ScriptChannels channels, Duration limit, StoreListener listener);
 
   void read(OnRead on_read) override;
   void swap(const CompareAndSwap& swap, std::function<void()> on_end) override;
@@ -66,9 +66,9 @@ class Script final : public Store {
  private:
   using OnReport = std::function<void(const os::ProgramReport* report)>;
   void ask(const std::vector<std::string>& words, OnReport on_report);
-  void answered(const os::ProgramReport* report);
+  void on_response(const os::ProgramReport* report);
   void start_watch();
-  void watch_says(const os::ProgramReport& report);
+  void on_watch_report(const os::ProgramReport& report);
   /// True if the script has succeeded. Otherwise this function reports the reason to the listener.
   bool check(std::string_view call, const os::ProgramReport* report);
 

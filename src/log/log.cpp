@@ -80,10 +80,10 @@ void Log::write(LogLevel level, std::string_view event, std::string_view message
   if (!shows(level)) return;
   const std::string line = line_of(format_, text_of(level, event, message, fields));
   if (!writer_) return sink_(line);
-  writer_->write(line, [this](std::uint64_t count) { return tell_loss(count); });
+  writer_->write(line, [this](std::uint64_t count) { return loss_line(count); });
 }
 
-std::string Log::tell_loss(std::uint64_t count) const {
+std::string Log::loss_line(std::uint64_t count) const {
   const std::string lines = std::to_string(count);
   return line_of(format_,
                  text_of(LogLevel::warn, "log",
@@ -119,7 +119,7 @@ std::string Log::terminal_text(LogLevel level, std::string_view message) const {
 void Log::repeat(LogLevel level, std::string_view event, const std::string& topic,
                  std::string_view message, Instant now) {
   if (!shows(level)) return;
-  const auto due = repeats_.due(topic, {level, std::string{event}, std::string{message}}, now);
+  const auto due = throttle_.due(topic, {level, std::string{event}, std::string{message}}, now);
   if (due) write(*due);
   catch_up(now);
 }
@@ -127,8 +127,8 @@ void Log::repeat(LogLevel level, std::string_view event, const std::string& topi
 void Log::catch_up(Instant now) {
   if (loop_ == nullptr) return;
   timer_.cancel();
-  for (const LogThrottle::Due& due : repeats_.overdue(now)) write(due);
-  const auto next = repeats_.wake_at();
+  for (const LogThrottle::Due& due : throttle_.overdue(now)) write(due);
+  const auto next = throttle_.wake_at();
   if (next) timer_ = loop_->timer_at(*next, [this] { catch_up(net::Loop::now()); });
 }
 

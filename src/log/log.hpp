@@ -55,10 +55,10 @@ class Log {
   /// LogThrottle allows.
   void repeat(LogLevel level, std::string_view event, const std::string& topic,
               std::string_view message, Instant now = net::Loop::now());
-  void forget(const std::string& topic) { repeats_.forget(topic); }
+  void forget(const std::string& topic) { throttle_.forget(topic); }
 
  private:
-  [[nodiscard]] std::string tell_loss(std::uint64_t count) const;
+  [[nodiscard]] std::string loss_line(std::uint64_t count) const;
   void write(const LogThrottle::Due& due);
   void catch_up(Instant now);
   [[nodiscard]] std::string text_of(LogLevel level, std::string_view event,
@@ -71,7 +71,7 @@ class Log {
   std::string node_;
   std::string address_;
   Term term_;
-  LogThrottle repeats_;
+  LogThrottle throttle_;
   net::Loop* loop_;
   net::Timer timer_;  ///< Fires when a line that came too often may be written.
   std::function<void(std::string_view)> sink_;

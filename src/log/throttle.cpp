@@ -18,13 +18,13 @@ std::optional<LogThrottle::Due> LogThrottle::due(const std::string& topic, Entry
                                                  Instant now) {
   if (topics_.size() > topics_max) topics_.clear();
   Topic& it = topics_[topic];
-  if (it.last && now - it.heard >= std::max(it.wait, calm_after)) it = {};
-  it.heard = now;
+  if (it.last && now - it.seen_at >= std::max(it.wait, calm_after)) it = {};
+  it.seen_at = now;
   const std::size_t hash = hash_of_message(line.message);
   const bool is_new = it.messages.size() < messages_max &&
                       std::ranges::find(it.messages, hash) == it.messages.end();
   if (is_new) it.messages.push_back(hash);
-  if (is_new || now >= it.said + it.wait) return write(it, std::move(line), is_new, now);
+  if (is_new || now >= it.written_at + it.wait) return write(it, std::move(line), is_new, now);
   ++it.left_out;
   if (hash == it.last) {
     it.waiting.reset();
@@ -37,7 +37,7 @@ std::optional<LogThrottle::Due> LogThrottle::due(const std::string& topic, Entry
 LogThrottle::Due LogThrottle::write(Topic& topic, Entry line, bool is_new, Instant now) {
   topic.last = hash_of_message(line.message);
   topic.wait = is_new ? wait_min : std::min(2 * topic.wait, wait_max);
-  topic.said = now;
+  topic.written_at = now;
   topic.waiting.reset();
   return {.line = std::move(line), .left_out = std::exchange(topic.left_out, 0)};
 }
@@ -45,7 +45,7 @@ LogThrottle::Due LogThrottle::write(Topic& topic, Entry line, bool is_new, Insta
 std::vector<LogThrottle::Due> LogThrottle::overdue(Instant now) {
   std::vector<Due> lines;
   for (auto& [name, topic] : topics_) {
-    if (!topic.waiting || now < topic.said + topic.wait) continue;
+    if (!topic.waiting || now < topic.written_at + topic.wait) continue;
     --topic.left_out;  // it is not left out any more
     Entry line = *std::exchange(topic.waiting, std::nullopt);
     lines.push_back(write(topic, std::move(line), false, now));
@@ -57,7 +57,7 @@ std::optional<Instant> LogThrottle::wake_at() const {
   std::optional<Instant> next;
   for (const auto& [name, topic] : topics_) {
     if (!topic.waiting) continue;
-    const Instant at = topic.said + topic.wait;
+    const Instant at = topic.written_at + topic.wait;
     next = std::min(next.value_or(at), at);
   }
   return next;

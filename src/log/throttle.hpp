@@ -56,8 +56,8 @@ class LogThrottle {
   struct Topic {
     std::vector<std::size_t> messages;  ///< The hashes of the messages that were written.
     std::optional<std::size_t> last;    ///< The hash of the message that was written last.
-    Instant said;                       ///< When a line of the topic was last written.
-    Instant heard;                      ///< When a line of the topic last came, written or not.
+    Instant written_at;                 ///< When a line of the topic was last written.
+    Instant seen_at;                    ///< When a line of the topic last came, written or not.
     Duration wait = wait_min;           ///< The present backoff.
     std::uint64_t left_out = 0;
     /// The last line that was left out, if it differs from the last one that was written.

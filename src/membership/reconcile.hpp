@@ -154,7 +154,7 @@ struct Reconciliation {
 
 /// A line for people, with names and numbers:
 /// "B is removed: silent for 31s, and another node can take its place".
-[[nodiscard]] std::string to_text(const Reconciliation& upkeep, const Configuration& config,
+[[nodiscard]] std::string to_text(const Reconciliation& change, const Configuration& config,
                                   const LeaderView& leader_view, const Names& names = {});
 
 /// The name of the reason, one word for a log: "dead_is_replaced".

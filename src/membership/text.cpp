@@ -60,11 +60,11 @@ std::string move_text(const Quorum& quorum, NodeId id, const Names& names) {
          (is_for_spread ? ", whose host has more votes than others" : ", which cannot do the work");
 }
 
-std::string reason_text(const Reconciliation& upkeep, const Quorum& quorum, NodeId id,
+std::string reason_text(const Reconciliation& change, const Quorum& quorum, NodeId id,
                         const Names& names) {
   const std::string subject = names.name_of(id);
   const std::string silence = silence_text(quorum.silence(id));
-  switch (upkeep.why) {
+  switch (change.why) {
     case Why::newcomer_is_silent:
       return "the new voter " + subject + " is " + silence;
     case Why::majority_is_silent:
@@ -147,12 +147,12 @@ std::string_view to_text(Why why) {
   std::unreachable();
 }
 
-std::string to_text(const Reconciliation& upkeep, const Configuration& config,
+std::string to_text(const Reconciliation& change, const Configuration& config,
                     const LeaderView& leader_view, const Names& names) {
   const Quorum quorum{config, leader_view};
-  const NodeId id = subject_of(upkeep.edit, quorum, leader_view);
-  return change_text(upkeep.edit, names.name_of(id)) + ": " +
-         reason_text(upkeep, quorum, id, names);
+  const NodeId id = subject_of(change.edit, quorum, leader_view);
+  return change_text(change.edit, names.name_of(id)) + ": " +
+         reason_text(change, quorum, id, names);
 }
 
 }  // namespace duckduckgoose::membership

@@ -24,11 +24,11 @@ NameAgent::NameAgent(const Options& options, Instant now)
       promise_(options.promise),
       started_(now),
       number_(first_number(options.starts)),
-      asked_at_(now),
+      sent_at_(now),
       frames_since_(now) {}
 
 bool NameAgent::come(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority) {
-  lapse(now);
+  expire(now);
   if (!entries_.contains(name) && entries_.size() == names_max) return false;
   entries_[name].runners.push_back({runner, priority, now});
   return true;
@@ -44,63 +44,65 @@ NameAgent::Entry* NameAgent::entry_of(RunnerId runner) {
   return nullptr;
 }
 
-RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest& ask) {
-  lapse(now);
-  RunnerResponse told{.number = ask.number};
-  std::erase(to_call_, runner);
+RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest& request) {
+  expire(now);
+  RunnerResponse response{.number = request.number};
+  std::erase(to_wake_, runner);
   Entry* const entry = entry_of(runner);
-  if (entry == nullptr) return told;
+  if (entry == nullptr) return response;
   if (entry->runners.front().id != runner) {
     // The keeper of a dead runner says that the command is dead, and another runner waits already.
-    const bool has_ended = !has(ask.is) && ask.token == entry->token;
+    const bool has_ended = !has(request.is) && request.token == entry->token;
     if (entry->turn == TurnState::alone && has_ended) end_turn(now, *entry);
-    return told;
+    return response;
   }
   entry->heard = now;
-  entry->is = ask.is;
-  entry->frees_vip = ask.frees_vip;
-  entry->stop = ask.stop;
-  if (has(ask.is)) {
-    if (entry->turn == TurnState::alone && ask.token == entry->token) entry->turn = TurnState::runs;
-    if (entry->turn == TurnState::none) rejoin(*entry, ask);
-    if (entry->turn != TurnState::runs || ask.token != entry->token) return told;
+  entry->is = request.is;
+  entry->frees_vip = request.frees_vip;
+  entry->stop = request.stop;
+  if (has(request.is)) {
+    if (entry->turn == TurnState::alone && request.token == entry->token)
+      entry->turn = TurnState::runs;
+    if (entry->turn == TurnState::none) rejoin(*entry, request);
+    if (entry->turn != TurnState::runs || request.token != entry->token) return response;
   } else {
     // The runner has killed all processes of that turn. A turn of an earlier start is not named:
     // its goose may have given the name to this node again, and the answer may be lost (N5).
-    if (ask.token == entry->token && !entry->is_over) end_turn(now, *entry);
+    if (request.token == entry->token && !entry->is_over) end_turn(now, *entry);
     // This runner was told of a turn, and has given up the name before it has read that.
     const bool never_began = entry->turn == TurnState::offered || entry->turn == TurnState::runs;
-    if (ask.is == ClaimState::over && never_began) end_turn(now, *entry);
-    if (ask.is == ClaimState::over || entry->turn == TurnState::none ||
+    if (request.is == ClaimState::over && never_began) end_turn(now, *entry);
+    if (request.is == ClaimState::over || entry->turn == TurnState::none ||
         entry->turn == TurnState::alone)
-      return told;
+      return response;
     entry->turn = TurnState::runs;
   }
-  told.token = entry->token;
-  told.lasts = entry->until - now;
-  told.promise = promise_;
-  told.cluster_id = cluster_;
-  told.late = entry->late;
+  response.token = entry->token;
+  response.lasts = entry->until - now;
+  response.promise = promise_;
+  response.cluster_id = cluster_;
+  response.late = entry->late;
   // During a hold no other node gets the name, so the command goes on until its end. A runner that
   // gives the name up has nothing that could go on.
-  told.end = entry->must_end && (ask.is == ClaimState::leaves || now >= entry->held_until);
-  entry->end_waits = entry->must_end && !told.end;
-  return told;
+  response.end = entry->must_end && (request.is == ClaimState::leaves || now >= entry->held_until);
+  entry->end_waits = entry->must_end && !response.end;
+  return response;
 }
 
 /// The command of an earlier start of this node has gone on. Its grant counts until it is over, and
 /// the goose has to be asked before that. Nobody knows what holds the earlier start gave, so the
 /// end of this turn is said only when they are surely over.
-void NameAgent::rejoin(Entry& entry, const RunnerRequest& ask) {
+void NameAgent::rejoin(Entry& entry, const RunnerRequest& request) {
   const Entry::AttachedRunner& runner = entry.runners.front();
   // The runner has read the hello of this node before it asked. So it counted `left` later than
   // that.
-  const Duration left = std::min<Duration>(ask.left, grant_of(promise_max_with_names));
+  const Duration left = std::min<Duration>(request.left, grant_of(promise_max_with_names));
   const Instant until = runner.came + minus_clock_drift(left);
-  const bool is_ours = ask.cluster_id == cluster_ && ask.token && *ask.token > entry.token;
+  const bool is_ours =
+      request.cluster_id == cluster_ && request.token && *request.token > entry.token;
   if (!is_ours || until <= entry.heard) return;
   entry.turn = TurnState::runs;
-  entry.token = *ask.token;
+  entry.token = *request.token;
   entry.until = until;
   entry.is_over = false;
   entry.held_until = started_ + grant_of(promise_);
@@ -114,8 +116,8 @@ void NameAgent::end_turn(Instant now, Entry& entry) {
 }
 
 void NameAgent::leave(Instant now, RunnerId runner) {
-  lapse(now);
-  std::erase(to_call_, runner);
+  expire(now);
+  std::erase(to_wake_, runner);
   Entry* const entry = entry_of(runner);
   if (entry == nullptr) return;
   const bool was_first = entry->runners.front().id == runner;
@@ -124,7 +126,7 @@ void NameAgent::leave(Instant now, RunnerId runner) {
   if (entry->turn == TurnState::offered) end_turn(now, *entry);  // its runner never knew
   if (entry->turn == TurnState::runs) entry->turn = TurnState::alone;
   entry->is = ClaimState::over;
-  if (!entry->runners.empty()) to_call_.push_back(entry->runners.front().id);
+  if (!entry->runners.empty()) to_wake_.push_back(entry->runners.front().id);
 }
 
 /// True if nobody here needs the name. A late answer may still bring the token of the last turn,
@@ -135,7 +137,7 @@ bool NameAgent::is_done(Instant now, const Entry& entry) const {
 }
 
 /// Ends what time has ended, before anything else is looked at. So a late answer revives nothing.
-void NameAgent::lapse(Instant now) {
+void NameAgent::expire(Instant now) {
   bool may_forget = false;
   for (auto& [name, entry] : entries_) {
     // A runner that does not take what it has waited for hangs. It may ask again later.
@@ -145,11 +147,11 @@ void NameAgent::lapse(Instant now) {
     if (entry.turn != TurnState::none && (hangs || now >= entry.until)) end_turn(now, entry);
     if (entry.end_waits && now >= entry.held_until) {
       entry.end_waits = false;
-      if (entry.turn == TurnState::runs) to_call_.push_back(entry.runners.front().id);
+      if (entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     }
     may_forget = may_forget || is_done(now, entry);
   }
-  if (!may_forget || !is_confirmed_ || said_ != claims(now)) return;
+  if (!may_forget || !is_confirmed_ || sent_claims_ != claims(now)) return;
   std::erase_if(entries_, [&](const auto& it) { return is_done(now, it.second); });
 }
 
@@ -185,34 +187,34 @@ std::vector<Claim> NameAgent::claims(Instant now) const {
   return list;
 }
 
-std::optional<RenewRequest> NameAgent::question(Instant now, Term term, Transport way) {
-  lapse(now);
+std::optional<RenewRequest> NameAgent::question(Instant now, Term term, Transport transport) {
+  expire(now);
   if (term != term_) {
     // The next goose knows nothing of this node. If there is nothing to say, that is right.
     term_ = term;
-    said_.clear();
+    sent_claims_.clear();
     is_confirmed_ = true;
-    said_in_ = 0;
+    sent_claims_in_ = 0;
     unanswered_ = 0;
   }
   std::vector<Claim> list = claims(now);
-  if (list.empty() && said_.empty() && is_confirmed_) return {};
+  if (list.empty() && sent_claims_.empty() && is_confirmed_) return {};
   RenewRequest question{.number = ++number_, .term = term};
-  const bool knows = is_confirmed_ && said_in_ != 0 && unanswered_ < unanswered_max;
-  if (knows && list == said_) {
-    question.as = said_in_;
+  const bool knows = is_confirmed_ && sent_claims_in_ != 0 && unanswered_ < unanswered_max;
+  if (knows && list == sent_claims_) {
+    question.as = sent_claims_in_;
   } else {
-    said_ = list;
-    said_in_ = number_;
+    sent_claims_ = list;
+    sent_claims_in_ = number_;
     is_confirmed_ = false;
     question.list = std::move(list);
   }
   ++unanswered_;
-  asked_.push_back({number_, now});
-  if (asked_.size() > asked_max) asked_.pop_front();
-  asked_at_ = now;
-  way_ = way;
-  if (way == Transport::own_frame) {
+  sent_requests_.push_back({number_, now});
+  if (sent_requests_.size() > asked_max) sent_requests_.pop_front();
+  sent_at_ = now;
+  transport_ = transport;
+  if (transport == Transport::own_frame) {
     if (now >= frames_since_ + promise_ / 10) {
       frames_since_ = now;
       frames_ = 0;
@@ -223,10 +225,10 @@ std::optional<RenewRequest> NameAgent::question(Instant now, Term term, Transpor
 }
 
 void NameAgent::read(Instant now, const RenewResponse& answer) {
-  lapse(now);
-  const auto asked = std::ranges::find(asked_, answer.number, &SentRequest::number);
-  if (asked == asked_.end()) return;
-  if (said_in_ != 0 && answer.number >= said_in_) {
+  expire(now);
+  const auto asked = std::ranges::find(sent_requests_, answer.number, &SentRequest::number);
+  if (asked == sent_requests_.end()) return;
+  if (sent_claims_in_ != 0 && answer.number >= sent_claims_in_) {
     is_confirmed_ = true;
     unanswered_ = 0;
   }
@@ -243,7 +245,7 @@ void NameAgent::read(Instant now, const RenewResponse& answer) {
       entry.token = grant.token;
       entry.offered = now;
       entry.late = grant.late;
-      if (entry.is == ClaimState::waits) to_call_.push_back(entry.runners.front().id);
+      if (entry.is == ClaimState::waits) to_wake_.push_back(entry.runners.front().id);
       if (entry.is != ClaimState::waits) end_turn(now, entry);  // it has changed its mind meanwhile
     }
     if (entry.turn == TurnState::none || grant.token != entry.token) continue;
@@ -252,8 +254,8 @@ void NameAgent::read(Instant now, const RenewResponse& answer) {
     const bool was_low = entry.until < now + promise_;
     entry.until = std::max(entry.until, until);
     const bool must_end = std::ranges::find(answer.end, grant.name) != answer.end.end();
-    const bool must_hear = was_low || (must_end && !entry.must_end);
-    if (must_hear && entry.turn == TurnState::runs) to_call_.push_back(entry.runners.front().id);
+    const bool must_wake = was_low || (must_end && !entry.must_end);
+    if (must_wake && entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     entry.must_end = must_end;
   }
 }
@@ -267,7 +269,7 @@ bool NameAgent::has_names() const {
 /// question along, so that time is never reached.
 Duration NameAgent::request_interval() const {
   if (!has_names()) return promise_;
-  return way_ == Transport::heartbeat ? promise_ / 4 : promise_ / 10;
+  return transport_ == Transport::heartbeat ? promise_ / 4 : promise_ / 10;
 }
 
 /// The time from which on this node may send another frame of its own.
@@ -276,9 +278,9 @@ Instant NameAgent::next_frame(Instant now) const {
 }
 
 NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
-  lapse(now);
+  expire(now);
   Effects effects;
-  std::swap(effects.call, to_call_);
+  std::swap(effects.call, to_wake_);
   const auto wake_at = [&](Instant at) {
     effects.wake_at = std::min(at, effects.wake_at.value_or(at));
   };
@@ -289,18 +291,18 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
   }
   if (!term) return effects;
   const std::vector<Claim> list = claims(now);
-  const bool is_known = *term == term_ ? list == said_ : list.empty();
+  const bool is_known = *term == term_ ? list == sent_claims_ : list.empty();
   const bool is_done = is_confirmed_ || *term != term_;
   if (is_known && list.empty() && is_done) return effects;
   const Instant next = next_frame(now);
-  effects.ask = (!is_known && next <= now) || now >= asked_at_ + request_interval();
+  effects.ask = (!is_known && next <= now) || now >= sent_at_ + request_interval();
   if (!is_known) wake_at(next > now ? next : now + request_interval());
-  wake_at(std::max(now, asked_at_) + request_interval());
+  wake_at(std::max(now, sent_at_) + request_interval());
   return effects;
 }
 
 std::optional<Instant> NameAgent::hold(Instant now, const std::string& name, Duration wanted) {
-  lapse(now);
+  expire(now);
   const auto known = entries_.find(name);
   if (known == entries_.end() || known->second.turn != TurnState::runs) return {};
   Entry& entry = known->second;

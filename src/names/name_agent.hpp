@@ -40,7 +40,7 @@ class NameAgent {
   [[nodiscard]] bool come(Instant now, RunnerId runner, const std::string& name,
                           std::uint8_t priority);
   /// Handles a runner's request, and returns the response, which the caller sends at once.
-  [[nodiscard]] RunnerResponse ask(Instant now, RunnerId runner, const RunnerRequest& ask);
+  [[nodiscard]] RunnerResponse ask(Instant now, RunnerId runner, const RunnerRequest& request);
   /// Removes a runner whose connection has ended. Its command may still run.
   void leave(Instant now, RunnerId runner);
 
@@ -48,7 +48,7 @@ class NameAgent {
 
   /// The request that the caller must send to the goose now. `term` is the goose's term. None:
   /// there is nothing to ask.
-  [[nodiscard]] std::optional<RenewRequest> question(Instant now, Term term, Transport way);
+  [[nodiscard]] std::optional<RenewRequest> question(Instant now, Term term, Transport transport);
   void read(Instant now, const RenewResponse& answer);  ///< Takes in the goose's response.
 
   /// The work that the node has to do after a call.
@@ -125,8 +125,8 @@ class NameAgent {
   };
   /// All state on which the next answers depend. The simulator's search compares it.
   [[nodiscard]] auto state() const {
-    return std::tie(entries_, asked_, number_, term_, said_, said_in_, is_confirmed_, unanswered_,
-                    is_cordoned_, to_call_);
+    return std::tie(entries_, sent_requests_, number_, term_, sent_claims_, sent_claims_in_,
+                    is_confirmed_, unanswered_, is_cordoned_, to_wake_);
   }
 
   /// The most requests that are remembered. A response to an older one is ignored.
@@ -138,11 +138,11 @@ class NameAgent {
   static constexpr int unanswered_max = 8;
 
  private:
-  void lapse(Instant now);
+  void expire(Instant now);
   [[nodiscard]] bool is_done(Instant now, const Entry& entry) const;
   static void end_turn(Instant now, Entry& entry);
   [[nodiscard]] Entry* entry_of(RunnerId runner);
-  void rejoin(Entry& entry, const RunnerRequest& ask);
+  void rejoin(Entry& entry, const RunnerRequest& request);
   [[nodiscard]] std::optional<Claim> claim_of(Instant now, const std::string& name,
                                               const Entry& entry) const;
   [[nodiscard]] std::vector<Claim> claims(Instant now) const;
@@ -154,16 +154,16 @@ class NameAgent {
   Duration promise_;
   Instant started_;
   std::map<std::string, Entry> entries_;
-  std::vector<RunnerId> to_call_;  ///< The runners for the next Effects::call.
+  std::vector<RunnerId> to_wake_;  ///< The runners for the next Effects::call.
 
-  std::deque<SentRequest> asked_;  ///< The last requests to the goose, ascending by number.
-  std::uint64_t number_;           ///< The number of the last request.
-  Instant asked_at_;
-  Transport way_ = Transport::heartbeat;  ///< How the last request travelled.
-  Term term_;                             ///< The term of the goose that was asked last.
-  std::vector<Claim> said_;               ///< The last list of claims that was sent to that goose.
+  std::deque<SentRequest> sent_requests_;  ///< The last requests to the goose, ascending by number.
+  std::uint64_t number_;                   ///< The number of the last request.
+  Instant sent_at_;
+  Transport transport_ = Transport::heartbeat;  ///< How the last request travelled.
+  Term term_;                                   ///< The term of the goose that was asked last.
+  std::vector<Claim> sent_claims_;  ///< The last list of claims that was sent to that goose.
   /// The number of the request that carried `sent_claims_`. 0: none was sent.
-  std::uint64_t said_in_ = 0;
+  std::uint64_t sent_claims_in_ = 0;
   /// The goose has answered the request `sent_claims_in_`, or a later one.
   bool is_confirmed_ = true;
   int unanswered_ = 0;  ///< The number of requests since the last response.

@@ -76,7 +76,7 @@ void NameAllocator::read(Instant now, Node& node) {
                                 .since = now,
                                 .frees_vip = claim.frees_vip};
         node.hurries = true;  // its grant may end before the next heartbeat
-        ++admin_;
+        ++changes_;
       }
       continue;
     }
@@ -96,7 +96,7 @@ void NameAllocator::read(Instant now, Node& node) {
                .left = node.who.id,
                .heir = entry.heir};
       may_give_ = true;
-      ++admin_;
+      ++changes_;
     }
   }
 }
@@ -121,7 +121,7 @@ bool NameAllocator::may_answer(Instant now, const std::optional<GrantAuthority>&
   if (shorter_ && *shorter_ >= promise_) shorter_.reset();
   if (authority->version != version_) {
     version_ = authority->version;
-    turns_ = 0;
+    tokens_made_ = 0;
   }
   return promise_ <= promise_max_with_names;
 }
@@ -188,12 +188,13 @@ bool NameAllocator::is_free(Instant now, const std::string& name) const {
 /// True if the node was heard so lately that it surely lives. With heartbeats it asks ten times in
 /// a promise. Otherwise it asks once in a promise while it only waits.
 bool NameAllocator::is_awake(Instant now, const Node& node) const {
-  const Duration delay = node.way == Transport::heartbeat ? promise_ / 4 : promise_ * 5 / 4;
-  return now - node.heard <= delay;
+  const Duration silence_max = node.way == Transport::heartbeat ? promise_ / 4 : promise_ * 5 / 4;
+  return now - node.heard <= silence_max;
 }
 
 /// The claim of a node that waits for this name, or null.
-const Claim* NameAllocator::wish(Instant now, const Node& node, const std::string& name) const {
+const Claim* NameAllocator::waiting_claim(Instant now, const Node& node,
+                                          const std::string& name) const {
   const auto claim = std::ranges::lower_bound(node.list, name, {}, &Claim::name);
   const bool waits =
       claim != node.list.end() && claim->name == name && claim->is == ClaimState::waits;
@@ -201,8 +202,9 @@ const Claim* NameAllocator::wish(Instant now, const Node& node, const std::strin
 }
 
 bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but) const {
-  return std::ranges::any_of(
-      nodes_, [&](const auto& it) { return it.first != but && wish(now, it.second, name); });
+  return std::ranges::any_of(nodes_, [&](const auto& it) {
+    return it.first != but && waiting_claim(now, it.second, name);
+  });
 }
 
 std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
@@ -219,7 +221,7 @@ NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name)
   Node* best = nullptr;
   Place first;
   for (auto& [id, node] : nodes_) {
-    const Claim* const claim = wish(now, node, name);
+    const Claim* const claim = waiting_claim(now, node, name);
     if (claim == nullptr) continue;
     const Place place{entry.heir != id, entry.left == id, -claim->priority, names_of(id),
                       lot(name, id)};
@@ -241,16 +243,16 @@ bool NameAllocator::give_away(Instant now) {
   for (const std::string& name : wanted) {
     Node* const node = choose(now, name);
     if (node == nullptr) continue;
-    if (turns_ == turns_max) return false;
-    ++turns_;
+    if (tokens_made_ == turns_max) return false;
+    ++tokens_made_;
     constexpr std::uint64_t places = turns_max + 1;
-    const Token token{(tenure_.token.value + version_) * places + turns_};
+    const Token token{(tenure_.token.value + version_) * places + tokens_made_};
     const auto known = entries_.find(name);
     const bool late = known == entries_.end() || known->second.late;
     entries_[name] = {
         .holder = node->who, .token = token, .until = now, .since = now, .late = late};
     node->hurries = true;
-    ++admin_;
+    ++changes_;
   }
   may_give_ = false;
   return true;
@@ -263,7 +265,7 @@ NameAllocator::Moved NameAllocator::move(Instant now, const std::string& name,
   Entry& entry = known->second;
   const NodeId holder = entry.holder->id;
   const auto node = heir ? nodes_.find(*heir) : nodes_.end();
-  if (heir && (node == nodes_.end() || wish(now, node->second, name) == nullptr)) {
+  if (heir && (node == nodes_.end() || waiting_claim(now, node->second, name) == nullptr)) {
     return Moved::heir_does_not_wait;
   }
   if (!another_waits(now, name, holder)) return Moved::no_other_waits;
@@ -305,7 +307,7 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
         held->second.leaves = held->second.leaves || claim.is == ClaimState::leaves;
         held->second.stop = claim.stop;
       }
-      if (wish(now, node, claim.name) == nullptr) continue;
+      if (waiting_claim(now, node, claim.name) == nullptr) continue;
       View& view = views[claim.name];
       if (view.name.empty()) {
         view.name = claim.name;

@@ -91,7 +91,7 @@ class NameAllocator {
   /// True once a node has asked for names in this tenure.
   [[nodiscard]] bool has_names() const { return !nodes_.empty(); }
   /// A counter that grows when a node gets a name, or says that its turn is over.
-  [[nodiscard]] std::uint64_t changes() const { return admin_; }
+  [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
   /// What the goose knows of a name. A name without an entry was not claimed in this tenure, or its
   /// last grant is over.
@@ -127,8 +127,8 @@ class NameAllocator {
   };
   /// All state on which the next answers depend. The simulator's search compares it.
   [[nodiscard]] auto state() const {
-    return std::tie(tenure_, entries_, nodes_, wait_until_, version_, turns_, promise_, shorter_,
-                    may_give_, is_waiting_);
+    return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_made_, promise_,
+                    shorter_, may_give_, is_waiting_);
   }
 
   /// The most tokens that can be made under one version of the configuration (N7).
@@ -144,7 +144,8 @@ class NameAllocator {
   [[nodiscard]] Duration grant() const;
   [[nodiscard]] bool is_free(Instant now, const std::string& name) const;
   [[nodiscard]] bool is_awake(Instant now, const Node& node) const;
-  [[nodiscard]] const Claim* wish(Instant now, const Node& node, const std::string& name) const;
+  [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node,
+                                           const std::string& name) const;
   [[nodiscard]] bool another_waits(Instant now, const std::string& name, NodeId but) const;
   [[nodiscard]] Node* choose(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t names_of(NodeId id) const;
@@ -159,14 +160,14 @@ class NameAllocator {
   std::map<NodeId, Node> nodes_;
   /// The version of the configuration under which tokens are made now.
   std::uint64_t version_ = 0;
-  std::uint64_t turns_ = 0;  ///< The number of tokens that were made under `version_`.
+  std::uint64_t tokens_made_ = 0;  ///< The number of tokens that were made under `version_`.
   /// The shorter promise that the configuration gets next. Grants last only as long as it allows.
   /// None: no operator wants one.
   std::optional<Duration> shorter_;
-  bool may_give_ = false;    ///< Something has changed, so a name may have to be given.
-  bool is_waiting_ = true;   ///< True until a call has noticed that `wait_until_` has passed.
-  bool is_first_;            ///< The cluster had no goose before this one.
-  std::uint64_t admin_ = 0;  ///< See changes().
+  bool may_give_ = false;      ///< Something has changed, so a name may have to be given.
+  bool is_waiting_ = true;     ///< True until a call has noticed that `wait_until_` has passed.
+  bool is_first_;              ///< The cluster had no goose before this one.
+  std::uint64_t changes_ = 0;  ///< See changes().
 };
 
 }  // namespace duckduckgoose::names

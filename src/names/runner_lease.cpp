@@ -24,32 +24,32 @@ void RunnerLease::is(ClaimState is) {
 }
 
 RunnerRequest RunnerLease::ask(Instant now) {
-  asked_at_ = now;
+  sent_at_ = now;
   const Duration left = until_ ? std::max(Duration{0}, *until_ - now) : Duration{0};
   if (until_) ask_at_ = now + std::max(delay_min, left / questions_in_grant);
-  return {.number = ++count_, .is = is_, .token = token_, .cluster_id = cluster_, .left = left};
+  return {.number = ++number_, .is = is_, .token = token_, .cluster_id = cluster_, .left = left};
 }
 
-void RunnerLease::read(const RunnerResponse& told) {
-  if (told.number != count_ || !told.token) return;
-  const Instant until = asked_at_ + minus_clock_drift(told.lasts);
-  promise_ = told.promise;
+void RunnerLease::read(const RunnerResponse& response) {
+  if (response.number != number_ || !response.token) return;
+  const Instant until = sent_at_ + minus_clock_drift(response.lasts);
+  promise_ = response.promise;
   // Another cluster has tokens of its own, which may be lower.
-  const bool is_new = !token_ || told.cluster_id != cluster_ || *told.token > *token_;
+  const bool is_new = !token_ || response.cluster_id != cluster_ || *response.token > *token_;
   if (is_ == ClaimState::waits && is_new) {
     is_ = ClaimState::runs;
-    token_ = told.token;
-    cluster_ = told.cluster_id;
+    token_ = response.token;
+    cluster_ = response.cluster_id;
     until_ = until;
-    ask_at_ = asked_at_ + std::max(delay_min, told.lasts / questions_in_grant);
-    is_late_ = told.late;
+    ask_at_ = sent_at_ + std::max(delay_min, response.lasts / questions_in_grant);
+    is_late_ = response.late;
   }
   // When its time was over, the runner has killed the command. A later answer revives nothing.
-  const bool goes_on = until_ && told.token == token_ && asked_at_ < *until_;
+  const bool goes_on = until_ && response.token == token_ && sent_at_ < *until_;
   if (!goes_on) return;
   until_ = std::max(*until_, until);
   // The other node may be gone before the command has ended. The turn ends all the same.
-  must_end_ = must_end_ || told.end;
+  must_end_ = must_end_ || response.end;
 }
 
 }  // namespace duckduckgoose::names

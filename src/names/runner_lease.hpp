@@ -23,7 +23,7 @@ class RunnerLease {
   /// The request that the caller must send to the node now.
   [[nodiscard]] RunnerRequest ask(Instant now);
   /// Takes in the node's response. The response may begin a turn: then until() has a value.
-  void read(const RunnerResponse& told);
+  void read(const RunnerResponse& response);
 
   /// The runner has the name until this time. None: the runner does not have the name.
   [[nodiscard]] std::optional<Instant> until() const { return until_; }
@@ -48,8 +48,8 @@ class RunnerLease {
   std::optional<ClusterId> cluster_;  ///< The cluster that gave `token_`.
   std::optional<Instant> until_;
   std::optional<Instant> ask_at_;
-  std::uint64_t count_ = 0;  ///< The number of the last request.
-  Instant asked_at_;         ///< When the last request was sent.
+  std::uint64_t number_ = 0;  ///< The number of the last request.
+  Instant sent_at_;           ///< When the last request was sent.
   bool must_end_ = false;
   bool is_late_ = false;
   Duration promise_ = promise_default;

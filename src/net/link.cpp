@@ -81,7 +81,7 @@ struct Link::Impl : std::enable_shared_from_this<Link::Impl> {
 
   void limit_acknowledgement(Duration time);
   void read();
-  void take_frame(std::size_t bytes);
+  void on_message(std::size_t bytes);
   void write();
   void send_close();
   void end(LinkEnd why, std::string text);
@@ -141,7 +141,7 @@ void Link::Impl::limit_acknowledgement(Duration time) {
 void Link::Impl::read() {
   stream.async_read(in, [self = shared_from_this()](const Error& error, std::size_t bytes) {
     if (self->ended) return;
-    if (!error) return self->take_frame(bytes);
+    if (!error) return self->on_message(bytes);
     if (self->close_sent && error == asio::error::operation_aborted) return;
     auto [why, text] = end_of(error, self->stream);
     if (self->close_sent) why = LinkEnd::closed_here;
@@ -149,7 +149,7 @@ void Link::Impl::read() {
   });
 }
 
-void Link::Impl::take_frame(std::size_t bytes) {
+void Link::Impl::on_message(std::size_t bytes) {
   heard = Loop::now();
   if (!stream.got_text()) {
     close_reason = {websocket::close_code::unknown_data, "frames are text"};

@@ -187,7 +187,7 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
     if (!descriptor.is_open()) return;
     if (fd >= 0 || errno == EAGAIN || errno == EINTR || errno == ECONNABORTED) return wait();
     // There are too many open files, perhaps for a long time.
-    delay = loop.timer_at(Loop::now() + delay_without_files, [this] { wait(); });
+    retry_timer = loop.timer_at(Loop::now() + delay_without_files, [this] { wait(); });
   }
 
   /// Another process may have put its own socket there.
@@ -212,7 +212,7 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
   Loop& loop;
   Descriptor descriptor;
   OnLine on_line;
-  Timer delay;
+  Timer retry_timer;
   Timer next_poll;
   std::string path;
   dev_t device = 0;  ///< This and the next one: the socket at `path`.
@@ -255,7 +255,7 @@ std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
 LocalServer::~LocalServer() {
   Error ignored;
   impl_->descriptor.close(ignored);
-  impl_->delay.cancel();
+  impl_->retry_timer.cancel();
   impl_->next_poll.cancel();
   if (impl_->is_there()) unlink(impl_->path.c_str());
 }

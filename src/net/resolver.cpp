@@ -40,7 +40,7 @@ const std::shared_ptr<Questions>& questions() {
   return all;
 }
 
-void ask_and_tell(const std::shared_ptr<Questions>& all, const std::string& host, Ask ask) {
+void resolve_and_notify(const std::shared_ptr<Questions>& all, const std::string& host, Ask ask) {
   const Instant began = Loop::now();
   const Lookup answer = ask(host);
   // Locked to the end. Otherwise somebody could ask while the question is gone and the answer is
@@ -75,7 +75,7 @@ bool ask_in_thread(const std::string& host, Ask ask, Done done) {
   if (all->waiting.size() == lookups_max) return false;
   const auto asked = all->waiting.try_emplace({host, ask}).first;
   asked->second.push_back(std::move(done));
-  const bool started = os::start_thread([all, host, ask] { ask_and_tell(all, host, ask); });
+  const bool started = os::start_thread([all, host, ask] { resolve_and_notify(all, host, ask); });
   if (!started) all->waiting.erase(asked);
   return started;
 }

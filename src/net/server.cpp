@@ -160,7 +160,7 @@ std::size_t Server::Impl::sessions() const {
 void Server::Impl::stop_accepting() {
   stopping = true;
   for (Listener& listener : listeners) {
-    loop.cancel(listener.delay);
+    loop.cancel(listener.retry_timer);
     Error ignored;
     listener.acceptor.close(ignored);
   }
@@ -186,7 +186,7 @@ void Server::Impl::accept(Listener& listener) {
     // There are no files or no memory left. This node ends one session, and waits for others to
     // free something too.
     server->make_place();
-    listener.delay = server->loop.wake_at(
+    listener.retry_timer = server->loop.wake_at(
         Loop::now() + accept_delay, [impl = server.get(), &listener] { impl->accept(listener); });
   });
 }

@@ -25,7 +25,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     Acceptor acceptor;
     Endpoint at;
     /// The listener accepts nobody until this timer fires, because there were no files left.
-    TimerId delay;
+    TimerId retry_timer;
   };
 
   void accept(Listener& listener);

@@ -188,7 +188,7 @@ void Session::on_read(std::size_t bytes) {
     case Phase::idle:
     case Phase::header:
     case Phase::body:
-      return wait_for_turn();
+      return schedule_next_request();
     case Phase::feeding:
     case Phase::draining:
       drained_ += bytes;
@@ -204,7 +204,7 @@ void Session::on_read(std::size_t bytes) {
 
 /// Lets other connections have their turn before this session reads the new bytes. A caller that
 /// has ended its handshake comes first: if it waited for too long it would hang up, and begin anew.
-void Session::wait_for_turn() {
+void Session::schedule_next_request() {
   const auto rank = is_first_           ? FairScheduler::Rank::first
                     : has_shaken_hands_ ? FairScheduler::Rank::begun
                                         : FairScheduler::Rank::request;
@@ -377,7 +377,7 @@ void Session::written() {
   if (!keep_alive_ || server_->stopping) return drain();
   parser_.reset();
   enter(Phase::idle);
-  begin_ == end_ ? read() : wait_for_turn();
+  begin_ == end_ ? read() : schedule_next_request();
 }
 
 Feed::Sent Session::send(std::string_view text) {

@@ -65,7 +65,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   void read();
   void make_room();
   void on_read(std::size_t bytes);
-  void wait_for_turn();
+  void schedule_next_request();
   void advance();
   void dispatch();
   [[nodiscard]] bool admit();

@@ -40,8 +40,8 @@ void Raft::receive(const Message& message, const VoteReply& reply) {
   adopt_term_of(message);
   const NodeId voter = message.from.id;
   if (!record_.config.has(voter)) return;
-  const bool is_too_late = reply.round == given_up_.id && reply.ballot == Ballot::granted;
-  if (is_too_late) votes_took_ = now_ - given_up_.stamp;
+  const bool is_too_late = reply.round == lost_round_.id && reply.ballot == Ballot::granted;
+  if (is_too_late) vote_latency_ = now_ - lost_round_.stamp;
   if (auto* asking = std::get_if<PreCandidate>(&role_)) {
     if (!reply.pre || reply.round != asking->round || reply.asked != asking->asked) return;
     if (reply.ballot != Ballot::granted) return;
@@ -91,14 +91,14 @@ void Raft::receive(const Message& message, const Notice& notice) {
 
 /// Becomes a pre-candidate. False if this node may not campaign, or not yet. A node that can never
 /// campaign sends its configuration to the voters instead.
-bool Raft::stand() {
+bool Raft::become_pre_candidate() {
   Cause cause = why_campaign();
   const bool had_leader = leader_and_term().leader.has_value();
   const Instant free_at =
       std::max(may_vote_at_, promises_.barred_until(self_, now_).value_or(now_));
   if (!may_campaign() || free_at > now_) {
     // The leader is gone in either case. This node stops following it, and waits.
-    become_follower(std::nullopt, std::move(cause), free_at + stagger_);
+    become_follower(std::nullopt, std::move(cause), free_at + jitter_);
     if (may_campaign()) return false;
     // n3 may not know yet that it is a voter and may lead. If only witnesses and observers know it,
     // n3 has to hear of it by this notice, because those nodes never ask for votes. There may be
@@ -120,17 +120,17 @@ bool Raft::stand() {
   }
   // The wait is drawn again for each try. Otherwise two candidates that drew the same would collide
   // for ever (thesis 3.4).
-  stagger_ = prng_.up_to(spread());
+  jitter_ = prng_.up_to(jitter_max());
   role_ = PreCandidate{.round = new_round(),
                        .asked = Term{record_.term.value + 1},
-                       .ask_again_at = now_ + record_.config.promise / 2 + stagger_,
+                       .ask_again_at = now_ + record_.config.promise / 2 + jitter_,
                        .cause = std::move(cause),
                        .granted = {self_.id}};
   return true;
 }
 
 void Raft::pre_campaign() {
-  if (!stand()) return;
+  if (!become_pre_candidate()) return;
   trace(TraceKind::asks);
   if (record_.config.is_single()) {
     campaign();
@@ -151,7 +151,7 @@ void Raft::campaign() {
   record_.voted_for = self_.id;
   bind_self(round.promise);
   role_ = Candidate{.round = round,
-                    .give_up_at = now_ + round.promise / 2 + prng_.up_to(spread()),
+                    .give_up_at = now_ + round.promise / 2 + prng_.up_to(jitter_max()),
                     .cause = std::move(asking.cause),
                     .granted = {self_.id},
                     .refused = {}};
@@ -174,13 +174,13 @@ void Raft::request_votes(const VoteRequest& request) {
 }
 
 void Raft::lose() {
-  given_up_ = std::get<Candidate>(role_).round;
+  lost_round_ = std::get<Candidate>(role_).round;
   Cause cause = std::move(std::get<Candidate>(role_).cause);
   trace(TraceKind::lost);
-  become_follower(std::nullopt, std::move(cause), now_ + short_wait_ + prng_.up_to(spread()));
+  become_follower(std::nullopt, std::move(cause), now_ + short_wait_ + prng_.up_to(jitter_max()));
   // The nodes that voted for this one have promised to vote for no other. This Release frees them.
   // Without it they could elect nobody before the promise is over (rule 8).
-  owed_ = Release{self_, record_.term, ReleaseReason::lost_election, std::nullopt};
+  pending_release_ = Release{self_, record_.term, ReleaseReason::lost_election, std::nullopt};
 }
 
 /// Voters without a link cannot answer any more. If the candidate waited for them, it would only
@@ -240,11 +240,11 @@ Duration Raft::campaign_spacing() const {
 
 /// Campaigns after a Release. A successor that is linked to a majority needs no pre-vote, because
 /// its vote requests carry the Release, which frees its voters (thesis 3.10).
-void Raft::succeed(const Release& release) {
+void Raft::campaign_as_successor(const Release& release) {
   // A dead leader may still be linked, but cannot vote. A leader that has handed over can.
   const auto dead = release.is_dead() ? std::vector{release.incarnation.id} : std::vector<NodeId>{};
   if (!is_majority(with_linked_voters({self_.id}, dead))) return pre_campaign();
-  if (stand()) campaign();
+  if (become_pre_candidate()) campaign();
 }
 
 void Raft::retry_soon() {
@@ -264,7 +264,8 @@ void Raft::promise(Incarnation to, Term term, Duration length) {
 void Raft::bind_self(Duration length) {
   // A single voter has promised nothing to any other node, so it may lead at once after a restart.
   // But once a hold or a command relies on its lease, it must wait after a restart (rule 6).
-  const bool relied_on = works_ || held_until_ > now_ || record_.promise_max > Duration{0};
+  const bool relied_on =
+      is_work_running_ || held_until_ > now_ || record_.promise_max > Duration{0};
   if (record_.config.is_single() && !relied_on) return;
   // If the promise was lowered, the lease may still rest on rounds of the longer one, and binds for
   // that long.
@@ -273,7 +274,7 @@ void Raft::bind_self(Duration length) {
 
 Instant Raft::free_to_campaign_at(NodeId leader) const {
   return promises_.barred_until(self_, now_).value_or(now_ + record_.config.promise) +
-         wait_by_rank(stagger_, leader);
+         wait_by_rank(jitter_, leader);
 }
 
 /// The random wait after the promise to a leader that is silent. If the host prefers some voters,
@@ -282,7 +283,7 @@ Instant Raft::free_to_campaign_at(NodeId leader) const {
 /// fifth: 50 ms at most.
 Duration Raft::wait_by_rank(Duration wait, NodeId leader) const {
   if (preferred_.empty()) return wait;
-  const Duration head_start = spread() / 5;
+  const Duration head_start = jitter_max() / 5;
   return voters_before_me(leader, {}) == 0 ? wait % head_start : head_start + wait;
 }
 
@@ -318,10 +319,10 @@ bool Raft::is_majority(const std::vector<NodeId>& voters) const {
 Duration Raft::promise_of_election() const {
   const Duration usual = record_.config.promise;
   const Duration longest = std::min<Duration>(longer_elections_max_ * usual, promise_max);
-  return std::clamp<Duration>(3 * votes_took_, usual, longest);
+  return std::clamp<Duration>(3 * vote_latency_, usual, longest);
 }
 
-Duration Raft::spread() const {
+Duration Raft::jitter_max() const {
   constexpr Duration longest = std::chrono::milliseconds{250};
   return std::min(record_.config.promise / 4, longest);
 }

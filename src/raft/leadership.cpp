@@ -31,7 +31,7 @@ const Leader::Progress* Leader::find(NodeId id) const {
 
 void Raft::become_leader() {
   auto& won = std::get<Candidate>(role_);
-  votes_took_ = now_ - won.round.stamp;
+  vote_latency_ = now_ - won.round.stamp;
   Leader leader{.tenure = {self_, record_.term, record_.config.token(record_.term)},
                 .cause = std::move(won.cause),
                 .since = now_};
@@ -105,7 +105,7 @@ void Raft::send_round() {
     notify();
   }
   keep_self_promise();
-  settle();
+  answer_acknowledged();
 }
 
 void Raft::receive(const Message& message, const HeartbeatReply& reply) {
@@ -119,7 +119,7 @@ void Raft::receive(const Message& message, const HeartbeatReply& reply) {
   progress.heard = std::max(progress.heard, *stamp);
   progress.acknowledged = std::max(progress.acknowledged, std::optional{message.stamp});
   keep_self_promise();
-  settle();
+  answer_acknowledged();
 }
 
 void Raft::keep_self_promise() {
@@ -130,11 +130,11 @@ void Raft::keep_self_promise() {
   bind_self(end - now_);
 }
 
-void Raft::settle() {
+void Raft::answer_acknowledged() {
   auto& leader = std::get<Leader>(role_);
   if (leader.change && has_majority_acknowledged(leader)) {
     trace(TraceKind::change_in_force).stamp = record_.config.stamp;
-    out_.answers.push_back({leader.change->ticket, Outcome::in_force, {}});
+    effects_.answers.push_back({leader.change->ticket, Outcome::in_force, {}});
     leader.change.reset();
     // A dropped voter gets no more heartbeats, and hears of the change by a notice.
     leader.notice_at = now_;
@@ -142,13 +142,13 @@ void Raft::settle() {
   const Instant confirmed = leader.lease.confirmed(record_.config, self_.id);
   std::erase_if(leader.questions, [&](const Leader::Question& it) {
     if (it.asked > confirmed) return false;
-    out_.answers.push_back({it.ticket, Outcome::in_force, {}});
+    effects_.answers.push_back({it.ticket, Outcome::in_force, {}});
     return true;
   });
-  if (!leader.questions.empty()) hurry();
+  if (!leader.questions.empty()) advance_next_round();
 }
 
-void Raft::hurry() {
+void Raft::advance_next_round() {
   auto& leader = std::get<Leader>(role_);
   // The next round must not go out too soon. The lease remembers a limited number of rounds, and
   // the acknowledgement of a distant voter must come back before its round is forgotten.
@@ -161,7 +161,7 @@ void Raft::hurry() {
 void Raft::on(const ChangeRequest& request) {
   const auto* leader = std::get_if<Leader>(&role_);
   const auto answer = [&](Outcome outcome, std::vector<NodeId> silent = {}) {
-    out_.answers.push_back({request.ticket, outcome, std::move(silent)});
+    effects_.answers.push_back({request.ticket, outcome, std::move(silent)});
   };
   if (leader == nullptr) return answer(Outcome::not_leader);
   if (leader->drain) return answer(Outcome::draining);
@@ -170,7 +170,7 @@ void Raft::on(const ChangeRequest& request) {
   const bool is_undo = std::holds_alternative<Undo>(request.edit);
   if (!is_undo) {
     const bool has_claimed = has_claimed_configuration();
-    if (!has_claimed) hurry();
+    if (!has_claimed) advance_next_round();
     if (leader->change || !has_claimed) return answer(Outcome::change_in_flight);
     if (!has_majority_acknowledged(*leader)) {
       return answer(Outcome::voters_silent, voters_behind(*leader));
@@ -187,8 +187,9 @@ void Raft::on(const ChangeRequest& request) {
   // promise that, too: otherwise the change after it, which makes the number of voters odd again,
   // would have to wait. Rule 7 has an example.
   const Instant told = now_ + promises_.longest_left(now_);
-  const bool told_longer = told > std::min(*lease_end(), now_ + minus_clock_drift(next->promise));
-  if (leader->lease.ends(*next, self_.id) <= now_ || (moves_voters && told_longer)) {
+  const bool has_promised_longer =
+      told > std::min(*lease_end(), now_ + minus_clock_drift(next->promise));
+  if (leader->lease.ends(*next, self_.id) <= now_ || (moves_voters && has_promised_longer)) {
     return answer(Outcome::lease_would_end,
                   silent_voters(*leader, now_ - minus_clock_drift(record_.config.promise)));
   }
@@ -232,7 +233,7 @@ std::expected<Configuration, Outcome> Raft::edited(const Leader& leader, const E
 
 void Raft::change(Ticket ticket, Configuration next, bool is_undo) {
   auto& leader = std::get<Leader>(role_);
-  if (leader.change) out_.answers.push_back({leader.change->ticket, Outcome::lost, {}});
+  if (leader.change) effects_.answers.push_back({leader.change->ticket, Outcome::lost, {}});
   leader.change = Leader::Change{ticket, is_undo ? std::nullopt : std::optional{record_.config}};
   leader.inherited.reset();
   next.stamp = {record_.term, record_.config.stamp.version + 1};
@@ -246,32 +247,32 @@ void Raft::on(const Confirm& confirm) {
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || leader->questions.size() == questions_max) {
     const Outcome why = leader == nullptr ? Outcome::not_leader : Outcome::too_many;
-    out_.answers.push_back({confirm.ticket, why, {}});
+    effects_.answers.push_back({confirm.ticket, why, {}});
     return;
   }
   leader->questions.push_back({confirm.ticket, now_});
-  settle();
+  answer_acknowledged();
 }
 
 void Raft::on(const Hold& hold) {
   const Leader* const it = leader();
-  out_.held = now_;
+  effects_.held = now_;
   if (it == nullptr || it->drain) return;
-  out_.held = std::min(now_ + hold.wanted, *lease_end());
-  held_until_ = std::max(held_until_, *out_.held);
+  effects_.held = std::min(now_ + hold.wanted, *lease_end());
+  held_until_ = std::max(held_until_, *effects_.held);
   bind_self(record_.config.promise);
 }
 
 void Raft::on(const WorkBegan& /*began*/) {
-  ensure(!works_);
-  works_ = true;
+  ensure(!is_work_running_);
+  is_work_running_ = true;
   bind_self(record_.config.promise);
 }
 
 /// If the command left something undone, the next leader must come no sooner than it would without
 /// a Release.
 void Raft::on(const WorkEnded& ended) {
-  works_ = false;
+  is_work_running_ = false;
   if (ended.ok) return;
   held_until_ = std::max(held_until_, now_ + promises_.longest_left(now_));
   bind_self(record_.config.promise);
@@ -282,7 +283,7 @@ void Raft::on(const StandAside& aside) {
   if (now_ >= aside_until_) return retry_soon();
   if (std::holds_alternative<Candidate>(role_)) lose();
   if (std::holds_alternative<PreCandidate>(role_)) {
-    become_follower(std::nullopt, leadership().cause, now_ + record_.config.promise + stagger_);
+    become_follower(std::nullopt, leadership().cause, now_ + record_.config.promise + jitter_);
   }
 }
 
@@ -299,7 +300,7 @@ void Raft::on(const Drain& drain) {
     refused = Outcome::no_successor;
   }
   if (refused) {
-    out_.answers.push_back({drain.ticket, *refused, {}});
+    effects_.answers.push_back({drain.ticket, *refused, {}});
     return;
   }
   leader->drain = drain;
@@ -308,18 +309,18 @@ void Raft::on(const Drain& drain) {
 
 void Raft::stop_leading(const Cause& cause) {
   auto& leader = std::get<Leader>(role_);
-  const auto lost = [&](Ticket ticket) { out_.answers.push_back({ticket, Outcome::lost, {}}); };
+  const auto lost = [&](Ticket ticket) { effects_.answers.push_back({ticket, Outcome::lost, {}}); };
   if (leader.change) lost(leader.change->ticket);
   for (const Leader::Question& it : leader.questions) lost(it.ticket);
   if (leader.drain) lost(leader.drain->ticket);
-  freed_ = leader.tenure.term;
-  become_follower(std::nullopt, cause, now_ + prng_.up_to(spread()));
+  released_term_ = leader.tenure.term;
+  become_follower(std::nullopt, cause, now_ + prng_.up_to(jitter_max()));
   notify();
 }
 
 void Raft::release_when_free() {
-  if (works_ || held_until_ > now_) return;
-  if (owed_) send_release(*std::exchange(owed_, std::nullopt), rounds_to());
+  if (is_work_running_ || held_until_ > now_) return;
+  if (pending_release_) send_release(*std::exchange(pending_release_, std::nullopt), rounds_to());
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || !leader->drain) return;
   const Drain drain = *std::exchange(leader->drain, std::nullopt);
@@ -329,9 +330,9 @@ void Raft::release_when_free() {
   const Release release{self_, record_.term, drain.reason, successor};
   const std::vector<NodeId> to = rounds_to();
   stop_leading({.code = CauseCode::handover, .previous = self_.id, .release = drain.reason});
-  out_.answers.push_back({drain.ticket, Outcome::in_force, {}});
+  effects_.answers.push_back({drain.ticket, Outcome::in_force, {}});
   // The other voters may campaign first. Otherwise this node could be elected again at once.
-  std::get<Follower>(role_).campaign_at = now_ + record_.config.promise + stagger_;
+  std::get<Follower>(role_).campaign_at = now_ + record_.config.promise + jitter_;
   send_release(release, to);
   trace(TraceKind::released, successor);
 }

@@ -33,8 +33,8 @@ Raft::Raft(Record record, const Options& options, Instant now)
       rounds_(first_round(record_.starts)),
       aside_until_(now),
       held_until_(now) {
-  stagger_ = prng_.up_to(spread());
-  const Duration timeout = record_.config.is_single() ? Duration{0} : stagger_;
+  jitter_ = prng_.up_to(jitter_max());
+  const Duration timeout = record_.config.is_single() ? Duration{0} : jitter_;
   role_ = Follower{.heard = now, .campaign_at = may_vote_at_ + timeout, .cause = options.cause};
 }
 
@@ -47,7 +47,7 @@ Effects Raft::step(Instant now, const Event& event) {
   std::visit([this](const auto& it) { on(it); }, event);
   release_when_free();
   lower_promise_max();
-  Effects effects = std::exchange(out_, {});
+  Effects effects = std::exchange(effects_, {});
   if (before.mine && leader_and_term().mine != before.mine) effects.withdraw = before.mine;
   if (vitals_of(record_) != vitals_before) {
     ++record_.saves;
@@ -60,7 +60,8 @@ Effects Raft::step(Instant now, const Event& event) {
   const bool has_leader = effects.announce && effects.announce->leader;
   // If a term is missing between the released one and this one, another node may have led in it,
   // and may not have released its lease.
-  if (has_leader && effects.announce->term.value != freed_.value + 1) last_unreleased_ = now_;
+  if (has_leader && effects.announce->term.value != released_term_.value + 1)
+    last_unreleased_ = now_;
   effects.wake_at = wake_at();
   return effects;
 }
@@ -111,7 +112,7 @@ void Raft::expire() {
                 .of = static_cast<std::uint32_t>(voters)});
   // Heartbeats that are still under way will bind voters for another promise, although this node
   // leads no more. The Release arrives behind them, and frees those voters.
-  if (voters > 1) owed_ = Release{self_, record_.term, ReleaseReason::lease_ran_low, {}};
+  if (voters > 1) pending_release_ = Release{self_, record_.term, ReleaseReason::lease_ran_low, {}};
 }
 
 void Raft::on(const Tick& /*tick*/) {
@@ -146,7 +147,7 @@ void Raft::on(const Received& received) {
     return;
   }
   if (const auto* release = std::get_if<Release>(&message.body)) {
-    if (apply_release(*release)) succeed(*release);
+    if (apply_release(*release)) campaign_as_successor(*release);
     return;
   }
   incarnations_.met(message.from, message.saves);
@@ -166,7 +167,7 @@ void Raft::on(const Enrolled& enrolled) {
   record_.term = std::max(record_.term, enrolled.config.stamp.term);
   trace(TraceKind::installed).stamp = record_.config.stamp;
   const bool founds = record_.config.stamp.term == Term{} && may_campaign();
-  become_follower(std::nullopt, {}, now_ + (founds ? founder_delay() : prng_.up_to(spread())));
+  become_follower(std::nullopt, {}, now_ + (founds ? founder_delay() : prng_.up_to(jitter_max())));
 }
 
 void Raft::on(const LinkUp& link) {
@@ -202,7 +203,7 @@ void Raft::on(const LinkDown& link) {
 
 void Raft::refuse(Incarnation who, Refusal why) {
   trace(TraceKind::refused, who.id).refusal = why;
-  out_.refused = {who.id, why};
+  effects_.refused = {who.id, why};
   incarnations_.refused(who, why);
 }
 
@@ -240,12 +241,12 @@ bool Raft::apply_release(const Release& release) {
   }
   const bool chosen = release.successor == self_.id;
   if (!follower->leader) {
-    const Duration wait = chosen ? Duration{0} : prng_.up_to(spread());
+    const Duration wait = chosen ? Duration{0} : prng_.up_to(jitter_max());
     follower->campaign_at = std::min(follower->campaign_at, now_ + wait);
   } else if (follower->leader == release.incarnation && release.until() >= record_.term) {
     const Duration turn = campaign_delay_after(release);
     const CauseCode code = release.is_dead() ? CauseCode::proof_of_death : CauseCode::handover;
-    freed_ = record_.term;
+    released_term_ = record_.term;
     become_follower(std::nullopt,
                     {.code = code, .previous = release.incarnation.id, .release = release.reason},
                     now_ + turn);
@@ -313,8 +314,8 @@ void Raft::become_follower(std::optional<Incarnation> leader, Cause cause, Insta
   if (!is_new) return;
   if (leader) {
     trace(TraceKind::follows, leader->id);
-    given_up_ = {};
-    votes_took_ = {};  // the votes for this leader came in time
+    lost_round_ = {};
+    vote_latency_ = {};  // the votes for this leader came in time
   } else {
     trace(TraceKind::waits);
   }
@@ -338,21 +339,21 @@ std::optional<Instant> Raft::wake_at() const {
   } else {
     wake = std::min(std::get<Leader>(role_).heartbeat_at, *lease_end());
   }
-  const bool waits_for_hold =
-      !works_ && held_until_ > now_ && (owed_ || (leader() && leader()->drain));
+  const bool waits_for_hold = !is_work_running_ && held_until_ > now_ &&
+                              (pending_release_ || (leader() && leader()->drain));
   if (waits_for_hold) wake = std::min(wake.value_or(held_until_), held_until_);
   return wake;
 }
 
 void Raft::send(NodeId to, Body body, bool with_config) {
-  out_.send.push_back({.cluster = record_.cluster.id,
-                       .from = self_,
-                       .to = to,
-                       .saves = 0,  // step() sets it, once it knows whether this step saves
-                       .term = record_.term,
-                       .stamp = record_.config.stamp,
-                       .config = with_config ? std::optional{record_.config} : std::nullopt,
-                       .body = std::move(body)});
+  effects_.send.push_back({.cluster = record_.cluster.id,
+                           .from = self_,
+                           .to = to,
+                           .saves = 0,  // step() sets it, once it knows whether this step saves
+                           .term = record_.term,
+                           .stamp = record_.config.stamp,
+                           .config = with_config ? std::optional{record_.config} : std::nullopt,
+                           .body = std::move(body)});
 }
 
 void Raft::notify() {
@@ -362,18 +363,18 @@ void Raft::notify() {
     return !std::ranges::binary_search(reached, it.who.id);
   };
   if (std::ranges::none_of(links_, unreached)) return;
-  out_.notice = Message{.cluster = record_.cluster.id,
-                        .from = self_,
-                        .to = NodeId{},
-                        .saves = 0,
-                        .term = record_.term,
-                        .stamp = record_.config.stamp,
-                        .config = record_.config,
-                        .body = Notice{now.leader, now.cause}};
+  effects_.notice = Message{.cluster = record_.cluster.id,
+                            .from = self_,
+                            .to = NodeId{},
+                            .saves = 0,
+                            .term = record_.term,
+                            .stamp = record_.config.stamp,
+                            .config = record_.config,
+                            .body = Notice{now.leader, now.cause}};
 }
 
-Trace& Raft::trace(TraceKind turn, std::optional<NodeId> other) {
-  return out_.trace.emplace_back(Trace{.turn = turn, .term = record_.term, .other = other});
+Trace& Raft::trace(TraceKind kind, std::optional<NodeId> other) {
+  return effects_.trace.emplace_back(Trace{.turn = kind, .term = record_.term, .other = other});
 }
 
 }  // namespace duckduckgoose

@@ -186,7 +186,8 @@ class Raft {
   /// several states that are alike.
   [[nodiscard]] auto state() const {
     return std::tie(record_, self_, may_vote_at_, promises_, releases_, incarnations_, links_,
-                    rounds_, role_, aside_until_, held_until_, works_, owed_, preferred_);
+                    rounds_, role_, aside_until_, held_until_, is_work_running_, pending_release_,
+                    preferred_);
   }
 
   static constexpr std::size_t observers_in_rounds_max = 8;
@@ -223,7 +224,7 @@ class Raft {
   [[nodiscard]] Round new_round() { return Round{++rounds_}; }
   void send(NodeId to, Body body, bool with_config = false);
   void notify();
-  Trace& trace(TraceKind turn, std::optional<NodeId> other = {});
+  Trace& trace(TraceKind kind, std::optional<NodeId> other = {});
 
   // election.cpp: voting and campaigning (rules 2, 3, 4, 6).
   void receive(const Message& message, const VoteRequest& request);
@@ -232,9 +233,9 @@ class Raft {
   void receive(const Message& message, const Notice& notice);
   void receive(const Message& /*message*/, const auto& /*heard_before*/) {
   }  // Release, Rejected: see on(Received)
-  [[nodiscard]] bool stand();
+  [[nodiscard]] bool become_pre_candidate();
   void pre_campaign();
-  void succeed(const Release& release);
+  void campaign_as_successor(const Release& release);
   [[nodiscard]] std::vector<NodeId> with_linked_voters(std::vector<NodeId> nodes,
                                                        const std::vector<NodeId>& except) const;
   [[nodiscard]] Duration founder_delay() const;
@@ -251,7 +252,7 @@ class Raft {
   [[nodiscard]] Cause why_campaign() const;
   static void count(std::vector<NodeId>& ballots, NodeId voter);
   [[nodiscard]] bool is_majority(const std::vector<NodeId>& voters) const;
-  [[nodiscard]] Duration spread() const;
+  [[nodiscard]] Duration jitter_max() const;
   [[nodiscard]] Duration promise_of_election() const;
   [[nodiscard]] Duration campaign_delay_after(const Release& release) const;
   [[nodiscard]] std::ptrdiff_t voters_before_me(NodeId gone, std::optional<NodeId> first) const;
@@ -264,8 +265,8 @@ class Raft {
   void send_next_round();
   void send_round();
   void keep_self_promise();
-  void settle();
-  void hurry();
+  void answer_acknowledged();
+  void advance_next_round();
   void on(const ChangeRequest& request);
   void on(const Confirm& confirm);
   void on(const Hold& hold);
@@ -302,27 +303,27 @@ class Raft {
   Releases releases_;
   /// The newest term that this node has led, or whose leader released its lease while this node
   /// followed it.
-  Term freed_;
+  Term released_term_;
   Instant last_unreleased_;  ///< See last_unreleased().
   IncarnationTable incarnations_;
   std::vector<LinkedPeer> links_;  ///< The linked peers, ascending by id.
   std::uint64_t rounds_;           ///< The last round id that was used.
-  Duration stagger_{0};  ///< The random part of the election timeout, drawn anew for each try.
+  Duration jitter_{0};  ///< The random part of the election timeout, drawn anew for each try.
   /// The round of the last election that this node has lost. Late votes for it show how slow the
   /// network is.
-  SentRound given_up_{};
+  SentRound lost_round_{};
   /// How long the votes of this node's last election took to arrive. If they were slow, the next
   /// election asks for a longer promise.
-  Duration votes_took_{0};
+  Duration vote_latency_{0};
   Role role_;
 
-  Instant aside_until_;  ///< This node does not campaign before this time.
-  Instant held_until_;   ///< The end of the last hold, in whatever tenure it was given.
-  bool works_ = false;   ///< The leader's command runs.
+  Instant aside_until_;           ///< This node does not campaign before this time.
+  Instant held_until_;            ///< The end of the last hold, in whatever tenure it was given.
+  bool is_work_running_ = false;  ///< The leader's command runs.
   /// A Release that is not sent yet, because a hold lasts or the command still runs.
-  std::optional<Release> owed_;
+  std::optional<Release> pending_release_;
 
-  Effects out_;  ///< The effects of the present step so far.
+  Effects effects_;  ///< The effects of the present step so far.
 };
 
 }  // namespace duckduckgoose

@@ -215,8 +215,8 @@ std::string_view to_text(Outcome outcome) {
   std::unreachable();
 }
 
-std::string_view to_text(TraceKind turn) {
-  switch (turn) {
+std::string_view to_text(TraceKind kind) {
+  switch (kind) {
     case TraceKind::waits:
       return "waits for a leader";
     case TraceKind::follows:

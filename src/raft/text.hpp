@@ -28,7 +28,7 @@ namespace duckduckgoose {
 [[nodiscard]] std::string_view to_text(ReleaseReason reason);
 [[nodiscard]] std::string_view to_text(CauseCode code);
 [[nodiscard]] std::string_view to_text(Outcome outcome);
-[[nodiscard]] std::string_view to_text(TraceKind turn);
+[[nodiscard]] std::string_view to_text(TraceKind kind);
 
 /// The text of each item, with commas between them.
 template <class Items, class Text = std::identity>

@@ -40,7 +40,7 @@ StoreError unreadable(const Unreadable& why, const std::string& path) {
 
 /// A record may look damaged because a node writes over its hot part at that moment. That takes
 /// microseconds and happens seldom, so a few more looks are enough.
-constexpr int looks_more = 5;
+constexpr int rereads_max = 5;
 constexpr std::chrono::milliseconds poll_again_after{10};
 
 bool is_damaged(const Expected<Loaded>& loaded) {
@@ -92,7 +92,7 @@ Expected<Loaded> read_record(Files& files, const std::string& path) {
   }
   const OpenFile directory(files, *opened);
   auto loaded = load_from(files, directory.handle(), whole);
-  for (int again = 0; again < looks_more && is_damaged(loaded); ++again) {
+  for (int again = 0; again < rereads_max && is_damaged(loaded); ++again) {
     std::this_thread::sleep_for(poll_again_after);
     loaded = load_from(files, directory.handle(), whole);
   }

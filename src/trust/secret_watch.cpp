@@ -11,17 +11,17 @@ namespace duckduckgoose::trust {
 std::optional<SecretRead> SecretChanges::add(SecretRead now) {
   const bool is_settled = now == last_;
   last_ = std::move(now);
-  if (!is_settled || last_ == told_) return std::nullopt;
-  told_ = last_;
-  return told_;
+  if (!is_settled || last_ == reported_) return std::nullopt;
+  reported_ = last_;
+  return reported_;
 }
 
 struct SecretWatch::State {
-  State(std::string file, const Secrets& known) : path{std::move(file)}, looks{known} {}
+  State(std::string file, const Secrets& known) : path{std::move(file)}, changes{known} {}
 
   /// Reads the file once. False: the watch has ended.
   bool read_file() {
-    auto found = looks.add(read());
+    auto found = changes.add(read());
     const std::scoped_lock lock{mutex};
     if (found) news = std::move(found);
     return !is_over;
@@ -34,7 +34,7 @@ struct SecretWatch::State {
   }
 
   std::string path;
-  SecretChanges looks;
+  SecretChanges changes;
 
   std::mutex mutex;  ///< For the members below.
   std::optional<SecretRead> news;

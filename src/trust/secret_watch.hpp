@@ -19,14 +19,14 @@ using SecretRead = std::expected<Secrets, std::string>;
 /// not yet the second.
 class SecretChanges {
  public:
-  explicit SecretChanges(const Secrets& known) : last_{known}, told_{known} {}
+  explicit SecretChanges(const Secrets& known) : last_{known}, reported_{known} {}
 
   /// Adds the result of a read. None: there is nothing new, or the file may still be changing.
   [[nodiscard]] std::optional<SecretRead> add(SecretRead now);
 
  private:
-  SecretRead last_;  ///< The result of the last read.
-  SecretRead told_;  ///< The result that was reported last.
+  SecretRead last_;      ///< The result of the last read.
+  SecretRead reported_;  ///< The result that was reported last.
 };
 
 /// Reports changes of a secret file. A thread reads the file, because a disk that hangs must not

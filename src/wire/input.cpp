@@ -11,7 +11,7 @@ constexpr std::string_view mark_of_utf8 = "\xef\xbb\xbf";
 constexpr std::string_view blanks = " \t\r\n";
 constexpr std::string_view quotes = "\"'`";
 
-char small_letter(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+char lower_case(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 unsigned byte_at(std::string_view text, std::size_t at) {
   return at < text.size() ? static_cast<unsigned char>(text[at]) : 0U;
@@ -197,7 +197,7 @@ std::string common_mistake(std::string_view value) {
 
 std::string to_lower(std::string_view text) {
   std::string small{text};
-  std::ranges::transform(small, small.begin(), small_letter);
+  std::ranges::transform(small, small.begin(), lower_case);
   return small;
 }
 
@@ -210,7 +210,7 @@ std::string to_upper(std::string_view text) {
 }
 
 bool is_same_name(std::string_view one, std::string_view other) {
-  return std::ranges::equal(one, other, {}, small_letter, small_letter);
+  return std::ranges::equal(one, other, {}, lower_case, lower_case);
 }
 
 }  // namespace duckduckgoose::wire

@@ -33,11 +33,11 @@ using NodeMessage =
 
 /// Writes a line with its end.
 [[nodiscard]] std::string encode_line(const names::RunnerHello& hello);
-[[nodiscard]] std::string encode_line(const names::RunnerRequest& ask);
+[[nodiscard]] std::string encode_line(const names::RunnerRequest& request);
 /// Leaves out the last notes if the line would be too long, because the node would cut it.
 [[nodiscard]] std::string encode_line(names::Report report);
 [[nodiscard]] std::string encode_line(const names::NodeHello& hello);
-[[nodiscard]] std::string encode_line(const names::RunnerResponse& told);
-[[nodiscard]] std::string encode_line(const names::RunnerWakeup& call);
+[[nodiscard]] std::string encode_line(const names::RunnerResponse& response);
+[[nodiscard]] std::string encode_line(const names::RunnerWakeup& wakeup);
 
 }  // namespace duckduckgoose::wire

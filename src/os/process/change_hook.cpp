@@ -30,9 +30,9 @@ std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook)
                 .on_report = say});
 }
 
-bool tell_change(int line, const std::vector<std::string>& environment) {
+bool tell_change(int channel, const std::vector<std::string>& environment) {
   const std::string packet = request_of({}, environment);
-  const ssize_t sent = send(line, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  const ssize_t sent = send(channel, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   return sent >= 0 || errno == EAGAIN;
 }
 

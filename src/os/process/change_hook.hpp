@@ -33,6 +33,6 @@ struct ChangeHook {
 /// Runs the hook with these entries in its environment, "NAME=value" each. If several changes come
 /// during one run, only the last one counts. Never blocks. False: the process of the hook has
 /// ended.
-[[nodiscard]] bool tell_change(int line, const std::vector<std::string>& environment);
+[[nodiscard]] bool tell_change(int channel, const std::vector<std::string>& environment);
 
 }  // namespace duckduckgoose::os

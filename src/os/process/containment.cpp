@@ -21,7 +21,7 @@ namespace {
 
 /// How long killed processes get to disappear. Short, because a process that starts another one and
 /// ends must not be missed.
-constexpr std::chrono::microseconds delay{100};
+constexpr std::chrono::microseconds sweep_interval{100};
 
 constexpr const char* mark_name = "DUCK_RUN_ID";
 
@@ -227,13 +227,14 @@ bool Containment::kill_all(pid_t starter, pid_t except, Duration limit) const {
   const auto end = Clock::now() + limit;
   // One look can miss a process. A newborn one may not be on the list of all processes yet, and one
   // that just becomes another program has no environment for a moment. So this looks several times.
-  const int looks = starter == 0 ? 4 : 2;
-  for (int in_vain = 0; in_vain < looks;) {
-    in_vain = kill(starter, except) ? 0 : in_vain + 1;
+  const int empty_sweeps_needed = starter == 0 ? 4 : 2;
+  for (int empty_sweeps = 0; empty_sweeps < empty_sweeps_needed;) {
+    empty_sweeps = kill(starter, except) ? 0 : empty_sweeps + 1;
     while (starter == getpid() && waitpid(-1, nullptr, WNOHANG) > 0) {
     }
-    if (in_vain == 0 && Clock::now() >= end) return false;
-    if (in_vain < looks) std::this_thread::sleep_for(starter == 0 ? 10 * delay : delay);
+    if (empty_sweeps == 0 && Clock::now() >= end) return false;
+    if (empty_sweeps < empty_sweeps_needed)
+      std::this_thread::sleep_for(starter == 0 ? 10 * sweep_interval : sweep_interval);
   }
   return true;
 }

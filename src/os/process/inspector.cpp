@@ -45,7 +45,7 @@ std::string_view words_for(char state) {
 }  // namespace
 
 ProcessInspector::ProcessInspector(pid_t process) : process_{process} {
-  if (!proc_shows_us() || clock_getcpuclockid(process, &cores_) != 0) return;
+  if (!proc_shows_us() || clock_getcpuclockid(process, &cpu_clock_) != 0) return;
   stat_ = Descriptor{open(proc_path(process, "stat").c_str(), O_RDONLY | O_CLOEXEC)};
 }
 
@@ -54,7 +54,7 @@ std::optional<ProcessSample> ProcessInspector::sample() {
   std::array<char, 1024> text;  // NOLINT(*-member-init): pread() fills it
   const ssize_t length = pread(stat_.get(), text.data(), text.size(), 0);
   timespec on_core{};
-  if (length <= 0 || clock_gettime(cores_, &on_core) != 0) return std::nullopt;
+  if (length <= 0 || clock_gettime(cpu_clock_, &on_core) != 0) return std::nullopt;
   const auto stat = read_stat({text.data(), static_cast<std::size_t>(length)});
   if (!stat) return std::nullopt;
   seen_ = {.state = stat->state,

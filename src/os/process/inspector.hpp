@@ -37,9 +37,9 @@ class ProcessInspector {
 
   pid_t process_;
   Descriptor stat_;
-  clockid_t cores_{};  ///< The clock of the process's CPU time.
-  Seen seen_;          ///< The last sample.
-  Seen marked_;        ///< The sample that was the last one at mark().
+  clockid_t cpu_clock_{};  ///< The clock of the process's CPU time.
+  Seen seen_;              ///< The last sample.
+  Seen marked_;            ///< The sample that was the last one at mark().
 };
 
 }  // namespace duckduckgoose::os

@@ -28,7 +28,7 @@ constexpr Duration keeper_poll_interval = std::chrono::milliseconds{100};
 
 /// One look may miss a process that is newborn or just becomes another program. So this many looks
 /// in a row must find nothing.
-constexpr int looks_in_vain = 4;
+constexpr int empty_sweeps_needed = 4;
 
 std::string this_world() {
   std::string boot = contents_of("/proc/sys/kernel/random/boot_id");
@@ -51,7 +51,7 @@ std::optional<Process> parse_process(const std::string& text) {
 }
 
 /// This process, its parent, and so on up to the first process.
-std::vector<pid_t> own_line() {
+std::vector<pid_t> self_and_ancestors() {
   std::vector<pid_t> line;
   for (auto it = find_process(getpid()); it; it = find_process(it->parent)) {
     line.push_back(it->id);
@@ -72,15 +72,15 @@ bool lives(const Process& process) {
   return now && now->started == process.started && !now->is_ending;
 }
 
-void await_keeper(const RunMarker& note, Duration timeout) {
-  const Descriptor held = descriptor_of(note.keeper.id);
-  if (!held.is_open() || !lives(note.keeper)) return;
+void await_keeper(const RunMarker& marker, Duration timeout) {
+  const Descriptor held = descriptor_of(marker.keeper.id);
+  if (!held.is_open() || !lives(marker.keeper)) return;
   pollfd death{.fd = held.get(), .events = POLLIN, .revents = 0};
-  const auto ms = (note.teller ? keeper_poll_interval : timeout) / std::chrono::milliseconds{1};
+  const auto ms = (marker.teller ? keeper_poll_interval : timeout) / std::chrono::milliseconds{1};
   while (poll(&death, 1, static_cast<int>(ms)) == 0) {
-    if (!note.teller) return kill_process(held);
+    if (!marker.teller) return kill_process(held);
     // It may still run its last hook. If it is stopped, nobody but this process kills the rest.
-    const auto now = read_stat(contents_of(proc_path(note.keeper.id, "stat")));
+    const auto now = read_stat(contents_of(proc_path(marker.keeper.id, "stat")));
     if (!now || now->state == 'T') return;
   }
 }
@@ -94,11 +94,11 @@ bool is_in_group_of(pid_t process, const std::string& run_id) {
 }
 
 /// True if the one who has told of the run might kill this process itself.
-bool may_be_killed(pid_t process, const RunMarker& note) {
+bool may_be_killed(pid_t process, const RunMarker& marker) {
   struct stat its{};
   const std::string folder = "/proc/" + std::to_string(process);
-  return note.teller.value_or(0) == 0 ||
-         (stat(folder.c_str(), &its) == 0 && its.st_uid == *note.teller);
+  return marker.teller.value_or(0) == 0 ||
+         (stat(folder.c_str(), &its) == 0 && its.st_uid == *marker.teller);
 }
 
 }  // namespace
@@ -111,14 +111,14 @@ RunMarker marker_of_this_run(const Containment& containment) {
           .cgroup = containment.cgroup_path()};
 }
 
-std::string to_text(const RunMarker& note) {
-  return "run_id " + note.run_id + "\nworld " + note.world + "\nnode " + to_text(note.node) +
-         "\nkeeper " + to_text(note.keeper) + "\ncgroup " + note.cgroup + "\n";
+std::string to_text(const RunMarker& marker) {
+  return "run_id " + marker.run_id + "\nworld " + marker.world + "\nnode " + to_text(marker.node) +
+         "\nkeeper " + to_text(marker.keeper) + "\ncgroup " + marker.cgroup + "\n";
 }
 
 namespace {
 
-std::optional<RunMarker> parse_note(std::string_view text) {
+std::optional<RunMarker> parse_marker(std::string_view text) {
   std::map<std::string, std::string> values;
   std::istringstream lines{std::string{text}};
   for (std::string line; std::getline(lines, line);) {
@@ -139,16 +139,16 @@ std::optional<RunMarker> parse_note(std::string_view text) {
 }  // namespace
 
 std::optional<RunMarker> marker_of_earlier_run(std::string_view text) {
-  auto note = parse_note(text);
-  if (note && (note->world != this_world() || lives(note->node))) note.reset();
-  return note;
+  auto marker = parse_marker(text);
+  if (marker && (marker->world != this_world() || lives(marker->node))) marker.reset();
+  return marker;
 }
 
 std::string last_run_in(std::string_view text) {
-  const auto note = parse_note(text);
-  if (!note || (note->world == this_world() && lives(note->node))) return {};
+  const auto marker = parse_marker(text);
+  if (!marker || (marker->world == this_world() && lives(marker->node))) return {};
   const auto boot_of = [](const std::string& world) { return world.substr(0, world.find('/')); };
-  return boot_of(note->world) == boot_of(this_world()) ? note->run_id : "";
+  return boot_of(marker->world) == boot_of(this_world()) ? marker->run_id : "";
 }
 
 struct OrphanReaper::Progress {
@@ -156,14 +156,14 @@ struct OrphanReaper::Progress {
   std::vector<std::string> killed;
   bool is_done = false;
 
-  void run(const RunMarker& note, Duration keeper_timeout) {
-    await_keeper(note, keeper_timeout);
-    const std::vector<pid_t> spared = own_line();
-    const auto group = Cgroup::of_run(note.cgroup, note.run_id);
+  void run(const RunMarker& marker, Duration keeper_timeout) {
+    await_keeper(marker, keeper_timeout);
+    const std::vector<pid_t> spared = self_and_ancestors();
+    const auto group = Cgroup::of_run(marker.cgroup, marker.run_id);
     auto backoff = backoff_min;
-    for (int in_vain = 0; in_vain < looks_in_vain;) {
-      const bool found = kill_all(note, spared, group);
-      in_vain = found ? 0 : in_vain + 1;
+    for (int empty_sweeps = 0; empty_sweeps < empty_sweeps_needed;) {
+      const bool found = kill_all(marker, spared, group);
+      empty_sweeps = found ? 0 : empty_sweeps + 1;
       std::this_thread::sleep_for(backoff);
       backoff = found ? std::min(2 * backoff, backoff_max) : backoff_min;
     }
@@ -173,11 +173,11 @@ struct OrphanReaper::Progress {
   }
 
   /// Kills all processes of the run that one look finds. False: it found none.
-  bool kill_all(const RunMarker& note, const std::vector<pid_t>& spared,
+  bool kill_all(const RunMarker& marker, const std::vector<pid_t>& spared,
                 const std::optional<Cgroup>& group) {
     const bool is_in_group = group && !group->is_empty();
     if (is_in_group) {
-      for (const pid_t id : group->processes()) note_killed(id);
+      for (const pid_t id : group->processes()) record_killed(id);
       group->kill();
     }
     bool found = is_in_group;
@@ -187,18 +187,18 @@ struct OrphanReaper::Progress {
       if (std::ranges::find(spared, id) != spared.end()) continue;
       const Descriptor held = descriptor_of(id);
       found = found || is_hidden(id);
-      if (!held.is_open() || !may_be_of_run(id, note.keeper.started)) continue;
-      if (!is_of_run(id, note.run_id) && !is_in_group_of(id, note.run_id)) continue;
+      if (!held.is_open() || !may_be_of_run(id, marker.keeper.started)) continue;
+      if (!is_of_run(id, marker.run_id) && !is_in_group_of(id, marker.run_id)) continue;
       found = true;
-      note_killed(id);
-      if (may_be_killed(id, note)) kill_process(held);
+      record_killed(id);
+      if (may_be_killed(id, marker)) kill_process(held);
     }
     return found;
   }
 
   /// A process that may not be killed may start others for days, and the loop of the node reads
   /// this list again and again.
-  void note_killed(pid_t id) {
+  void record_killed(pid_t id) {
     constexpr std::size_t named_max = 20;
     std::string name = name_of(id);
     const std::scoped_lock lock{mutex};
@@ -208,16 +208,16 @@ struct OrphanReaper::Progress {
   }
 };
 
-OrphanReaper::OrphanReaper(const RunMarker& note) : OrphanReaper{note, timeout} {}
+OrphanReaper::OrphanReaper(const RunMarker& marker) : OrphanReaper{marker, timeout} {}
 
-OrphanReaper::OrphanReaper(const RunMarker& note, Duration keeper_timeout)
+OrphanReaper::OrphanReaper(const RunMarker& marker, Duration keeper_timeout)
     : progress_{std::make_shared<Progress>()} {
-  const auto work = [progress = progress_, note, keeper_timeout] {
-    progress->run(note, keeper_timeout);
+  const auto work = [progress = progress_, marker, keeper_timeout] {
+    progress->run(marker, keeper_timeout);
   };
   if (start_thread(work)) return;
   // At its start a node has nothing else to do. Later it must not wait, so it gives up.
-  if (note.teller) {
+  if (marker.teller) {
     progress_->is_done = true;
   } else {
     work();

@@ -34,7 +34,7 @@ struct RunMarker {
 [[nodiscard]] RunMarker marker_of_this_run(const Containment& containment);
 
 /// One line for each value: "run_id 9f3c1a7be204d856".
-[[nodiscard]] std::string to_text(const RunMarker& note);
+[[nodiscard]] std::string to_text(const RunMarker& marker);
 
 /// Reads the marker of an earlier run. None: there is nothing to clean up. Either the marker is
 /// incomplete, or the machine or container has restarted since, so no process of that run lives. Or
@@ -58,8 +58,8 @@ class OrphanReaper {
  public:
   static constexpr Duration timeout = std::chrono::seconds{10};
 
-  explicit OrphanReaper(const RunMarker& note);
-  OrphanReaper(const RunMarker& note, Duration keeper_timeout);
+  explicit OrphanReaper(const RunMarker& marker);
+  OrphanReaper(const RunMarker& marker, Duration keeper_timeout);
 
   /// The killed processes: "worker (4711)". With very many, the last entry is "others". None: some
   /// of them still live.

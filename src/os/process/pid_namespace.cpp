@@ -65,17 +65,17 @@ Forked fork_into_namespace() {
   close_range(STDERR_FILENO + 1, ~0U, 0);  // open pipes here would never end for their readers
   prctl(PR_SET_NAME, "ddg-init");
   const bool ends_group = kill_mode == KillMode::group;
-  bool is_told_to_end = false;
+  bool is_stopping = false;
   std::optional<int> exit_code;
   // When this process ends, the kernel kills all others. If they were told to end, they get the
   // time for it that the program itself may not have needed.
-  while (!exit_code || (is_told_to_end && ends_group && kill(-program, 0) == 0)) {
+  while (!exit_code || (is_stopping && ends_group && kill(-program, 0) == 0)) {
     siginfo_t from{};
     const int signal = sigwaitinfo(&awaited, &from);
     if (signal < 0) continue;
     if (signal != SIGCHLD) {
       const bool is_of_keeper = from.si_pid == 0;  // from outside the namespace
-      is_told_to_end = is_told_to_end || (signal == SIGTERM && is_of_keeper);
+      is_stopping = is_stopping || (signal == SIGTERM && is_of_keeper);
       kill(signal == SIGTERM && ends_group ? -program : program, signal);
       continue;
     }
@@ -85,7 +85,7 @@ Forked fork_into_namespace() {
     }
   }
   const bool has_others = std::ranges::any_of(children_of(getpid()), is_alive);
-  if (has_others && !is_told_to_end) left_others();
+  if (has_others && !is_stopping) left_others();
   _exit(*exit_code);
 }
 

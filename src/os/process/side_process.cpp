@@ -54,7 +54,7 @@ std::string last_lines(std::string text) {
 }
 
 /// Takes the place of standard output or standard error, and reads what a program writes there.
-class Catcher {
+class OutputCapture {
  public:
   void replace(int replaced) {
     std::array<int, 2> ends{};
@@ -84,9 +84,10 @@ class Catcher {
 };
 
 /// The loop of the process.
-class Runner {
+class RequestLoop {
  public:
-  Runner(const SideProcess& side, Descriptor line) : side_{side}, line_{std::move(line)} {}
+  RequestLoop(const SideProcess& side, Descriptor channel)
+      : side_{side}, channel_{std::move(channel)} {}
 
   void run() {
     auto containment = Containment::choose(Level::sweep, side_.run_id);
@@ -103,8 +104,8 @@ class Runner {
       output_.replace(STDOUT_FILENO);
       errors_.replace(STDERR_FILENO);
     }
-    while (hear()) {
-      listen();
+    while (read_requests()) {
+      read_output();
       reap();
       if (running_ == 0 && due_) start(*std::exchange(due_, std::nullopt));
       wait();
@@ -114,10 +115,10 @@ class Runner {
 
  private:
   /// Reads the requests that have come. False: nobody can send requests now.
-  bool hear() {
+  bool read_requests() {
     static std::array<char, packet_bytes_max> packet;
     for (;;) {
-      const ssize_t got = recv(line_.get(), packet.data(), packet.size(), MSG_DONTWAIT);
+      const ssize_t got = recv(channel_.get(), packet.data(), packet.size(), MSG_DONTWAIT);
       if (got > 0) {
         due_ = words_in({packet.data(), static_cast<std::size_t>(got)}, packet.size());
       } else if (got == 0 || errno != EINTR) {
@@ -138,7 +139,7 @@ class Runner {
     until_ = side_.limit ? now() + *side_.limit : Instant::max();
   }
 
-  void listen() {
+  void read_output() {
     output_.read(ProgramReport::output_bytes_max + 1, false);
     errors_.read(packet_bytes_max / 2, true);
     if (running_ != 0 && !side_.limit && !output_.take().empty()) report("", "");
@@ -151,7 +152,7 @@ class Runner {
     const bool has_ended = waitpid(running_, &status, WNOHANG) != 0;
     if (!has_ended && now() < until_) return;
     static_cast<void>(containment_->kill_all(getpid(), 0, kill_time));
-    listen();
+    read_output();
     running_ = 0;
     ended_.close();
     const std::string error = last_lines(errors_.take());
@@ -161,12 +162,13 @@ class Runner {
   void report(const std::string& exit_code, const std::string& error) {
     if (side_.on_report) return side_.on_report({number_, exit_code, error, {}});
     const std::string packet = request_of(number_, {exit_code, error, output_.take()});
-    static_cast<void>(send(line_.get(), packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+    static_cast<void>(
+        send(channel_.get(), packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   }
 
   void wait() const {
     using std::chrono::milliseconds;
-    std::array<pollfd, 4> events{{{.fd = line_.get(), .events = POLLIN, .revents = 0},
+    std::array<pollfd, 4> events{{{.fd = channel_.get(), .events = POLLIN, .revents = 0},
                                   {.fd = ended_.get(), .events = POLLIN, .revents = 0},
                                   {.fd = output_.descriptor(), .events = POLLIN, .revents = 0},
                                   {.fd = errors_.descriptor(), .events = POLLIN, .revents = 0}}};
@@ -176,10 +178,10 @@ class Runner {
   }
 
   const SideProcess& side_;
-  Descriptor line_;
+  Descriptor channel_;
   Containment* containment_ = nullptr;
-  Catcher output_;
-  Catcher errors_;
+  OutputCapture output_;
+  OutputCapture errors_;
   std::optional<std::vector<std::string>> due_;  ///< The newest request that was not begun.
   std::string number_;                           ///< The number of the last request that was begun.
   pid_t running_ = 0;                            ///< 0: no program runs.
@@ -194,19 +196,19 @@ std::expected<Descriptor, std::string> start(const SideProcess& side, int other)
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return std::unexpected{last_error("socketpair")};
   }
-  Descriptor told{ends[0]};
-  Descriptor line{ends[1]};
+  Descriptor child_end{ends[0]};
+  Descriptor channel{ends[1]};
   const pid_t child = fork();
   if (child < 0) return std::unexpected{last_error("fork")};
-  if (child > 0) return line;
-  line.close();
+  if (child > 0) return channel;
+  channel.close();
   if (other >= 0) close(other);
   setpgid(0, 0);             // Ctrl-C must not end it: its starter may still need it
   signal(SIGTTOU, SIG_IGN);  // with `stty tostop` a line in the log would stop it
   signal(SIGCHLD, SIG_DFL);  // if SIGCHLD were ignored, the exit codes would be lost
   show_as(side.name, side.main_words);
   adopt_orphans();
-  Runner{side, std::move(told)}.run();
+  RequestLoop{side, std::move(child_end)}.run();
   _exit(0);
 }
 

@@ -20,7 +20,7 @@ using std::chrono::milliseconds;
 static_assert(std::atomic<Instant>::is_always_lock_free);
 
 /// How long one look at all processes may take before the next one begins.
-constexpr Duration one_look = std::chrono::seconds{1};
+constexpr Duration sweep_timeout = std::chrono::seconds{1};
 
 /// Closes everything. Otherwise a program that reads the output of the parent would wait for the
 /// end of this process too.
@@ -31,7 +31,7 @@ void close_all() {
 
 /// Reads the time again whenever it wakes, because the parent may have put it off since. So a
 /// watchdog that was late itself does not kill too early.
-[[noreturn]] void stand_by(const Containment& containment, const std::atomic<Instant>& last) {
+[[noreturn]] void run_watchdog(const Containment& containment, const std::atomic<Instant>& last) {
   const Descriptor parent = descriptor_of(containment.living_chooser());
   while (containment.living_chooser() != 0 && now() < last.load()) {
     pollfd death{.fd = parent.get(), .events = POLLIN, .revents = 0};
@@ -39,7 +39,7 @@ void close_all() {
     // The clock of poll(2) may be up to 8 % slower (docs/decisions.md, "One clock").
     poll(&death, 1, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
   }
-  while (!containment.kill_all_as_child(one_look)) {
+  while (!containment.kill_all_as_child(sweep_timeout)) {
   }
   if (containment.living_chooser() == 0) containment.end();
   _exit(0);
@@ -58,7 +58,7 @@ WatchdogProcess::WatchdogProcess(const Containment& containment, Instant last,
   setpgid(0, 0);  // a signal to the group of the parent is not for this process
   show_as("ddg-standby", main_words);
   close_all();
-  stand_by(containment, *last_);
+  run_watchdog(containment, *last_);
 }
 
 WatchdogProcess::~WatchdogProcess() {

@@ -8,7 +8,7 @@ namespace {
 
 /// How long one turn may reset connections, of all addresses together. Meanwhile this process does
 /// nothing else.
-constexpr Duration turn = std::chrono::milliseconds{2};
+constexpr Duration reset_time_per_call = std::chrono::milliseconds{2};
 
 }  // namespace
 
@@ -24,7 +24,7 @@ bool VipRelease::begin(const VirtualAddress& address, Instant now) {
   if (is_leaving || !is_set(address)) return true;
   Leaving leaving{.address = address,
                   .since = now,
-                  .claims = ArpNdpProbe{address},
+                  .probe = ArpNdpProbe{address},
                   .reset = ConnectionReset{address}};
   if (!close_address(address)) return remove_address(address);
   leaving_.push_back(std::move(leaving));
@@ -33,7 +33,7 @@ bool VipRelease::begin(const VirtualAddress& address, Instant now) {
 
 void VipRelease::resume(Instant now) {
   if (leaving_.empty()) return;
-  const Duration share = turn / static_cast<int>(leaving_.size());
+  const Duration share = reset_time_per_call / static_cast<int>(leaving_.size());
   std::erase_if(leaving_, [now, share](Leaving& it) { return resume(it, now, share); });
 }
 
@@ -42,7 +42,7 @@ bool VipRelease::resume(Leaving& it, Instant now, Duration time_to_reset) {
   // If the interface was down for a moment, the kernel lets this machine receive for the address
   // again.
   static_cast<void>(close_address(it.address));
-  const bool is_due = it.reset_since || now >= it.since + timeout || it.claims.next();
+  const bool is_due = it.reset_since || now >= it.since + timeout || it.probe.next();
   if (!is_due) return false;
   if (!it.reset_since) it.reset_since = now;
   if (!it.reset.resume(time_to_reset) && now < *it.reset_since + reset_time) return false;

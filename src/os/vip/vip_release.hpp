@@ -48,7 +48,7 @@ class VipRelease {
   struct Leaving {
     VirtualAddress address;
     Instant since;
-    ArpNdpProbe claims;
+    ArpNdpProbe probe;
     std::optional<Instant> reset_since{};
     ConnectionReset reset;
   };

@@ -58,8 +58,8 @@ AddressHere read_address(std::string_view content) {
   std::string_view bytes = attribute(content, sizeof head, IFA_LOCAL);
   if (bytes.empty()) bytes = attribute(content, sizeof head, IFA_ADDRESS);
   ifa_cacheinfo times{.ifa_prefered = for_ever, .ifa_valid = for_ever, .cstamp = 0, .tstamp = 0};
-  const std::string_view said = attribute(content, sizeof head, IFA_CACHEINFO);
-  if (said.size() == sizeof times) std::memcpy(&times, said.data(), sizeof times);
+  const std::string_view cache_info = attribute(content, sizeof head, IFA_CACHEINFO);
+  if (cache_info.size() == sizeof times) std::memcpy(&times, cache_info.data(), sizeof times);
   const bool is_alone = std::size_t{head.ifa_prefixlen} == bytes.size() * 8;
   return {.bytes = std::string{bytes},
           .interface = head.ifa_index,
