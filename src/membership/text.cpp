@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include <array>
 #include "membership/quorum.hpp"
 
 namespace duckduckgoose::membership {
@@ -108,43 +109,26 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
 }  // namespace
 
 std::string_view to_text(Why why) {
-  switch (why) {
-    case Why::newcomer_is_silent:
-      return "newcomer_is_silent";
-    case Why::majority_is_silent:
-      return "majority_is_silent";
-    case Why::removal_was_asked:
-      return "removal_was_asked";
-    case Why::removal_needs_a_voter:
-      return "removal_needs_a_voter";
-    case Why::removal_needs_a_successor:
-      return "removal_needs_a_successor";
-    case Why::work_needs_a_successor:
-      return "work_needs_a_successor";
-    case Why::pair_is_there:
-      return "pair_is_there";
-    case Why::number_is_even:
-      return "number_is_even";
-    case Why::voter_is_silent:
-      return "voter_is_silent";
-    case Why::limit_is_lower:
-      return "limit_is_lower";
-    case Why::lost_disk:
-      return "lost_disk";
-    case Why::dead_is_replaced:
-      return "dead_is_replaced";
-    case Why::dead_are_many:
-      return "dead_are_many";
-    case Why::dead_leaves_even:
-      return "dead_leaves_even";
-    case Why::host_is_fatal:
-      return "host_is_fatal";
-    case Why::vote_moves:
-      return "vote_moves";
-    case Why::address_is_new:
-      return "address_is_new";
-  }
-  std::unreachable();
+  // The names of the enumerators, in their order.
+  static constexpr std::array words{"newcomer_is_silent",
+                                    "majority_is_silent",
+                                    "removal_was_asked",
+                                    "removal_needs_a_voter",
+                                    "removal_needs_a_successor",
+                                    "work_needs_a_successor",
+                                    "pair_is_there",
+                                    "number_is_even",
+                                    "voter_is_silent",
+                                    "limit_is_lower",
+                                    "lost_disk",
+                                    "dead_is_replaced",
+                                    "dead_are_many",
+                                    "dead_leaves_even",
+                                    "host_is_fatal",
+                                    "vote_moves",
+                                    "address_is_new"};
+  static_assert(words.size() == std::to_underlying(Why::address_is_new) + 1);
+  return words.at(static_cast<std::size_t>(why));
 }
 
 std::string to_text(const Reconciliation& change, const Configuration& config,

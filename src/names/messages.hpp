@@ -94,6 +94,11 @@ enum class ClaimState {
   over
 };
 
+/// True for the states in which the node has the name.
+[[nodiscard]] constexpr bool has_name(ClaimState is) {
+  return is == ClaimState::runs || is == ClaimState::leaves;
+}
+
 /// One name in a RenewRequest, with its state on the node that asks.
 struct Claim {
   std::string name{};

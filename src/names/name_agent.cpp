@@ -15,8 +15,6 @@ std::uint64_t first_number(std::uint64_t starts) {
   return (starts % starts_max) << 32U;
 }
 
-bool has(ClaimState is) { return is == ClaimState::runs || is == ClaimState::leaves; }
-
 }  // namespace
 
 NameAgent::NameAgent(const Options& options, Instant now)
@@ -52,7 +50,7 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   if (entry == nullptr) return response;
   if (entry->runners.front().id != runner) {
     // The keeper of a dead runner says that the command is dead, and another runner waits already.
-    const bool has_ended = !has(request.is) && request.token == entry->token;
+    const bool has_ended = !has_name(request.is) && request.token == entry->token;
     if (entry->turn == TurnState::alone && has_ended) end_turn(now, *entry);
     return response;
   }
@@ -60,7 +58,7 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   entry->is = request.is;
   entry->frees_vip = request.frees_vip;
   entry->stop = request.stop;
-  if (has(request.is)) {
+  if (has_name(request.is)) {
     if (entry->turn == TurnState::alone && request.token == entry->token)
       entry->turn = TurnState::runs;
     if (entry->turn == TurnState::none) rejoin(*entry, request);

@@ -11,10 +11,6 @@ namespace duckduckgoose::names {
 
 namespace {
 
-bool has(const Claim& claim) {
-  return claim.is == ClaimState::runs || claim.is == ClaimState::leaves;
-}
-
 /// Spreads names over nodes that are alike in all else. It is the same number on each machine.
 std::uint64_t lot(const std::string& name, NodeId id) {
   std::uint64_t sum = id.value;
@@ -68,7 +64,7 @@ void NameAllocator::read(Instant now, Node& node) {
     if (known == entries_.end()) {
       // The holder of an earlier tenure goes on (N4). After the wait its grant is over, and another
       // node may already have been given the name.
-      const bool goes_on = has(claim) && claim.token && now < wait_until_;
+      const bool goes_on = has_name(claim.is) && claim.token && now < wait_until_;
       if (goes_on) {
         entries_[claim.name] = {.holder = node.who,
                                 .token = *claim.token,
@@ -83,7 +79,7 @@ void NameAllocator::read(Instant now, Node& node) {
     Entry& entry = known->second;
     const bool is_its = entry.holder && entry.holder->id == node.who.id;
     if (!is_its || claim.token != entry.token) continue;
-    if (has(claim)) {
+    if (has_name(claim.is)) {
       entry.holder = node.who;  // the node has started again, and its command has gone on
       entry.frees_vip = claim.frees_vip;
     } else {
@@ -146,7 +142,7 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     Entry& entry = known->second;
     // An earlier start of the node may have been given the name and have taken it. So this start
     // gets it only if it says itself that the command runs (N7).
-    if (entry.holder != node.who || (has(claim) && claim.token != entry.token)) continue;
+    if (entry.holder != node.who || (has_name(claim.is) && claim.token != entry.token)) continue;
     entry.until = std::max(entry.until, now + answer.lasts);
     answer.yours.push_back({claim.name, entry.token, entry.late});
     const bool gives_up =
@@ -303,7 +299,7 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
   for (const auto& [id, node] : nodes_) {
     for (const Claim& claim : node.list) {
       const auto held = views.find(claim.name);
-      if (has(claim) && held != views.end() && held->second.holder == id) {
+      if (has_name(claim.is) && held != views.end() && held->second.holder == id) {
         held->second.leaves = held->second.leaves || claim.is == ClaimState::leaves;
         held->second.stop = claim.stop;
       }

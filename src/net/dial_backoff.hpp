@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 
+#include <algorithm>
 #include "base/prng.hpp"
 #include "base/types.hpp"
 
@@ -19,7 +20,11 @@ class DialBackoff {
   explicit DialBackoff(std::uint64_t seed) noexcept : prng_{seed} {}
 
   /// Returns the next backoff. Call it once for each failure.
-  [[nodiscard]] Duration next();
+  [[nodiscard]] Duration next() {
+    const Duration longest = wait_;
+    wait_ = std::min(2 * wait_, wait_max);
+    return longest - prng_.up_to(longest / 2);
+  }
 
   /// Starts the backoff again, because the peer has answered. The next one is at most `first`.
   void reset(Duration first = wait_min) noexcept { wait_ = first; }

@@ -85,7 +85,7 @@ AsyncWriter::~AsyncWriter() {
 }
 
 void AsyncWriter::write(std::string_view line, const TellLoss& tell_loss) {
-  if (!has_thread_) start_thread();
+  if (!has_thread_) has_thread_ = start_thread([to = queue_, file = file_] { to->write_to(file); });
   if (!has_thread_) return write_all(file_, line);
   const std::scoped_lock lock{queue_->mutex};
   Queue& queue = *queue_;
@@ -99,10 +99,6 @@ void AsyncWriter::write(std::string_view line, const TellLoss& tell_loss) {
     queue.lines += tell_loss(++queue.lost);
   }
   queue.has_news.notify_one();
-}
-
-void AsyncWriter::start_thread() {
-  has_thread_ = os::start_thread([queue = queue_, file = file_] { queue->write_to(file); });
 }
 
 }  // namespace duckduckgoose::os

@@ -40,7 +40,6 @@ class AsyncWriter {
 
  private:
   struct Queue;
-  void start_thread();
 
   int file_;
   std::shared_ptr<Queue> queue_;  ///< Shared with the thread, which may outlive this object.

@@ -13,7 +13,6 @@
 #include "raft/incarnation_table.hpp"
 #include "raft/lease.hpp"
 #include "raft/promises.hpp"
-#include "raft/releases.hpp"
 #include "raft/vote.hpp"
 
 namespace duckduckgoose {

@@ -105,14 +105,10 @@ std::string_view to_text(Ballot ballot) {
   std::unreachable();
 }
 
+/// A voter refuses a heartbeat for the same reasons as a vote.
 std::string_view to_text(HeartbeatRefusal refusal) {
-  switch (refusal) {
-    case HeartbeatRefusal::term_is_old:
-      return "the term is old";
-    case HeartbeatRefusal::incarnation_was_released:
-      return "the incarnation was released";
-  }
-  std::unreachable();
+  const bool is_old = refusal == HeartbeatRefusal::term_is_old;
+  return to_text(is_old ? Ballot::term_is_old : Ballot::incarnation_was_released);
 }
 
 std::string_view to_text(Refusal refusal) {

@@ -2,7 +2,6 @@
 
 #include "raft/promises.hpp"
 #include "raft/record.hpp"
-#include "raft/releases.hpp"
 
 namespace duckduckgoose {
 

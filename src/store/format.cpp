@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
 #include "raft/text.hpp"
 #include "store/values.hpp"
 
@@ -24,9 +25,7 @@ std::uint64_t crc64(std::string_view bytes) {
 
 /// "NAME bytes=B crc64=C": the length and the checksum of `bytes`.
 std::string sum_line(std::string_view name, std::string_view bytes) {
-  std::string line(name);
-  line.append(" bytes=").append(std::to_string(bytes.size()));
-  return line.append(" crc64=").append(hex_text(crc64(bytes))).append("\n");
+  return fmt::format("{} bytes={} crc64={:016x}\n", name, bytes.size(), crc64(bytes));
 }
 
 std::string end_line(std::string_view body) { return sum_line("end", body); }
@@ -299,11 +298,9 @@ std::expected<Record, Unreadable> from_text(std::string_view text) {
   if (!lines) return std::unexpected(lines.error());
   const std::string_view format = lines->at(0).substr(title.size());
   if (format != "1" && format != std::to_string(record_format)) {
-    std::string detail = "it has format ";
-    detail.append(format).append(", written by duckduckgoose ");
-    detail.append(lines->at(1).substr(written_by.size()));
-    return std::unexpected(
-        Unreadable{.why = Unreadable::Why::unknown_format, .detail = std::move(detail)});
+    return std::unexpected(Unreadable{Unreadable::Why::unknown_format,
+                                      fmt::format("it has format {}, written by duckduckgoose {}",
+                                                  format, lines->at(1).substr(written_by.size()))});
   }
   if (format != "1") {
     const auto cold_lines = lines_in(text.substr(hot_bytes));

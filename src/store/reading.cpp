@@ -22,20 +22,17 @@ std::string over_again(const std::string& path) {
 /// because it might vote twice.
 StoreError unreadable(const Unreadable& why, const std::string& path) {
   const std::string file = path + "/" + record_name;
-  switch (why.why) {
-    case Unreadable::Why::damaged:
-      return {.kind = StoreErrorKind::damaged,
-              .message = "the record " + file + " is damaged: " + why.detail +
-                         "; the node does not guess what it said: check the disk, then " +
-                         over_again(path) + " (an older copy of the record would be refused)"};
-    case Unreadable::Why::unknown_format:
-      return {.kind = StoreErrorKind::unknown_format,
-              .message = "the record " + file + " cannot be read: " + why.detail +
-                         ", and this is " + std::string{program_version} +
-                         ", which reads formats 1 to " + std::to_string(record_format) +
-                         "; start that version, or " + over_again(path)};
+  if (why.why == Unreadable::Why::damaged) {
+    return {.kind = StoreErrorKind::damaged,
+            .message = "the record " + file + " is damaged: " + why.detail +
+                       "; the node does not guess what it said: check the disk, then " +
+                       over_again(path) + " (an older copy of the record would be refused)"};
   }
-  std::unreachable();
+  return {.kind = StoreErrorKind::unknown_format,
+          .message = "the record " + file + " cannot be read: " + why.detail + ", and this is " +
+                     std::string{program_version} + ", which reads formats 1 to " +
+                     std::to_string(record_format) + "; start that version, or " +
+                     over_again(path)};
 }
 
 /// A record may look damaged because a node writes over its hot part at that moment. That takes

@@ -28,6 +28,12 @@ Result<void> done(int result) {
   return {};
 }
 
+/// The number of bytes that a call has moved, or its error.
+Result<std::size_t> moved(ssize_t result) {
+  if (result < 0) return last_error();
+  return static_cast<std::size_t>(result);
+}
+
 int number(Handle handle) { return static_cast<int>(handle); }
 
 Result<Status> status_of(int result, const struct stat& found) {
@@ -102,23 +108,17 @@ Result<bool> SystemFiles::lock(Handle handle) {
 }
 
 Result<std::size_t> SystemFiles::read(Handle file, std::span<char> into) {
-  const ssize_t got = uninterrupted([&] { return ::read(number(file), into.data(), into.size()); });
-  if (got < 0) return last_error();
-  return static_cast<std::size_t>(got);
+  return moved(uninterrupted([&] { return ::read(number(file), into.data(), into.size()); }));
 }
 
 Result<std::size_t> SystemFiles::write(Handle file, std::string_view text) {
-  const ssize_t put =
-      uninterrupted([&] { return ::write(number(file), text.data(), text.size()); });
-  if (put < 0) return last_error();
-  return static_cast<std::size_t>(put);
+  return moved(uninterrupted([&] { return ::write(number(file), text.data(), text.size()); }));
 }
 
 Result<std::size_t> SystemFiles::write_at(Handle file, std::size_t offset, std::string_view text) {
-  const ssize_t put = uninterrupted(
-      [&] { return ::pwrite(number(file), text.data(), text.size(), static_cast<off_t>(offset)); });
-  if (put < 0) return last_error();
-  return static_cast<std::size_t>(put);
+  return moved(uninterrupted([&] {
+    return ::pwrite(number(file), text.data(), text.size(), static_cast<off_t>(offset));
+  }));
 }
 
 Result<void> SystemFiles::truncate(Handle file, std::size_t bytes) {

@@ -19,15 +19,9 @@ bool is_readable(boost::locale::utf::code_point code) {
 
 /// Reads a number of `width` lower-case hexadecimal digits.
 bool parse_hex(std::string_view text, std::size_t width, std::uint64_t& value) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  if (text.size() != width) return false;
-  value = 0;
-  for (const char digit : text) {
-    const std::size_t found = digits.find(digit);
-    if (found == std::string_view::npos) return false;
-    value = value << 4U | found;
-  }
-  return true;
+  return text.size() == width &&
+         text.find_first_not_of("0123456789abcdef") == std::string_view::npos &&
+         std::from_chars(text.data(), text.data() + width, value, 16).ec == std::errc{};
 }
 
 }  // namespace
@@ -41,16 +35,7 @@ std::string text_of(NodeId id) { return hex_text(id.value); }
 std::string text_of(ClusterId id) { return hex_text(id.value); }
 std::string text_of(const std::optional<NodeId>& id) { return id ? text_of(*id) : "none"; }
 std::string text_of(const Nonce& nonce) { return hex_text(nonce); }
-
-std::string text_of(RemovedBy by) {
-  switch (by) {
-    case RemovedBy::operator_:
-      return "operator";
-    case RemovedBy::upkeep:
-      return "upkeep";
-  }
-  std::unreachable();
-}
+std::string text_of(RemovedBy by) { return by == RemovedBy::upkeep ? "upkeep" : "operator"; }
 
 std::string text_of(const std::vector<std::uint64_t>& numbers) {
   std::string text;

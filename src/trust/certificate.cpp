@@ -33,7 +33,7 @@ Key derive_key(const Secret& secret, Role role) {
 void add_extension(X509* certificate, X509* issuer, int which, const char* value) {
   X509V3_CTX context{};
   X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
-  const std::unique_ptr<X509_EXTENSION, Freeing<X509_EXTENSION_free>> extension{
+  const Owned<X509_EXTENSION, X509_EXTENSION_free> extension{
       X509V3_EXT_nconf_nid(nullptr, &context, which, value)};
   ensure(extension && X509_add_ext(certificate, extension.get(), -1) == 1);
 }
@@ -41,10 +41,9 @@ void add_extension(X509* certificate, X509* issuer, int which, const char* value
 /// Adds the names one by one, because a comma in a user's name must not make two names of it.
 void add_names(X509* certificate, const std::vector<std::string>& names) {
   if (names.empty()) return;
-  const std::unique_ptr<GENERAL_NAMES, Freeing<GENERAL_NAMES_free>> all{GENERAL_NAMES_new()};
+  const Owned<GENERAL_NAMES, GENERAL_NAMES_free> all{GENERAL_NAMES_new()};
   for (const std::string& name : names) {
-    const std::unique_ptr<ASN1_OCTET_STRING, Freeing<ASN1_OCTET_STRING_free>> address{
-        a2i_IPADDRESS(name.c_str())};
+    const Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free> address{a2i_IPADDRESS(name.c_str())};
     GENERAL_NAME* added =
         a2i_GENERAL_NAME(nullptr, nullptr, nullptr, address ? GEN_IPADD : GEN_DNS, name.c_str(), 0);
     ensure(added != nullptr && sk_GENERAL_NAME_push(all.get(), added) > 0);
@@ -61,7 +60,7 @@ Certificate draft(const Key& key, const std::string& holder) {
   std::array<std::uint8_t, 16> number{};
   ensure(RAND_bytes(number.data(), static_cast<int>(number.size())) == 1);
   number.front() = (number.front() & 0x7fU) | 0x40U;  // positive, and always of the same length
-  const std::unique_ptr<BIGNUM, Freeing<BN_free>> serial{
+  const Owned<BIGNUM, BN_free> serial{
       BN_bin2bn(number.data(), static_cast<int>(number.size()), nullptr)};
   ensure(BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(made.get())) != nullptr);
   // Apple's systems refuse certificates that are valid for long, except those that begin before

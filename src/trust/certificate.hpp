@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "trust/access.hpp"
 #include "trust/openssl.hpp"
-#include "trust/role.hpp"
 #include "trust/secret.hpp"
 
 /// Makes certificates (RFC 5280). They are valid from 1970 to 9999, because a wrong clock must not

@@ -9,7 +9,7 @@
 
 namespace duckduckgoose::trust {
 
-using Context = std::unique_ptr<SSL_CTX, Freeing<SSL_CTX_free>>;
+using Context = Owned<SSL_CTX, SSL_CTX_free>;
 
 /// The parts from which OpenSSL makes connections.
 struct Credentials::Impl {

@@ -11,7 +11,7 @@ std::string print_certificate(const Secrets& secrets, Role role,
                               const std::vector<std::string>& names) {
   const Identity made = issue(make_authority(secrets.first(), role), role,
                               role == Role::node ? "node" : "operator", names);
-  const std::unique_ptr<BIO, Freeing<BIO_free>> text{BIO_new(BIO_s_mem())};
+  const Owned<BIO, BIO_free> text{BIO_new(BIO_s_mem())};
   ensure(PEM_write_bio_X509(text.get(), made.certificate.get()) == 1 &&
          PEM_write_bio_PKCS8PrivateKey(text.get(), made.key.get(), nullptr, nullptr, 0, nullptr,
                                        nullptr) == 1);

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "trust/role.hpp"
+#include "trust/access.hpp"
 #include "trust/secret.hpp"
 
 namespace duckduckgoose::trust {

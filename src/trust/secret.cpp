@@ -125,10 +125,8 @@ KeyName Secret::name() const {
 
 void Secret::derive(std::string_view purpose, std::span<std::uint8_t> into) const {
   begin_openssl();
-  const std::unique_ptr<EVP_KDF, Freeing<EVP_KDF_free>> hkdf{
-      EVP_KDF_fetch(nullptr, OSSL_KDF_NAME_HKDF, nullptr)};
-  const std::unique_ptr<EVP_KDF_CTX, Freeing<EVP_KDF_CTX_free>> context{
-      EVP_KDF_CTX_new(hkdf.get())};
+  const Owned<EVP_KDF, EVP_KDF_free> hkdf{EVP_KDF_fetch(nullptr, OSSL_KDF_NAME_HKDF, nullptr)};
+  const Owned<EVP_KDF_CTX, EVP_KDF_CTX_free> context{EVP_KDF_CTX_new(hkdf.get())};
   // OpenSSL takes these by pointers to non-const, but does not change them.
   std::array<char, sizeof("SHA256")> hash{"SHA256"};
   std::string salt{prefix};

@@ -20,7 +20,7 @@ struct Tls::Impl {
   int receives = 0;     ///< How often this call has read from the socket.
   int new_keys = 0;     ///< How many new keys the other side has sent.
   bool usable = false;  ///< The handshake is complete, and nothing has failed since.
-  std::unique_ptr<SSL, Freeing<SSL_free>> ssl;
+  Owned<SSL, SSL_free> ssl;
 };
 
 namespace {
@@ -81,8 +81,8 @@ void count_new_keys(int is_written, int /*version*/, int type, const void* messa
 }
 
 BIO_METHOD* socket_method() {
-  static const std::unique_ptr<BIO_METHOD, Freeing<BIO_meth_free>> method = [] {
-    std::unique_ptr<BIO_METHOD, Freeing<BIO_meth_free>> made{
+  static const Owned<BIO_METHOD, BIO_meth_free> method = [] {
+    Owned<BIO_METHOD, BIO_meth_free> made{
         BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket")};
     ensure(made && BIO_meth_set_read(made.get(), receive) == 1 &&
            BIO_meth_set_write(made.get(), transmit) == 1 &&

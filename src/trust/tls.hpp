@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/types.hpp"
-#include "trust/role.hpp"
+#include "trust/access.hpp"
 #include "trust/secret.hpp"
 
 /// TLS 1.3 (RFC 8446) between nodes and operators that have the same secret.

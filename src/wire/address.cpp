@@ -33,7 +33,7 @@ bool is_v6(std::string_view host) {
 }
 
 std::unexpected<WireError> refused(std::string_view text, std::string_view rule) {
-  return std::unexpected(WireError{wire::quoted(text) + " is no address: " + std::string{rule}});
+  return invalid(wire::quoted(text) + " is no address: " + std::string{rule});
 }
 
 }  // namespace
@@ -43,8 +43,7 @@ std::expected<std::uint16_t, WireError> parse_port(std::string_view text) {
   const char* const end = text.data() + text.size();
   const auto [rest, failure] = std::from_chars(text.data(), end, port);
   if (failure != std::errc{} || rest != end || port == 0 || text.starts_with('0')) {
-    return std::unexpected(
-        WireError{wire::quoted(text) + " is no port: a whole number from 1 to 65535"});
+    return invalid(wire::quoted(text) + " is no port: a whole number from 1 to 65535");
   }
   return port;
 }
@@ -90,18 +89,16 @@ std::expected<std::vector<Address>, WireError> parse_addresses(std::string_view 
     if (!address) return std::unexpected(address.error());
     *address = to_lower(*address);
     if (std::ranges::find(addresses, *address) != addresses.end()) {
-      return std::unexpected(
-          WireError{wire::quoted(item) + " stands twice in the list of addresses"});
+      return invalid(wire::quoted(item) + " stands twice in the list of addresses");
     }
     if (addresses.size() == addresses_max) {
-      return std::unexpected(WireError{"a list of addresses has at most " +
-                                       std::to_string(addresses_max) + " of them"});
+      return invalid("a list of addresses has at most " + std::to_string(addresses_max) +
+                     " of them");
     }
     addresses.push_back(std::move(*address));
   }
   if (addresses.empty()) {
-    return std::unexpected(
-        WireError{wire::quoted(text) + " names no address; write them as in a:4001,b:4001,c:4001"});
+    return invalid(wire::quoted(text) + " names no address; write them as in a:4001,b:4001,c:4001");
   }
   return addresses;
 }

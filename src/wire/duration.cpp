@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include <fmt/format.h>
 #include "wire/input.hpp"
 
 namespace duckduckgoose::wire {
@@ -42,11 +43,6 @@ bool is_unit(const Unit& unit, std::string_view name) {
 
 WireError no_duration(std::string_view text, std::string_view why) {
   return WireError{wire::quoted(text) + " is no duration: " + std::string{why}};
-}
-
-std::string padded(auto number, std::size_t width) {
-  const std::string digits = std::to_string(number);
-  return digits.size() < width ? std::string(width - digits.size(), '0') + digits : digits;
 }
 
 /// The length of "5" of a unit behind "1.". None: it is no whole number of microseconds.
@@ -98,10 +94,7 @@ std::expected<Duration, WireError> parse_duration(std::string_view text) {
 std::string format_duration(Duration duration) {
   using namespace std::chrono_literals;
   if (duration < 1s) return std::to_string(duration / 1ms) + " ms";
-  if (duration < 10s) {
-    const auto tenths = duration / 100ms;
-    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
-  }
+  if (duration < 10s) return fmt::format("{}.{} s", duration / 1s, duration / 100ms % 10);
   if (duration < 2min) return std::to_string(duration / 1s) + " s";
   if (duration < 2h) return std::to_string(duration / 1min) + " min";
   if (duration < 48h) return std::to_string(duration / 1h) + " h";
@@ -112,18 +105,16 @@ std::string to_text(WallTime time) {
   const auto day = std::chrono::floor<std::chrono::days>(time);
   const std::chrono::year_month_day date{day};
   const std::chrono::hh_mm_ss clock{time - day};
-  return padded(static_cast<int>(date.year()), 4) + "-" +
-         padded(static_cast<unsigned>(date.month()), 2) + "-" +
-         padded(static_cast<unsigned>(date.day()), 2) + "T" + padded(clock.hours().count(), 2) +
-         ":" + padded(clock.minutes().count(), 2) + ":" + padded(clock.seconds().count(), 2) + "." +
-         padded(clock.subseconds().count(), 3) + "Z";
+  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
+                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
+                     clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
+                     clock.subseconds().count());
 }
 
 std::expected<WallTime, WireError> parse_time(std::string_view text) {
   constexpr std::string_view form = "0000-00-00T00:00:00.000Z";
   const auto refused = [&] {
-    return std::unexpected(
-        WireError{wire::quoted(text) + " is no time: the form is 2026-11-24T00:06:11.123Z"});
+    return invalid(wire::quoted(text) + " is no time: the form is 2026-11-24T00:06:11.123Z");
   };
   if (text.size() != form.size()) return refused();
   for (std::size_t i = 0; i < form.size(); ++i) {

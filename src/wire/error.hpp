@@ -1,7 +1,9 @@
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
+#include <utility>
 
 /// This folder turns values into the bytes that nodes exchange and the words that people read, and
 /// back.
@@ -13,6 +15,11 @@ struct WireError {
   std::string reason{};
   bool operator==(const WireError&) const = default;
 };
+
+/// The result of a function that refuses its input for this reason.
+[[nodiscard]] inline std::unexpected<WireError> invalid(std::string reason) {
+  return std::unexpected(WireError{std::move(reason)});
+}
 
 /// A refused value as an error shows it: in double quotes, cut short, without control characters.
 [[nodiscard]] std::string quoted(std::string_view value);

@@ -78,16 +78,8 @@ template <>
 struct Mirror<Welcome> {
   using Text = WelcomeText;
   static Text text_of(const Welcome& it) {
-    Text text{.cluster = it.cluster,
-              .fresh = !it.enrolment,
-              .cluster_id = {},
-              .config = {},
-              .goose = it.goose};
-    if (it.enrolment) {
-      text.cluster_id = it.enrolment->cluster_id;
-      text.config = it.enrolment->config;
-    }
-    return text;
+    if (!it.enrolment) return {it.cluster, true, std::nullopt, std::nullopt, it.goose};
+    return {it.cluster, false, it.enrolment->cluster_id, it.enrolment->config, it.goose};
   }
   static Welcome value_of(Text text) {
     Welcome it{.cluster = std::move(text.cluster), .enrolment = {}, .goose = std::move(text.goose)};
@@ -142,7 +134,7 @@ std::expected<Frame, WireError> decode_message(const boost::json::value& tree, s
 std::expected<Frame, WireError> decode_frame(std::string_view text) {
   const auto frame = json::parse_typed(text, frame_bytes_max, "a frame");
   if (!frame) return std::unexpected(frame.error());
-  if (auto flaw = flaw_in(Unknown{frame->type})) return std::unexpected(WireError{*flaw});
+  if (auto flaw = flaw_in(Unknown{frame->type})) return invalid(*flaw);
   const auto message = std::ranges::find(body_types, frame->type);
   if (message == body_types.end()) return json::read_one_of<Frame>(frame_types, *frame);
   return decode_message(frame->tree, static_cast<std::size_t>(message - body_types.begin()));

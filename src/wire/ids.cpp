@@ -26,8 +26,8 @@ bool names_host_of(std::string_view word, std::string_view address) {
 
 std::expected<void, WireError> parse_hex(std::string_view text, std::span<std::uint8_t> bytes) {
   if (text.size() != 2 * bytes.size() || !std::ranges::all_of(text, is_hex_digit)) {
-    return std::unexpected(WireError{wire::quoted(text) + " is not " +
-                                     std::to_string(2 * bytes.size()) + " lower-case hex digits"});
+    return invalid(wire::quoted(text) + " is not " + std::to_string(2 * bytes.size()) +
+                   " lower-case hex digits");
   }
   const auto value = [](char c) { return c <= '9' ? c - '0' : c - 'a' + 10; };
   for (std::size_t at = 0; at < bytes.size(); ++at) {
@@ -54,14 +54,8 @@ std::string short_text(NodeId id) {
 std::expected<NodeId, WireError> parse_node_id(std::string_view text) {
   const auto bits = parse_hex(text);
   if (!bits) return std::unexpected(bits.error());
-  if (*bits == 0) return std::unexpected(WireError{"an id is not all zeros"});
+  if (*bits == 0) return invalid("an id is not all zeros");
   return NodeId{*bits};
-}
-
-std::expected<ClusterId, WireError> parse_cluster_id(std::string_view text) {
-  const auto id = parse_node_id(text);
-  if (!id) return std::unexpected(id.error());
-  return ClusterId{id->value};
 }
 
 std::vector<NodeId> nodes_meant(std::string_view word, const std::vector<NodeName>& nodes) {
@@ -87,9 +81,8 @@ std::vector<NodeId> nodes_meant(std::string_view word, const std::vector<NodeNam
 std::expected<std::string, WireError> parse_cluster_name(std::string_view text) {
   if (text.empty() || text.size() > cluster_name_bytes_max ||
       !std::ranges::all_of(text, is_host_char)) {
-    return std::unexpected(WireError{wire::quoted(text) + " is no cluster name: 1 to " +
-                                     std::to_string(cluster_name_bytes_max) +
-                                     " letters, digits, '.', '_' or '-'"});
+    return invalid(wire::quoted(text) + " is no cluster name: 1 to " +
+                   std::to_string(cluster_name_bytes_max) + " letters, digits, '.', '_' or '-'");
   }
   return std::string{text};
 }

@@ -30,7 +30,6 @@ using duckduckgoose::to_text;
 
 /// Reads an id. All zeros are refused, because inside the program 0 means "none".
 [[nodiscard]] std::expected<NodeId, WireError> parse_node_id(std::string_view text);
-[[nodiscard]] std::expected<ClusterId, WireError> parse_cluster_id(std::string_view text);
 
 /// A node and the address at which others reach it.
 struct NodeName {

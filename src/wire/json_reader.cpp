@@ -2,10 +2,89 @@
 
 #include <charconv>
 
+#include <fmt/format.h>
+#include <boost/json/monotonic_resource.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/parser.hpp>
+#include <set>
 #include "wire/ids.hpp"
 #include "wire/input.hpp"
 
 namespace duckduckgoose::wire::json {
+
+namespace {
+
+/// Calls `visit` with each character of valid JSON that stands outside the strings, and with the
+/// last string before that character, still in quotes. So a ':' comes with its key.
+void visit_structure(std::string_view json, auto visit) {
+  std::string_view last;
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    if (json[at] != '"') {
+      visit(json[at], last);
+      continue;
+    }
+    const std::size_t begin = at++;
+    while (json[at] != '"') at += json[at] == '\\' ? 2U : 1U;
+    last = json.substr(begin, at + 1 - begin);
+  }
+}
+
+std::size_t keys_in_text(std::string_view json) {
+  std::size_t keys = 0;
+  visit_structure(json, [&](char mark, std::string_view) { keys += mark == ':' ? 1U : 0U; });
+  return keys;
+}
+
+std::size_t keys_in(const boost::json::value& tree) {
+  std::size_t keys = 0;
+  if (const auto* const object = tree.if_object()) {
+    keys = object->size();
+    for (const auto& member : *object) keys += keys_in(member.value());
+  } else if (const auto* const array = tree.if_array()) {
+    for (const boost::json::value& entry : *array) keys += keys_in(entry);
+  }
+  return keys;
+}
+
+/// The first key that stands twice in an object. This search is slow, so it only runs when there is
+/// such a key.
+std::string key_twice_in(std::string_view json) {
+  std::vector<std::set<std::string>> open;  // the keys of each object around
+  std::optional<std::string> twice;
+  visit_structure(json, [&](char mark, std::string_view last) {
+    if (mark == '{') open.emplace_back();
+    if (mark == '}') open.pop_back();
+    if (mark != ':' || twice) return;
+    const std::string key{std::string_view{boost::json::parse(last).get_string()}};
+    if (!open.back().insert(key).second) twice = key;
+  });
+  return twice.value_or("");
+}
+
+}  // namespace
+
+std::expected<boost::json::value, WireError> parse(std::string_view text, std::size_t bytes_max) {
+  if (text.size() > bytes_max) {
+    return invalid(fmt::format("{} bytes of JSON, at most {} are read", text.size(), bytes_max));
+  }
+  boost::json::parse_options options;
+  options.max_depth = depth_max;
+  boost::json::parser parser{{}, options};
+  // The tree is built in few pieces of memory, because a frame has some dozen values.
+  parser.reset(boost::json::make_shared_resource<boost::json::monotonic_resource>());
+  boost::system::error_code failure;
+  const std::size_t read = parser.write_some(text.data(), text.size(), failure);
+  if (failure == boost::json::error::too_deep) {
+    return invalid(fmt::format("nested deeper than {} levels", depth_max));
+  }
+  if (!failure && read < text.size()) failure = boost::json::error::extra_data;
+  if (failure) return invalid(fmt::format("not JSON at byte {}: {}", read, failure.message()));
+  boost::json::value tree = parser.release();
+  // If an object has a key twice, Boost keeps the last value, and another reader might take the
+  // first. Then the tree has fewer keys than the text.
+  if (keys_in(tree) == keys_in_text(text)) return tree;
+  return invalid("the key " + wire::quoted(key_twice_in(text)) + " stands twice in one object");
+}
 
 bool Reader::fail(std::string rule) {
   std::string place;

@@ -17,11 +17,18 @@
 #include "wire/describe.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
-#include "wire/json_parse.hpp"
 #include "wire/limits.hpp"
 #include "wire/rules.hpp"
 
+/// A small and strict JSON layer: it parses text to a tree, and reads the tree into structs with
+/// the member lists of Boost.Describe.
 namespace duckduckgoose::wire::json {
+
+/// Parses one JSON text (RFC 8259). It is stricter than the RFC: at most `bytes_max` bytes, at most
+/// `depth_max` levels, and no key twice in an object. A number with a fraction or an exponent
+/// becomes a double, which every reader of a field then refuses.
+[[nodiscard]] std::expected<boost::json::value, WireError> parse(std::string_view text,
+                                                                 std::size_t bytes_max);
 
 /// Sets `to` to the enumerator with the name `word`. False: there is none.
 template <DescribedEnum E>

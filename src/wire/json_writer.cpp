@@ -1,9 +1,9 @@
 #include "wire/json_writer.hpp"
 
 #include <boost/json/serialize.hpp>
-#include <charconv>
-#include <limits>
 
+#include <fmt/format.h>
+#include <algorithm>
 #include "wire/input.hpp"
 
 namespace duckduckgoose::wire::json {
@@ -14,31 +14,22 @@ std::string mended(std::string_view text) {
   std::string out;
   while (!text.empty()) {
     const std::size_t length = utf8_sequence_at(text);
-    if (length == 0) {
-      out += "\xef\xbf\xbd";
-      text.remove_prefix(1);
-    } else {
-      out += text.substr(0, length);
-      text.remove_prefix(length);
-    }
+    out += length == 0 ? "\xef\xbf\xbd" : text.substr(0, length);
+    text.remove_prefix(std::max<std::size_t>(length, 1));
   }
   return out;
 }
 
 bool is_plain(std::string_view text) {
-  for (const char c : text) {
-    if (c < 0x20 || c > 0x7e || c == '"' || c == '\\') return false;
-  }
-  return true;
+  return std::ranges::none_of(text,
+                              [](char c) { return c < 0x20 || c > 0x7e || c == '"' || c == '\\'; });
 }
 
 }  // namespace
 
 void write_integer(std::string& out, std::uint64_t number) {
-  std::array<char, std::numeric_limits<std::uint64_t>::digits10 + 1> digits{};
-  const auto [end, failure] = std::to_chars(digits.data(), digits.data() + digits.size(), number);
-  ensure(failure == std::errc{});
-  out.append(digits.data(), end);
+  const fmt::format_int digits{number};
+  out.append(digits.data(), digits.size());
 }
 
 void write_text(std::string& out, std::string_view text) {

@@ -1,6 +1,6 @@
 #include "wire/lease.hpp"
 
-#include "wire/json_parse.hpp"
+#include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
 #include "wire/limits.hpp"
 
@@ -39,7 +39,7 @@ std::expected<Lease, WireError> parse_lease(std::string_view json) {
   if (seconds != nullptr && seconds->is_int64()) {
     lease.duration = std::chrono::seconds{seconds->get_int64()};
   }
-  if (lease.version.empty()) return std::unexpected(WireError{"it has no resourceVersion"});
+  if (lease.version.empty()) return invalid("it has no resourceVersion");
   return lease;
 }
 

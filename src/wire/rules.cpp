@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/format.h>
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
 #include "wire/limits.hpp"
@@ -23,7 +24,15 @@ Flaw first_of(std::initializer_list<Flaw> flaws) {
   return found == flaws.end() ? Flaw{} : *found;
 }
 
-Flaw unless(bool holds, std::string_view rule) { return holds ? Flaw{} : Flaw{std::string{rule}}; }
+/// The broken rule, unless it `holds`. The sentence is only formatted for a flaw.
+template <class... Values>
+Flaw unless(bool holds, fmt::format_string<const Values&...> rule, const Values&... values) {
+  return holds ? Flaw{} : Flaw{fmt::format(rule, values...)};
+}
+
+Flaw flaw_in_count(std::string_view key, std::size_t count, std::size_t most) {
+  return unless(count <= most, "{}: {} are more than {}", key, count, most);
+}
 
 template <class T>
 Flaw flaw_of(const std::expected<T, WireError>& parsed) {
@@ -34,7 +43,7 @@ Flaw flaw_in_address(std::string_view address) { return flaw_of(parse_address(ad
 
 Flaw flaw_in_promise(Duration promise) {
   return unless(promise >= promise_min && promise <= promise_max,
-                "promise_us: " + std::to_string(promise.count()) + " is not from 50 ms to 60 s");
+                "promise_us: {} is not from 50 ms to 60 s", promise.count());
 }
 
 bool is_printable(std::string_view text) {
@@ -43,8 +52,8 @@ bool is_printable(std::string_view text) {
 
 Flaw flaw_in_word(std::string_view key, std::string_view text, std::size_t bytes_max) {
   return unless(!text.empty() && text.size() <= bytes_max && is_printable(text),
-                std::string{key} + ": " + wire::quoted(text) + " is not 1 to " +
-                    std::to_string(bytes_max) + " printable ASCII characters without blanks");
+                "{}: {} is not 1 to {} printable ASCII characters without blanks", key,
+                wire::quoted(text), bytes_max);
 }
 
 /// These texts are shown in terminals, so control characters could do harm there. Those of ASCII
@@ -60,18 +69,15 @@ bool has_control_characters(std::string_view text) {
 
 Flaw flaw_in_because(std::string_view text) {
   return first_of({unless(!text.empty() && text.size() <= because_bytes_max,
-                          "because: " + std::to_string(text.size()) + " bytes are not 1 to " +
-                              std::to_string(because_bytes_max)),
+                          "because: {} bytes are not 1 to {}", text.size(), because_bytes_max),
                    unless(!has_control_characters(text),
-                          "because: " + wire::quoted(text) +
-                              " has a control character, such as the end of a line")});
+                          "because: {} has a control character, such as the end of a line",
+                          wire::quoted(text))});
 }
 
 Flaw flaw_in_voters(std::int64_t voters) {
-  const auto most = static_cast<std::int64_t>(members_max);
-  return unless(
-      voters % 2 == 1 && voters <= most,
-      "voters: " + std::to_string(voters) + " is not an odd number up to " + std::to_string(most));
+  return unless(voters % 2 == 1 && std::cmp_less_equal(voters, members_max),
+                "voters: {} is not an odd number up to {}", voters, members_max);
 }
 
 /// The first flaw that `flaw_in_one` finds in an item.
@@ -85,9 +91,8 @@ Flaw first_flaw(const Items& items, Find flaw_in_one) {
 }
 
 Flaw flaw_in_body(std::string_view body) {
-  return unless(
-      body.size() <= body_bytes_max,
-      "body: " + std::to_string(body.size()) + " bytes, at most " + std::to_string(body_bytes_max));
+  return unless(body.size() <= body_bytes_max, "body: {} bytes, at most {}", body.size(),
+                body_bytes_max);
 }
 
 Flaw flaw_in_name(const std::string& name) {
@@ -97,9 +102,8 @@ Flaw flaw_in_name(const std::string& name) {
 }
 
 Flaw flaw_in_number_of_names(std::string_view key, std::size_t count) {
-  if (count <= names::names_max) return {};
-  return std::string{key} + ": " + std::to_string(count) + " names are more than " +
-         std::to_string(names::names_max);
+  return unless(count <= names::names_max, "{}: {} names are more than {}", key, count,
+                names::names_max);
 }
 
 }  // namespace
@@ -113,21 +117,16 @@ Flaw flaw_in(const Configuration& config) {
   const auto out_of_order =
       std::ranges::adjacent_find(members, std::ranges::greater_equal{}, &Member::id);
   return first_of({unless(!members.empty() && members.size() <= members_max,
-                          "members: " + std::to_string(members.size()) + " are not 1 to " +
-                              std::to_string(members_max)),
+                          "members: {} are not 1 to {}", members.size(), members_max),
                    unless(out_of_order == members.end(), "members: the ids do not ascend"),
-                   unless(config.removed.size() <= Configuration::removed_max,
-                          "removed: " + std::to_string(config.removed.size()) + " are more than " +
-                              std::to_string(Configuration::removed_max)),
+                   flaw_in_count("removed", config.removed.size(), Configuration::removed_max),
                    unless(config.token_base <= integer_max - config.stamp.term.value,
                           "token_base: a token of this term would not stay below 2^53"),
                    flaw_in_promise(config.promise)});
 }
 
 Flaw flaw_in(const Cause& cause) {
-  return unless(cause.electors.size() <= members_max,
-                "electors: " + std::to_string(cause.electors.size()) + " are more than " +
-                    std::to_string(members_max));
+  return flaw_in_count("electors", cause.electors.size(), members_max);
 }
 
 Flaw flaw_in(const Heartbeat& heartbeat) { return flaw_in_promise(heartbeat.promise); }
@@ -136,8 +135,7 @@ Flaw flaw_in(const VoteRequest& request) { return flaw_in_promise(request.promis
 
 Flaw flaw_in(const ProtocolRange& protocol) {
   return unless(protocol.min >= 1 && protocol.min <= protocol.max,
-                std::to_string(protocol.min) + " to " + std::to_string(protocol.max) +
-                    " is no range of protocol versions");
+                "{} to {} is no range of protocol versions", protocol.min, protocol.max);
 }
 
 Flaw flaw_in(const Founding& founding) {
@@ -145,8 +143,7 @@ Flaw flaw_in(const Founding& founding) {
   const bool ascend =
       std::ranges::adjacent_find(slots, std::ranges::greater_equal{}) == slots.end();
   return first_of({unless(!slots.empty() && slots.size() <= founders_max,
-                          "slots: " + std::to_string(slots.size()) + " are not 1 to " +
-                              std::to_string(founders_max)),
+                          "slots: {} are not 1 to {}", slots.size(), founders_max),
                    first_flaw(slots, flaw_in_address), unless(ascend, "slots: they do not ascend"),
                    flaw_in_promise(founding.promise)});
 }
@@ -155,13 +152,13 @@ Flaw flaw_in(const Hello& hello) {
   const auto flaw_in_feature = [](const std::string& name) {
     return flaw_in_word("features", name, feature_bytes_max);
   };
-  return first_of({flaw_in(hello.protocol), first_flaw(hello.features, flaw_in_feature),
-                   unless(hello.features.size() <= features_max,
-                          "features: more than " + std::to_string(features_max)),
-                   flaw_in_word("version", hello.version, version_bytes_max),
-                   flaw_of(parse_cluster_name(hello.cluster)), flaw_in_address(hello.address),
-                   unless(!hello.founding || !hello.cluster_id,
-                          "founding: only of a node that is in no cluster yet")});
+  return first_of(
+      {flaw_in(hello.protocol), first_flaw(hello.features, flaw_in_feature),
+       unless(hello.features.size() <= features_max, "features: more than {}", features_max),
+       flaw_in_word("version", hello.version, version_bytes_max),
+       flaw_of(parse_cluster_name(hello.cluster)), flaw_in_address(hello.address),
+       unless(!hello.founding || !hello.cluster_id,
+              "founding: only of a node that is in no cluster yet")});
 }
 
 Flaw flaw_in(const Welcome& welcome) {
@@ -175,10 +172,10 @@ Flaw flaw_in(const Invite& invite) { return flaw_in_address(invite.address); }
 Flaw flaw_in(const Call& call) {
   constexpr std::array<std::string_view, 3> methods{"GET", "POST", "DELETE"};
   return first_of({unless(std::ranges::find(methods, call.method) != methods.end(),
-                          "method: " + wire::quoted(call.method) + " is not GET, POST or DELETE"),
+                          "method: {} is not GET, POST or DELETE", wire::quoted(call.method)),
                    unless(call.target.starts_with('/') && call.target.size() <= target_bytes_max,
-                          "target: " + wire::quoted(call.target) + " is not '/' and up to " +
-                              std::to_string(target_bytes_max) + " bytes in all"),
+                          "target: {} is not '/' and up to {} bytes in all",
+                          wire::quoted(call.target), target_bytes_max),
                    flaw_in_body(call.body)});
 }
 
@@ -186,7 +183,7 @@ Flaw flaw_in(const Reply& reply) {
   constexpr std::uint32_t lowest = 200;
   constexpr std::uint32_t highest = 599;
   return first_of({unless(reply.status >= lowest && reply.status <= highest,
-                          "status: " + std::to_string(reply.status) + " is not 200 to 599"),
+                          "status: {} is not 200 to 599", reply.status),
                    flaw_in_body(reply.body)});
 }
 
@@ -244,16 +241,14 @@ Flaw flaw_in(const SettingsRequest& request) {
                            Duration most) {
     const auto from = static_cast<std::uint64_t>(least / milliseconds{1});
     const auto to = static_cast<std::uint64_t>(most / milliseconds{1});
-    return unless(!ms || (*ms >= from && *ms <= to),
-                  std::string{key} + ": " + std::to_string(ms.value_or(0)) + " is not from " +
-                      std::to_string(from) + " to " + std::to_string(to));
+    return unless(!ms || (*ms >= from && *ms <= to), "{}: {} is not from {} to {}", key,
+                  ms.value_or(0), from, to);
   };
   constexpr Duration least = std::chrono::seconds{1};
   constexpr Duration most = std::chrono::days{30};
   return first_of(
       {unless(request != SettingsRequest{},
-              "names no setting: promise_ms, voters, replace_after_ms or "
-              "shrink_after_ms"),
+              "names no setting: promise_ms, voters, replace_after_ms or shrink_after_ms"),
        in_range("promise_ms", request.promise_ms, promise_min, promise_max),
        in_range("replace_after_ms", request.replace_after_ms, least, most),
        in_range("shrink_after_ms", request.shrink_after_ms, least, most),

@@ -20,10 +20,6 @@ namespace wire {
 
 namespace {
 
-bool has_name(names::ClaimState is) {
-  return is == names::ClaimState::runs || is == names::ClaimState::leaves;
-}
-
 struct RunnerRequestText {
   std::uint64_t number = 0;
   names::ClaimState is = names::ClaimState::waits;

@@ -32,7 +32,7 @@ struct Typed {
   auto tree = parse(text, bytes_max);
   if (!tree) return std::unexpected(tree.error());
   if (!tree->is_object()) {
-    return std::unexpected(WireError{std::string{what} + " must be an object"});
+    return invalid(std::string{what} + " must be an object");
   }
   Reader reader;
   Typed typed{std::move(*tree), {}};

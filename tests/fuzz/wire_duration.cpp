@@ -29,7 +29,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(wire::parse_duration, text);
   check(wire::parse_time, text);
   check(wire::parse_node_id, text);
-  check(wire::parse_cluster_id, text);
   const auto name = wire::parse_cluster_name(text);
   ensure(name ? *name == text : !name.error().reason.empty());
   if (const auto duration = wire::parse_duration(text)) {

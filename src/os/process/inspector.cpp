@@ -7,39 +7,19 @@
 #include <chrono>
 #include <string_view>
 
+#include <utility>
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
 namespace {
 
-ProcessSample::State meaning_of(char state) {
-  using State = ProcessSample::State;
-  switch (state) {
-    case 'R':
-      return State::ready;
-    case 'D':
-      return State::blocked;
-    case 'T':
-    case 't':
-      return State::stopped;
-    default:
-      return State::asleep;
-  }
-}
-
-std::string_view words_for(char state) {
-  using State = ProcessSample::State;
-  switch (meaning_of(state)) {
-    case State::ready:
-      return "it ran, or waited for a core";
-    case State::asleep:
-      return "it slept";
-    case State::blocked:
-      return "it waited for a disk";
-    case State::stopped:
-      return "it was stopped";
-  }
-  return {};
+/// The meaning of a state's letter in proc(5), for the program and for people.
+std::pair<ProcessSample::State, std::string_view> meaning_of(char state) {
+  using enum ProcessSample::State;
+  if (state == 'R') return {ready, "it ran, or waited for a core"};
+  if (state == 'D') return {blocked, "it waited for a disk"};
+  if (state == 'T' || state == 't') return {stopped, "it was stopped"};
+  return {asleep, "it slept"};
 }
 
 }  // namespace
@@ -61,14 +41,14 @@ std::optional<ProcessSample> ProcessInspector::sample() {
            .on_core = std::chrono::seconds{on_core.tv_sec} +
                       std::chrono::floor<Duration>(std::chrono::nanoseconds{on_core.tv_nsec}),
            .pages_read = stat->pages_read};
-  return ProcessSample{.state = meaning_of(seen_.state), .on_core = seen_.on_core};
+  return ProcessSample{.state = meaning_of(seen_.state).first, .on_core = seen_.on_core};
 }
 
 std::string ProcessInspector::tell() const {
   if (!stat_.is_open()) return "/proc does not show why";
   // The kernel also writes "0" if the process runs, or if this user may not see the place.
   const std::string place = contents_of(proc_path(process_, "wchan"));
-  std::string text{words_for(seen_.state)};
+  std::string text{meaning_of(seen_.state).second};
   text += std::string{" (state "} + seen_.state;
   if (!place.empty() && place != "0") text += ", in " + place;
   text += "); since its last word it had a core for " +

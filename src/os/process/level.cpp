@@ -6,22 +6,16 @@
 namespace duckduckgoose::os {
 namespace {
 
-struct Word {
-  Level level;
-  std::string_view text;
-};
-constexpr std::array words{Word{Level::sweep, "sweep"}, Word{Level::pid1, "pid1"},
-                           Word{Level::cgroup, "cgroup"}, Word{Level::pidns, "pidns"}};
+/// By Level, in the order of its declaration.
+constexpr std::array<std::string_view, 4> words{"sweep", "pid1", "cgroup", "pidns"};
 
 }  // namespace
 
-std::string_view to_text(Level level) {
-  return std::ranges::find(words, level, &Word::level)->text;
-}
+std::string_view to_text(Level level) { return words.at(static_cast<std::size_t>(level)); }
 
 std::optional<Level> parse_level(std::string_view word) {
-  const auto* const found = std::ranges::find(words, word, &Word::text);
-  return found == words.end() ? std::nullopt : std::optional{found->level};
+  const auto* const found = std::ranges::find(words, word);
+  return found == words.end() ? std::nullopt : std::optional{Level(found - words.begin())};
 }
 
 }  // namespace duckduckgoose::os

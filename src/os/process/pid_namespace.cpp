@@ -106,7 +106,7 @@ std::expected<void, std::string> try_pid_namespace() {
 std::expected<pid_t, std::string> start_in_pid_namespace(
     const Program& program, const sigset_t& mask, const std::function<bool()>& may_start,
     const std::function<void(pid_t)>& left_others) {
-  const Descriptor starter{static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0))};
+  const Descriptor starter = descriptor_of(getpid());
   if (!starter.is_open()) return std::unexpected(last_error("pidfd_open"));
   sigset_t awaited;
   sigemptyset(&awaited);

@@ -71,13 +71,9 @@ AddressHere read_address(std::string_view content) {
 
 /// None: the kernel did not say.
 std::optional<std::vector<AddressHere>> addresses_here(int family) {
-  const NetlinkRequest question{RTM_GETADDR, NLM_F_DUMP,
-                                ifaddrmsg{.ifa_family = static_cast<std::uint8_t>(family),
-                                          .ifa_prefixlen = 0,
-                                          .ifa_flags = 0,
-                                          .ifa_scope = 0,
-                                          .ifa_index = 0}};
-  const auto answer = ask(NETLINK_ROUTE, question);
+  ifaddrmsg head{};
+  head.ifa_family = static_cast<std::uint8_t>(family);
+  const auto answer = ask(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
   if (!answer) return std::nullopt;
   std::vector<AddressHere> all;
   for (const std::string& it : *answer) all.push_back(read_address(it));

@@ -102,6 +102,12 @@ TEST(FrameRefusals, a_key_twice_in_one_object) {
             "the key \"y\" stands twice in one object");
 }
 
+TEST(FrameRefusals, marks_inside_strings_are_no_keys) {
+  EXPECT_TRUE(decode_frame(R"({"type":"x","a":"\":{","b\\":"}:","c":[{"a":1},{"a":"\\"}]})"));
+  EXPECT_EQ(reason_for(R"({"type":"x","a":"\":}","b":{"a":1},"" :1,"":2,"a":3})"),
+            "the key \"\" stands twice in one object");
+}
+
 TEST(FrameRefusals, nesting_that_is_too_deep) {
   const auto nested = [](std::size_t levels) {
     return R"({"type":"x","deep":)" + std::string(levels - 1, '[') + std::string(levels - 1, ']') +

@@ -16,7 +16,6 @@ TEST(Ids, are_read_as_they_were_written) {
   for (const std::uint64_t bits : {std::uint64_t{1}, std::uint64_t{0x0123456789abcdef},
                                    std::uint64_t{0xfedcba9876543210}, ~std::uint64_t{0}}) {
     EXPECT_EQ(parse_node_id(to_text(NodeId{bits})), NodeId{bits});
-    EXPECT_EQ(parse_cluster_id(to_text(ClusterId{bits})), ClusterId{bits});
   }
   EXPECT_EQ(parse_hex("0000000000000000"), 0U);
 }
@@ -32,8 +31,6 @@ TEST(Ids, anything_else_is_refused) {
   const std::string_view none = "0000000000000000";
   ASSERT_FALSE(parse_node_id(none));
   EXPECT_EQ(parse_node_id(none).error().reason, "an id is not all zeros");
-  ASSERT_FALSE(parse_cluster_id(none));
-  EXPECT_EQ(parse_cluster_id(none).error().reason, "an id is not all zeros");
 }
 
 TEST(NodesMeant, are_found_by_address_host_or_id) {
