@@ -154,7 +154,8 @@ void Connect::State::secure(Connected plain) {
 }
 
 void Connect::State::fail(DialError::Kind kind, std::string_view why) {
-  finish(std::unexpected{DialError{kind, address, std::string{why}}});
+  const bool has_other_secret = reached && reached->stream.has_other_secret();
+  finish(std::unexpected{DialError{kind, address, std::string{why}, has_other_secret}});
 }
 
 void Connect::State::finish(std::expected<Connected, DialError> result) {

@@ -23,9 +23,9 @@ struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
   void connected(std::expected<Connected, DialError> result) {
     if (!result) return fail(std::move(result.error()));
     dial_link(loop, std::move(result->stream), std::move(result->remote), address, options.link,
-              [dial = shared_from_this()](std::expected<Link, std::string> link) {
+              [dial = shared_from_this()](std::expected<Link, DialError> link) {
                 if (link) return dial->finish(std::move(*link));
-                dial->fail({DialError::Kind::not_a_peer, dial->address, link.error()});
+                dial->fail(std::move(link.error()));
               });
   }
 

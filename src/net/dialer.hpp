@@ -47,6 +47,8 @@ struct DialError {
   Kind kind = Kind::no_answer;
   std::string address{};  ///< The address that was dialled. Empty if it is not host:port.
   std::string clause{};   ///< The words that follow the address: "refused the connection".
+  /// TLS has failed because the two machines have different secrets. `kind` is not_a_peer then.
+  bool has_other_secret = false;
 
   [[nodiscard]] std::string text() const {
     return address.empty() ? clause : address + " " + clause;

@@ -116,7 +116,8 @@ class Exchange {
   void succeed() { finish(ClientResponse{parser_.status(), std::move(parser_.body())}); }
 
   void fail(DialError::Kind kind, std::string_view clause) {
-    finish(std::unexpected{DialError{kind, std::string{address_}, std::string{clause}}});
+    const bool has_other_secret = stream_ && stream_->has_other_secret();
+    finish(std::unexpected{DialError{kind, address_, std::string{clause}, has_other_secret}});
   }
 
   void finish(Result result) {

@@ -54,6 +54,20 @@ End end_of(const Error& error, Upgraded& stream) {
   return {LinkEnd::lost, "the connection was lost: " + why};
 }
 
+/// Why a dial has got no upgrade, as a sentence without a subject.
+std::string why_not_upgraded(const Error& error, const websocket::response_type& answer,
+                             const Stream& stream) {
+  if (error == websocket::error::upgrade_declined) {
+    const bool is_forbidden = answer.result() == http::status::forbidden;
+    if (is_forbidden) return "takes links only from nodes with its secret";
+    return fmt::format("answered {} to the upgrade", answer.result_int());
+  }
+  if (error == beast::error::timeout) return "did not answer the upgrade in time";
+  // In TLS 1.3 this side can already send before the other side has checked its certificate.
+  if (!stream.trouble().empty()) return stream.trouble();
+  return "does not speak WebSocket: " + error.message();
+}
+
 /// TCP repeats a lost packet after 200 ms, and then after longer and longer waits. So a network
 /// outage of 300 ms could cost a goose its lease, if the goose also gives its command time to end.
 /// With these options each wait is 200 ms. Linux does this only with some kinds of congestion
@@ -312,8 +326,7 @@ void accept_link(Loop& loop, Stream stream, std::string remote, const std::strin
 }
 
 void dial_link(Loop& loop, Stream stream, std::string remote, const std::string& host,
-               const LinkLimits& limits,
-               std::function<void(std::expected<Link, std::string>)> done) {
+               const LinkLimits& limits, Dial::OnDone done) {
   const auto link =
       std::make_shared<Link::Impl>(loop, std::move(stream), std::move(remote), limits, true);
   link->stream.set_option(websocket::stream_base::decorator([](websocket::request_type& request) {
@@ -321,23 +334,12 @@ void dial_link(Loop& loop, Stream stream, std::string remote, const std::string&
   }));
   const auto answer = std::make_shared<websocket::response_type>();
   link->stream.async_handshake(
-      *answer, host, "/peer", [link, answer, done = std::move(done)](const Error& error) {
+      *answer, host, "/peer", [link, answer, host, done = std::move(done)](const Error& error) {
         if (!error) return done(Link{link});
-        if (error == websocket::error::upgrade_declined) {
-          if (answer->result() == http::status::forbidden) {
-            return done(
-                std::unexpected{std::string{"takes links only from nodes with its secret"}});
-          }
-          return done(
-              std::unexpected{fmt::format("answered {} to the upgrade", answer->result_int())});
-        }
-        if (error == beast::error::timeout) {
-          return done(std::unexpected{std::string{"did not answer the upgrade in time"}});
-        }
-        // In TLS 1.3 this side can already send before the other side has checked its certificate.
-        const std::string& trouble = link->stream.next_layer().trouble();
-        done(std::unexpected{trouble.empty() ? "does not speak WebSocket: " + error.message()
-                                             : trouble});
+        const Stream& below = link->stream.next_layer();
+        done(std::unexpected{DialError{DialError::Kind::not_a_peer, host,
+                                       why_not_upgraded(error, *answer, below),
+                                       below.has_other_secret()}});
       });
 }
 

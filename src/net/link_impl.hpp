@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "net/dialer.hpp"
 #include "net/link.hpp"
 #include "net/stream.hpp"
 
@@ -24,10 +25,8 @@ inline constexpr std::size_t drain_bytes_max = 1024U * 1024U;
 void accept_link(Loop& loop, Stream stream, std::string remote, const std::string& request,
                  const LinkLimits& limits, std::function<void(Link)> done);
 
-/// Asks for the upgrade at /peer, with `host` in the Host header. The error is a sentence without a
-/// subject: "answered 421 to the upgrade".
+/// Asks the node at the address `host` for the upgrade at /peer.
 void dial_link(Loop& loop, Stream stream, std::string remote, const std::string& host,
-               const LinkLimits& limits,
-               std::function<void(std::expected<Link, std::string>)> done);
+               const LinkLimits& limits, Dial::OnDone done);
 
 }  // namespace duckduckgoose::net

@@ -59,6 +59,7 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   OnHandshake on_handshake;
   trust::Caller caller;
   std::string trouble;
+  bool has_other_secret = false;
 };
 
 void Stream::Impl::peek(OnFirst done) {
@@ -95,6 +96,7 @@ void Stream::Impl::shake_hands(FairScheduler& scheduler, FairScheduler::Rank ran
   }
   OnHandshake done =
       std::exchange(on_handshake, nullptr);  // the callback may destroy the connection
+  has_other_secret = tls->has_other_secret();
   if (!progress) return done(std::unexpected{progress.error()});
   if (progress->need == Tls::Need::end) {
     return done(std::unexpected{std::string{"hung up in the TLS handshake"}});
@@ -129,6 +131,7 @@ void Stream::Impl::carry_out(Step step, Done done, bool is_first) {
 Stream::Error Stream::Impl::judge(const Progress& progress) {
   if (!progress) {
     trouble = progress.error();
+    has_other_secret = tls->has_other_secret();
     return asio::error::connection_reset;
   }
   return progress->need == Tls::Need::end ? Error{asio::error::eof} : Error{};
@@ -155,6 +158,7 @@ void Stream::secure(FairScheduler& scheduler, FairScheduler::Rank rank,
 
 trust::Caller Stream::caller() const { return impl_->caller; }
 const std::string& Stream::trouble() const { return impl_->trouble; }
+bool Stream::has_other_secret() const { return impl_->has_other_secret; }
 Socket& Stream::socket() { return impl_->socket; }
 Stream::executor_type Stream::get_executor() { return impl_->socket.get_executor(); }
 

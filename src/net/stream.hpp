@@ -74,6 +74,9 @@ class Stream {
   [[nodiscard]] trust::Caller caller() const;
   /// Why TLS has failed, as a sentence without a subject. Empty: it has not failed.
   [[nodiscard]] const std::string& trouble() const;
+  /// True if TLS has failed, in the handshake or later, because the two sides have different
+  /// secrets.
+  [[nodiscard]] bool has_other_secret() const;
 
   [[nodiscard]] Socket& socket();
   [[nodiscard]] executor_type get_executor();

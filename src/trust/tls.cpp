@@ -20,6 +20,7 @@ struct Tls::Impl {
   int receives = 0;     ///< How often this call has read from the socket.
   int new_keys = 0;     ///< How many new keys the other side has sent.
   bool usable = false;  ///< The handshake is complete, and nothing has failed since.
+  bool has_other_secret = false;
   Owned<SSL, SSL_free> ssl;
 };
 
@@ -92,19 +93,17 @@ BIO_METHOD* socket_method() {
   return method.get();
 }
 
-constexpr std::string_view other_secret = "shows a certificate of another secret";
-constexpr std::string_view not_trusted = "does not trust the first line of our secret file";
-
-std::string why_certificate_is_refused(const SSL* ssl) {
-  const long reason = SSL_get_verify_result(ssl);
-  const bool has_secret = SSL_get_certificate(ssl) != nullptr;
+std::string why_certificate_is_refused(Tls::Impl& it) {
+  const long reason = SSL_get_verify_result(it.ssl.get());
+  const bool has_secret = SSL_get_certificate(it.ssl.get()) != nullptr;
   switch (has_secret ? reason : X509_V_OK) {
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      return std::string{other_secret};
+      it.has_other_secret = true;
+      return "shows a certificate of another secret";
     case X509_V_ERR_INVALID_PURPOSE:
       return "shows a certificate that is not for a node";
     default:
@@ -113,13 +112,14 @@ std::string why_certificate_is_refused(const SSL* ssl) {
   }
 }
 
-std::string why_tls_failed(const SSL* ssl) {
+std::string why_tls_failed(Tls::Impl& it) {
   const unsigned long error = ERR_peek_error();
   switch (ERR_GET_REASON(error)) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
-      return why_certificate_is_refused(ssl);
+      return why_certificate_is_refused(it);
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-      return std::string{not_trusted};
+      it.has_other_secret = true;
+      return "does not trust the first line of our secret file";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
       return "does not speak TLS 1.3";
@@ -161,7 +161,7 @@ std::expected<Tls::Progress, std::string> progress(Tls::Impl& it, int result, st
                                std::generic_category().message(it.error));
       }
       if (it.ended) return std::unexpected("ended the connection");
-      return std::unexpected(why_tls_failed(it.ssl.get()));
+      return std::unexpected(why_tls_failed(it));
   }
 }
 
@@ -228,11 +228,6 @@ Caller Tls::caller() const {
   return {};
 }
 
-std::string_view advice_about_secret(std::string_view text) {
-  if (!text.contains(other_secret) && !text.contains(not_trusted)) return {};
-  return "; all machines of a cluster need the same secret: copy /etc/duckduckgoose/secret from "
-         "one "
-         "of them to the machine that has another, and restart the node there";
-}
+bool Tls::has_other_secret() const { return impl_->has_other_secret; }
 
 }  // namespace duckduckgoose::trust

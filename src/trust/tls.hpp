@@ -87,14 +87,18 @@ class Tls {
   /// The identity of the other side. Call it only after the handshake.
   [[nodiscard]] Caller caller() const;
 
+  /// True if a call has failed because one side does not trust the secret of the other.
+  [[nodiscard]] bool has_other_secret() const;
+
   struct Impl;
 
  private:
   std::unique_ptr<Impl> impl_;
 };
 
-/// The next step for a user, as "; copy ...", if an error of Tls says that two machines have
-/// different secrets. Empty for all other errors. `text` may have other words around the error.
-[[nodiscard]] std::string_view advice_about_secret(std::string_view text);
+/// The next step for a user whose machines have different secrets. It goes behind the error.
+inline constexpr std::string_view advice_about_secret =
+    "; all machines of a cluster need the same secret: copy /etc/duckduckgoose/secret from one of "
+    "them to the machine that has another, and restart the node there";
 
 }  // namespace duckduckgoose::trust

@@ -18,7 +18,7 @@ BOOST_DESCRIBE_ENUM(KeyStanding, current, old, none)
 BOOST_DESCRIBE_STRUCT(ProtocolRange, (), (min, max))
 BOOST_DESCRIBE_STRUCT(MemberStatus, (),
                       (id, address, voter, mode, connected, heard_ms, version, key, trouble,
-                       cordoned, lacks))
+                       trouble_code, cordoned, lacks))
 BOOST_DESCRIBE_STRUCT(FatalHost, (), (host, votes, better_voters))
 BOOST_DESCRIBE_STRUCT(Slowness, (), (all, slow))
 BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
@@ -59,6 +59,13 @@ CauseParts cause_parts_of(const Status& status) {
     parts.own = cause.substr(separator == std::string::npos ? 0 : separator + 2);
   }
   return parts;
+}
+
+bool has_other_secret(const MemberStatus& member) {
+  if (member.trouble_code) return member.trouble_code == other_secret_code;
+  const std::string trouble = member.trouble.value_or("");
+  return trouble.contains("shows a certificate of another secret") ||
+         trouble.contains("does not trust the first line of our secret file");
 }
 
 const MemberStatus* Status::find(NodeId member) const {

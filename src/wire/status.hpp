@@ -54,12 +54,21 @@ struct MemberStatus {
   std::optional<KeyStanding> key{};
   /// Why the node that answers has no link to the member, as words for people.
   std::optional<std::string> trouble{};
+  /// The trouble as a word for programs, if there is a word for it: `other_secret_code`. Read it
+  /// with has_other_secret().
+  std::optional<std::string> trouble_code{};
   std::optional<bool> cordoned{};  ///< True: an operator does not want the member to be the goose.
   /// The work that other nodes have announced, and that this member cannot do, in the words of
   /// Status::undone. None: the member can do all work, or too little is known of it.
   std::optional<std::vector<std::string>> lacks{};
   bool operator==(const MemberStatus&) const = default;
 };
+
+inline constexpr std::string_view other_secret_code = "other_secret";
+
+/// True if the node that answers has no link to the member because the two have different secrets.
+/// An older node sends only the sentence in `trouble`. This is the one function that searches it.
+[[nodiscard]] bool has_other_secret(const MemberStatus& member);
 
 /// The goose as the node that answers knows it.
 struct GooseStatus {

@@ -249,7 +249,7 @@ Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view meth
                               asked.timeout);
   if (answer) return *std::move(answer);
   std::string message = answer.error().text();
-  message += trust::advice_about_secret(message);
+  if (answer.error().has_other_secret) message += trust::advice_about_secret;
   const Kind kind = answer.error().kind;
   if (kind == Kind::not_resolved || kind == Kind::name_unanswered) {
     message += "; check the name, or give the IP address of that host";

@@ -2,7 +2,6 @@
 #include <cstddef>
 
 #include "cli/doctor/findings.hpp"
-#include "trust/tls.hpp"
 #include "wire/address.hpp"
 
 /// The findings about nodes that have different secrets.
@@ -13,8 +12,7 @@ namespace {
 bool sees_other_secret(const wire::Status& by, NodeId seen) {
   const wire::MemberStatus* const at = by.find(seen);
   if (at == nullptr || by.id == seen) return false;
-  const bool is_refused = at->trouble && !trust::advice_about_secret(*at->trouble).empty();
-  return is_refused || (at->key && *at->key != wire::KeyStanding::current);
+  return wire::has_other_secret(*at) || (at->key && *at->key != wire::KeyStanding::current);
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ using SteadyClock = std::chrono::steady_clock;
 using Kind = net::DialError::Kind;
 
 NoAnswer silence_of(const net::DialError& error) {
-  if (!trust::advice_about_secret(error.text()).empty()) return NoAnswer::other_secret;
+  if (error.has_other_secret) return NoAnswer::other_secret;
   switch (error.kind) {
     case Kind::refused:
       return NoAnswer::refused;

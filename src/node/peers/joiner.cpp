@@ -168,7 +168,9 @@ void Joiner::decide() {
       ask_all_after(must_ask_soon_ ? delay_min : membership::ask_again_after(rounds_++));
     }
     waits_for_ = std::move(again->message) + why_unreachable();
-    waits_for_ += trust::advice_about_secret(waits_for_);
+    if (std::ranges::any_of(temporary_links_, &TemporaryLink::has_other_secret)) {
+      waits_for_ += trust::advice_about_secret;
+    }
     return listener_.on_wait(waits_for_);
   }
   over_ = true;

@@ -182,6 +182,8 @@ class Peers {
 
   /// Why there is no link to the node: "refused", "no answer". Empty: not known yet.
   [[nodiscard]] std::string why_not(NodeId id) const { return routes_.why_not(id); }
+  /// True if the reason of why_not() is that the two nodes have different secrets.
+  [[nodiscard]] bool has_other_secret(NodeId id) const { return routes_.has_other_secret(id); }
 
   [[nodiscard]] const Counts& counts() const { return counts_; }
   [[nodiscard]] Counts& counts() { return counts_; }

@@ -88,8 +88,7 @@ std::optional<Instant> Peers::Known::asked_in_vain() const {
 /// One of the two nodes has refused a link, or the link has ended with an error. That may happen
 /// again and again. `who` is an address.
 void Peers::warn(const std::string& who, const std::string& what, LogLevel level) {
-  log_.repeat(level, "trouble", "trouble " + who,
-              who + ": " + what + std::string{trust::advice_about_secret(what)});
+  log_.repeat(level, "trouble", "trouble " + who, who + ": " + what);
 }
 
 bool Peers::is_trusted(const trust::Caller& caller) const {

@@ -113,6 +113,7 @@ void Redialer::dial(Route& route) {
   route.dial = net::Dial{loop_, route.goal.address, std::move(options),
                          [this, &route](std::expected<net::Link, net::DialError> done) {
                            route.phase = Phase::reached;
+                           route.has_other_secret = !done && done.error().has_other_secret;
                            if (!done) {
                              const Duration delay =
                                  is_urgent(route) ? hurry_every : delay_after(route);
@@ -151,6 +152,7 @@ void Redialer::bound(const DialTarget& goal, NodeId who) {
   ensure(!goal.id || *goal.id == who);
   route->leads_to = who;
   route->why.clear();
+  route->has_other_secret = false;
   rest(*route, Phase::linked);
 }
 
@@ -183,6 +185,7 @@ void Redialer::lost(NodeId id, Duration lasted, const LinkLoss& loss) {
   for (Route& route : routes_) {
     if (route.goal.id != id && route.leads_to != id) continue;
     route.why = loss.why;
+    route.has_other_secret = false;
     const bool was_settled = lasted >= settled_after;
     const bool has_long_timeout = need_.is_of_observer();
     if (was_settled)
@@ -200,6 +203,11 @@ void Redialer::lost(NodeId id, Duration lasted, const LinkLoss& loss) {
 void Redialer::stop() {
   for (Route& route : routes_) rest(route, Phase::idle);
   routes_.clear();
+}
+
+bool Redialer::has_other_secret(NodeId id) const {
+  return std::ranges::any_of(
+      routes_, [&](const Route& at) { return at.goal.id == id && at.has_other_secret; });
 }
 
 std::string Redialer::why_not(NodeId id) const {

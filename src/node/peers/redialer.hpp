@@ -84,6 +84,8 @@ class Redialer {
 
   /// Why this node is not reached: "refused", "no answer". Empty: not known yet.
   [[nodiscard]] std::string why_not(NodeId id) const;
+  /// True if the last dial to the node has failed because the two have different secrets.
+  [[nodiscard]] bool has_other_secret(NodeId id) const;
 
   static constexpr Duration settled_after = std::chrono::seconds{2};
   static constexpr Duration hurry_every = std::chrono::milliseconds{100};
@@ -103,7 +105,8 @@ class Redialer {
     /// The node was reached at this address, and one of the two nodes has closed the link.
     bool is_refused = false;
     std::string why;
-    bool is_renewed = false;  ///< It is dialled although its node is linked.
+    bool is_renewed = false;        ///< It is dialled although its node is linked.
+    bool has_other_secret = false;  ///< See Redialer::has_other_secret().
   };
 
   void dial(Route& route);

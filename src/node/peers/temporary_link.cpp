@@ -35,6 +35,7 @@ TemporaryLink::TemporaryLink(net::Loop& loop, const std::string& address, net::D
   dial_ = net::Dial{loop_, address, std::move(options),
                     [this](std::expected<net::Link, net::DialError> done) {
                       if (over_) return;
+                      has_other_secret_ = !done && done.error().has_other_secret;
                       if (!done) return fail(short_text(done.error()));
                       reached(std::move(*done));
                     }};

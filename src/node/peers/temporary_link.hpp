@@ -41,6 +41,8 @@ class TemporaryLink {
   void fail(const std::string& why);
 
   [[nodiscard]] bool is_over() const { return over_; }
+  /// True if the dial has failed because the two machines have different secrets.
+  [[nodiscard]] bool has_other_secret() const { return has_other_secret_; }
   /// The node that was reached is on another machine.
   [[nodiscard]] bool is_apart() const { return link_ && !is_loopback_address(link_->remote()); }
 
@@ -55,6 +57,7 @@ class TemporaryLink {
   std::unique_ptr<FrameLink> link_;
   net::Timer timer_;
   bool over_ = false;
+  bool has_other_secret_ = false;
 };
 
 }  // namespace duckduckgoose::node

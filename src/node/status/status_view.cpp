@@ -77,6 +77,7 @@ wire::MemberStatus other(const StatusInputs& facts, NodeId id, const std::string
     const auto heard = facts.observed.heard.find(id);
     if (heard != facts.observed.heard.end()) it.heard_ms = ms_of(now - heard->second);
     if (std::string why = facts.peers.why_not(id); !why.empty()) it.trouble = std::move(why);
+    if (it.trouble && facts.peers.has_other_secret(id)) it.trouble_code = wire::other_secret_code;
     return it;
   }
   const auto silence = silence_of(facts, *peer, now);

@@ -253,6 +253,7 @@ TEST(TlsDial, says_that_the_other_side_has_another_secret) {
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
   EXPECT_EQ(link.error().text(), network.address() + " shows a certificate of another secret");
+  EXPECT_TRUE(link.error().has_other_secret);
 }
 
 // In TLS 1.3 the client learns this only after its handshake.
@@ -266,6 +267,7 @@ TEST(TlsDial, says_that_the_other_side_does_not_trust_the_new_secret) {
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().text(),
             network.address() + " does not trust the first line of our secret file");
+  EXPECT_TRUE(link.error().has_other_secret);
 }
 
 TEST(TlsDial, says_that_the_other_side_has_no_secret) {
@@ -273,6 +275,7 @@ TEST(TlsDial, says_that_the_other_side_has_no_secret) {
   const auto link = network.dial(network.address(), with(node_credentials()));
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().text(), network.address() + " has no secret");
+  EXPECT_FALSE(link.error().has_other_secret);
 }
 
 // The nodes of a test cluster may get their secret one after the other.
@@ -297,6 +300,19 @@ TEST(TlsExchange, works_like_a_plain_one) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, DialError::Kind::not_a_peer);
   EXPECT_THAT(refused.error().text(), HasSubstr("another secret"));
+  EXPECT_TRUE(refused.error().has_other_secret);
+}
+
+// In TLS 1.3 the client learns this only when it reads the answer.
+TEST(TlsExchange, says_that_the_other_side_does_not_trust_the_new_secret) {
+  TlsServer server;
+  const std::string address = "localhost:" + std::to_string(server.port());
+  const auto both =
+      trust::Secrets::parse(trust::Secret::draw().text() + "\n" + secrets().first().text() + "\n");
+  const auto newer = Credentials::of_operator(*both);
+  const auto refused = exchange({.address = address, .credentials = &newer}, 60s);
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().has_other_secret) << refused.error().text();
 }
 
 }  // namespace

@@ -35,6 +35,7 @@ Status example() {
                    "0.1.0",
                    {},
                    {},
+                   {},
                    true,
                    {{"command"}}}},
       .voters = 3,
@@ -189,6 +190,24 @@ TEST(Members, leave_out_unknown_values) {
             R"({"members":[{"id":"b1b2c3d4e5f60718","address":"localhost:4002","voter":false,)"
             R"("connected":false}]})");
   EXPECT_EQ(parse_members(to_json(page)), page);
+}
+
+TEST(Members, say_by_a_code_that_one_has_another_secret) {
+  MemberStatus member{.id = NodeId{1}, .trouble = "any words", .trouble_code = "other_secret"};
+  const std::string json = to_json(MembersPage{.members = {member}});
+  EXPECT_TRUE(json.contains(R"("trouble":"any words","trouble_code":"other_secret")")) << json;
+  EXPECT_TRUE(has_other_secret(parse_members(json)->members.at(0)));
+  member.trouble = "b:1 shows a certificate of another secret";
+  member.trouble_code = "of_a_newer_program";
+  EXPECT_FALSE(has_other_secret(member));
+}
+
+TEST(Members, have_another_secret_also_if_an_older_node_sends_only_the_sentence) {
+  EXPECT_TRUE(has_other_secret({.trouble = "b:1 shows a certificate of another secret"}));
+  EXPECT_TRUE(
+      has_other_secret({.trouble = "b:1 does not trust the first line of our secret file"}));
+  EXPECT_FALSE(has_other_secret({.trouble = "refused"}));
+  EXPECT_FALSE(has_other_secret({}));
 }
 
 TEST(Done, says_whether_it_is_in_force) {
