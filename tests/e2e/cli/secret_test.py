@@ -82,6 +82,8 @@ class Node(SecretTest):
         other = self.joined(first, DUCK_SECRET_FILE=self.new_secret("other"))
         harness.until("one is refused", lambda: "nodes with its secret" in stranger.words())
         harness.until("the other refuses", lambda: "another secret" in other.words())
+        harness.until("it gives advice", lambda: "need the same secret" in other.words())
+        self.assertNotIn("need the same secret", stranger.words())
         self.assertEqual(len(first.status()["members"]), 3)
 
     def test_is_replaced_at_once_when_it_dies(self):
@@ -176,6 +178,8 @@ class Rotation(SecretTest):
         self.secret.write_text(self.new_secret("new").read_text())
         harness.until("it is out", lambda: len(first.status()["members"]) == 1)
         harness.until("it says why", lambda: "another secret" in left_behind.status()["cause"])
+        codes = [it.get("trouble_code") for it in left_behind.status()["members"]]
+        self.assertCountEqual(codes, [None, "other_secret"])
 
     def test_names_a_secret_that_was_removed_too_early_as_the_cause(self):
         """Two of three voters forget the old secret while the goose still uses it."""

@@ -123,6 +123,7 @@ TEST(Status, has_the_parts_of_its_cause_also_if_an_older_node_sends_only_the_sen
             CauseParts{.summary = "2 of 3 voters unreachable; if they never come"});
   status = {.cause = "a handed over to b; this node stays a duck", .cause_code = "handover"};
   EXPECT_EQ(cause_parts_of(status).own, "this node stays a duck");
+  status.id = first;
   status.cause_parts = {.summary = "in short", .own = "other words"};
   EXPECT_EQ(cause_parts_of(*parse_status(to_json(status))), status.cause_parts);
 }
