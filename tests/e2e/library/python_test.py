@@ -37,7 +37,8 @@ class MemoryTest(unittest.TestCase):
             return bool(other.wait(0))
 
     def output_of(self, program):
-        variables = {"LD_LIBRARY_PATH": str(LIBRARY.parent), "PYTHONPATH": str(MODULES)}
+        variables = {"LD_LIBRARY_PATH": str(LIBRARY.parent), "PYTHONPATH": str(MODULES),
+                     "PYTHONWARNINGS": "ignore:This process"}  # Python 3.12 warns of each fork
         done = subprocess.run([sys.executable, "-B", "-c", textwrap.dedent(program)], text=True,
                               env=os.environ | variables, timeout=LIMIT, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
