@@ -17,13 +17,18 @@ file(GLOB sources CONFIGURE_DEPENDS cluster/*.cpp)
 add_library(ddg_cluster STATIC ${sources})
 target_link_libraries(ddg_cluster PUBLIC ddg_sim ddg_runner ddg_node ddg_keeper ddg_fake)
 
+# All orders of the events of a supervisor and its keeper.
+file(GLOB sources CONFIGURE_DEPENDS explore/supervisor/*.cpp)
+add_library(ddg_supervisor_search STATIC ${sources})
+target_link_libraries(ddg_supervisor_search PUBLIC ddg_cluster)
+
 file(GLOB sources CONFIGURE_DEPENDS program/command_*.cpp)
 add_library(ddg_sim_commands STATIC ${sources})
-target_link_libraries(ddg_sim_commands PUBLIC ddg_cluster)
+target_link_libraries(ddg_sim_commands PUBLIC ddg_supervisor_search)
 add_executable(duckduckgoose-sim program/main.cpp)
 target_link_libraries(duckduckgoose-sim PRIVATE ddg_sim_commands)
 
-foreach(name fake_disk fake sim cluster sim_commands)
+foreach(name fake_disk fake sim cluster supervisor_search sim_commands)
   target_link_libraries(ddg_${name} PUBLIC ddg_simulator_headers)
   ddg_precompile(ddg_${name} FROM ddg_raft)
 endforeach()

@@ -19,6 +19,12 @@ namespace {
 
 pid_t own_id() { return static_cast<pid_t>(World::the().running()); }
 
+void reap_own_children() {
+  while (const auto* const child = World::the().programs.ended_child(World::the().running())) {
+    static_cast<void>(Containment::reap(child->id));
+  }
+}
+
 /// The pause between two looks at processes that were killed.
 constexpr Duration poll_again_after = std::chrono::milliseconds{1};
 
@@ -61,14 +67,13 @@ bool Containment::kill(pid_t /*starter*/, pid_t /*except*/) const {
 
 /// The caller waits until all are dead.
 bool Containment::kill_all(pid_t /*starter*/, pid_t /*except*/, Duration /*limit*/) const {
-  while (const auto* const child = World::the().programs.ended_child(World::the().running())) {
-    static_cast<void>(reap(child->id));
-  }
+  reap_own_children();
   if (World::the().programs.kill_all(run_id_)) World::the().spend(poll_again_after);
   return true;
 }
 
 bool Containment::kill_all_as_child(Duration /*limit*/) const {
+  reap_own_children();
   if (const pid_t chooser = living_chooser(); chooser != 0) forbid(chooser);
   return !World::the().programs.kill_all(run_id_);
 }

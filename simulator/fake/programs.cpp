@@ -92,10 +92,21 @@ bool Programs::kill_all(const std::string& run_id) {
   return is_any;
 }
 
+void Programs::kill_orphans() {
+  for (const Program& it : all_ | std::views::values) {
+    if (it.parent == 0) signal(it.id, SIGKILL);
+  }
+}
+
 void Programs::lose_parent(std::uint64_t parent) {
   std::vector<pid_t> children;
-  for (const Program& it : all_ | std::views::values) {
-    if (it.parent == parent) children.push_back(it.id);
+  for (Program& it : all_ | std::views::values) {
+    if (it.parent != parent) continue;
+    if (it.behaviour.outlives_parent) {
+      it.parent = 0;
+    } else {
+      children.push_back(it.id);
+    }
   }
   for (const pid_t it : children) {
     end(it, exit_code::signalled + SIGKILL);

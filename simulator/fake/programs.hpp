@@ -26,6 +26,8 @@ struct Behaviour {
   int exit_code = 0;  ///< The exit code, if the program ends by itself.
   /// How long the program takes to end after SIGTERM. None: it ignores SIGTERM.
   std::optional<Duration> stops_after = Duration{0};
+  /// The program lives on when its parent dies, like a child of a real program.
+  bool outlives_parent = false;
 };
 
 /// A program of the goose: its command, a hook or a health check. It is one process. It dies with
@@ -66,6 +68,9 @@ class Programs {
 
   /// The process has ended, and its programs with it.
   void lose_parent(std::uint64_t parent);
+
+  /// Sends SIGKILL to the programs that have outlived their parent.
+  void kill_orphans();
 
   /// How the program will behave. Called when it starts.
   std::function<Behaviour(const Program& program)> behaviour;

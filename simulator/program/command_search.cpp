@@ -7,6 +7,7 @@
 #include "explore/holder_search.hpp"
 #include "explore/record_search.hpp"
 #include "explore/search.hpp"
+#include "explore/supervisor/search.hpp"
 #include "program/commands.hpp"
 
 namespace duckduckgoose::sim {
@@ -49,6 +50,7 @@ int search(std::size_t states_max, const std::optional<std::string>& only) {
   };
   search_each(small_worlds(), std::type_identity<Search>{});
   search_each(holder_worlds(), std::type_identity<HolderSearch>{});
+  search_each(supervisor_worlds(), std::type_identity<SupervisorSearch>{});
   // Each of these states needs some kilobytes while it waits for its turn.
   states_max = std::max<std::size_t>(1, states_max / 10);
   search_each(record_worlds(), std::type_identity<RecordSearch>{});

@@ -28,8 +28,9 @@ RANKS = {
     "cli": 50,
     "fake": 60,
     "core": 61,
-    "explore": 62, "cluster": 62,
-    "program": 63,
+    "cluster": 62,
+    "explore": 63,
+    "program": 64,
 }
 # A folder may have rooms. A room uses only rooms of a lower rank in its folder, and the files that
 # stand directly in the folder may use all.

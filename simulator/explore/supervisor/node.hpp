@@ -1,0 +1,96 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "cluster/sim_process.hpp"
+#include "explore/supervisor/checker.hpp"
+#include "explore/supervisor/world.hpp"
+#include "log/log.hpp"
+#include "store/system_files.hpp"
+#include "supervise/driver/supervisor_driver.hpp"
+
+namespace duckduckgoose::sim {
+
+/// A node with the real supervisor and the real keeper, but without a cluster. It gives itself a
+/// lease whenever it does not stand aside, by the rules of the core for a leader.
+class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
+ public:
+  struct Listener {
+    std::function<void()> on_input_of_node;    ///< The node is about to hear of something new.
+    std::function<void()> on_input_of_keeper;  ///< The keeper is about to hear of something new.
+    std::function<void(Instant end, bool is_new)> on_lease;  ///< A lease was given or renewed.
+    std::function<Duration()> save_time;  ///< How long the save before the work takes.
+  };
+  SupervisedNode(fake::World& world, const SupervisorWorld& setup, WorkChecker& checker,
+                 Listener listener);
+  SupervisedNode(const SupervisedNode&) = delete;
+  SupervisedNode& operator=(const SupervisedNode&) = delete;
+  ~SupervisedNode() { end_all(); }
+
+  // These calls must come from the process of the node.
+  void save(Duration time);
+  void hand_over() { give_back(ReleaseReason::handover, {}); }
+  void depose();
+
+  /// The node has a lease, and nobody has asked it to give that back.
+  [[nodiscard]] bool keeps_lease() const { return run_ && run_->until && !run_->drain; }
+
+  bool is_renewed = true;
+  bool writes_log = false;
+
+ private:
+  /// The objects of one start of the node.
+  struct Run {
+    explicit Run(SupervisedNode& node);
+    Log log;
+    store::SystemFiles files;
+    std::optional<store::Directory> directory;
+    supervise::KeeperChannel channel;
+    std::optional<supervise::SupervisorDriver> driver;
+    std::optional<Instant> until;
+    std::optional<ReleaseReason> drain;
+    OnAnswer on_answer;
+    bool works = false;
+    bool is_stopping = false;
+    bool is_stepping = false;
+    bool must_step = false;
+    Instant renew_at;  ///< The next renewal, or without a lease the next election.
+    Instant aside_until;
+    Instant held_until;  ///< No release leaves before this time.
+    net::Timer timer;
+    net::Timer exit_timer;
+  };
+
+  // SimProcess
+  [[nodiscard]] bool needs_keeper() const override { return true; }
+  [[nodiscard]] os::Job* job() override { return &job_->job; }
+  void begin() override;
+  void clear() override { run_.reset(); }
+  void proven_dead() override { checker_.on_release(); }
+
+  // LeaseSource
+  [[nodiscard]] std::optional<WorkLease> lease() const override;
+  [[nodiscard]] Duration promise() const override { return promise_default; }
+  [[nodiscard]] keeper::TakeAddresses addresses_free() const override { return {}; }
+  [[nodiscard]] bool work_begins() override;
+  void work_ended(bool ok) override;
+  void stand_aside(Instant until) override;
+  void give_back(ReleaseReason why, OnAnswer on_answer) override;
+  [[nodiscard]] std::string why_it_ends(ReleaseReason /*why*/) const override { return {}; }
+
+  void step();
+  void update_lease();
+  void lose_lease();
+  void stop();
+  void exit_when_done();
+
+  const SupervisorWorld& setup_;
+  WorkChecker& checker_;
+  Listener listener_;
+  std::optional<supervise::JobSettings> job_;
+  std::optional<Run> run_;
+};
+
+}  // namespace duckduckgoose::sim

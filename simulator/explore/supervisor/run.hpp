@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "explore/supervisor/checker.hpp"
+#include "explore/supervisor/node.hpp"
+#include "explore/supervisor/world.hpp"
+#include "fake/world.hpp"
+
+namespace duckduckgoose::sim {
+
+/// A deviation, and the branch point at which it happens. The points of a run count from 0.
+struct Branch {
+  std::uint16_t point = 0;
+  Deviation deviation{};
+};
+
+/// One run of a SupervisorWorld, from the start of the node until the command works again. The
+/// same branches give the same run.
+///
+/// There is a branch point whenever the node or the keeper is about to hear of something new, when
+/// a program starts, and between each two deadlines at the end of a lease.
+class SupervisorRun {
+ public:
+  /// `story`: gets a line for each thing that happens. Null: nobody reads it.
+  SupervisorRun(const SupervisorWorld& setup, std::span<const Branch> branches,
+                std::string* story = nullptr);
+
+  void play();
+
+  /// All deviations that could have come after the last of the given ones.
+  [[nodiscard]] const std::vector<Branch>& further() const { return further_; }
+  [[nodiscard]] std::size_t points() const { return points_; }
+  [[nodiscard]] const std::optional<Violation>& violation() const { return checker_.violation(); }
+
+ private:
+  /// When the deviations that count may happen.
+  enum class Phase : std::uint8_t { before, during, after };
+
+  [[nodiscard]] Deviation choose(std::span<const Deviation> possible);
+  void branch();
+  [[nodiscard]] bool is_possible(Deviation deviation) const;
+  void apply(Deviation deviation);
+  void stall_for_a_while(Deviation resume);
+  [[nodiscard]] fake::Behaviour behaviour_of(const fake::Program& program);
+  void on_program(const fake::Program& program);
+  void on_lease(Instant end, bool is_new);
+  void mark(Instant at);
+  void restart_if_dead();
+  [[nodiscard]] bool is_frozen(bool keeper) const;
+  [[nodiscard]] bool is_calm() const;
+  void note(std::string_view what);
+
+  const SupervisorWorld& setup_;
+  std::span<const Branch> branches_;  ///< The branches that are still to come.
+  std::string* story_;
+  fake::World world_{1};
+  WorkChecker checker_{world_, setup_};
+  Phase phase_;
+  int deviations_ = 0;
+  std::size_t points_ = 0;
+  std::vector<Branch> further_;
+  bool node_has_input_ = false;    ///< Since the last branch point.
+  bool keeper_has_input_ = false;  ///< Since the last branch point.
+  bool checks_fail_ = false;
+  bool is_restarting_ = false;
+  pid_t command_ = 0;  ///< 0: the command does not run.
+  std::optional<Instant> calm_since_;
+  std::vector<net::TimerId> marks_;  ///< The branch points at the end of the present lease.
+  SupervisedNode node_;              ///< The last member, because its end calls the others.
+};
+
+}  // namespace duckduckgoose::sim
