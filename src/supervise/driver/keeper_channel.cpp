@@ -22,6 +22,7 @@ KeeperChannel::KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedL
                              .on_end =
                                  [this] {
                                    timer_.cancel();
+                                   heard_ = liveness_->keeper_passes;  // its last pass is no news
                                    silent_ = true;
                                    listener_.on_dead();
                                  }});
@@ -94,7 +95,11 @@ void KeeperChannel::notice_silence(Instant now, const keeper::Beat& beat) {
   const std::uint64_t heard = liveness_->keeper_passes;
   if (std::exchange(heard_, heard) != heard) {
     silence_.emplace(now);
-    if (std::exchange(silent_, false) && listener_.on_alive) listener_.on_alive();
+    if (!std::exchange(silent_, false)) return;
+    // The keeper of a duck sleeps until it gets a message. Without this one it would seem silent
+    // again as soon as this node becomes the goose.
+    tell(beat);
+    if (listener_.on_alive) listener_.on_alive();
     return;
   }
   if (silent_) return;

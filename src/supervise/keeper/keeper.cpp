@@ -203,7 +203,7 @@ void Keeper::start_standby() {
 void Keeper::end_standby() {
   if (node_ != 0 || core_.has_work() || !job_processes_) return;
   const bool runs = job_processes_->has_standby();
-  if (!runs && !over_) return;
+  if (!runs && !over_) return standby_killed_at_.reset();
   if (runs && !standby_killed_at_) {
     standby_killed_at_ = host_.now() + job_processes_->end_standby();
   }

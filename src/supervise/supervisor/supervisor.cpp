@@ -166,8 +166,8 @@ void Supervisor::on(Alarm alarm) {
 /// Tells the permit before the command starts. A node saves something then, which may take so long
 /// that it is not the goose any more when that is done.
 void Supervisor::ask_to_begin() {
-  stage_ = may_run() ? Stage::asks : Stage::idle;
-  if (stage_ == Stage::idle) return;
+  stage_ = may_run() && is_clean() ? Stage::asks : Stage::idle;
+  if (stage_ == Stage::idle) return leave(true);
   is_told_ = true;
   ending_ = Ending::by_keeper;
   too_short_ = at_.lease->until;
