@@ -70,7 +70,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   [[nodiscard]] GracefulStop& stopping() { return stopping_; }
   /// How the on-duck hook failed last; empty: it has succeeded, or there is none.
   [[nodiscard]] const supervise::HookFailure& hook_failure() const {
-    return work_.supervisor().hook_failure();
+    return work_.supervisor().last_hook().failure();
   }
   /// To be called before this object is destroyed.
   void end_requests() { forwarder_.end(); }

@@ -1,4 +1,4 @@
 # A program links the network, disk and processes of its machine, or those of simulator/fake/.
-add_library(ddg_runner STATIC free_record.cpp local_node.cpp name_lease_source.cpp runner_process.cpp
-  library_channel.cpp store_poller.cpp run.cpp start_socket.cpp store_lease_source.cpp)
+file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+add_library(ddg_runner STATIC ${sources})
 target_link_libraries(ddg_runner PUBLIC ddg_elector ddg_names ddg_supervise)

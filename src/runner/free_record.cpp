@@ -11,19 +11,19 @@ FreeRecord::FreeRecord(net::Loop& loop, const StoreSettings& settings, const std
       elector_{{.me = elector::name_of_start(settings.machine, run_id), .wait = settings.wait}},
       on_end_{std::move(on_end)},
       store_{settings.open(loop, {.say = std::move(say), .on_dead = [this] { end(); }})},
-      requests_{loop, elector_, *store_,
-                [this](bool /*has_answered*/) {
-                  if (!elector_.may_hold(net::Loop::now())) end();
-                }},
+      poller_{loop, elector_, *store_,
+              [this](bool /*has_answered*/) {
+                if (!elector_.may_hold(net::Loop::now())) end();
+              }},
       timer_{loop.timer_at(net::Loop::now() + settings.wait, [this] { end(); })} {
   elector_.wants(false);
   elector_.turn_is_over("died");
-  requests_.poll_now();
+  poller_.poll_now();
 }
 
 /// Later, because this may be a callback of the store.
 void FreeRecord::end() {
-  requests_.pause();
+  poller_.pause();
   timer_ = loop_.timer_at(net::Loop::now(), [this] { on_end_(); });
 }
 

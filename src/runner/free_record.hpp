@@ -25,7 +25,7 @@ class FreeRecord {
   elector::LeaseElector elector_;
   std::function<void()> on_end_;
   std::unique_ptr<elector::Store> store_;
-  StorePoller requests_;
+  StorePoller poller_;
   net::Timer timer_;
 };
 

@@ -18,8 +18,8 @@ constexpr const char* answer_of_node = R"("type":"answer")";
 
 /// How long the goose may need to say that another machine takes the name. That is a round trip, or
 /// more on a busy machine. If the answer comes later, the name moves all the same.
-constexpr Duration timeout_min = std::chrono::milliseconds{250};
-Duration timeout(Duration promise) { return std::max(timeout_min, promise / 2); }
+constexpr Duration offer_timeout_min = std::chrono::milliseconds{250};
+Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, promise / 2); }
 
 /// There are no hooks, no health checks and no addresses. So when the command has ended, nothing is
 /// left to do, and the name is free at once.
@@ -44,21 +44,19 @@ names::RunnerHello hello_of(const Settings& settings) {
 }  // namespace
 
 NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
-    : loop_{loop},
-      settings_{settings},
-      listener_{std::move(listener)},
+    : RunnerLeaseSource{loop, settings, std::move(listener)},
       hello_{hello_of(settings_)},
       node_{loop,
             settings_.node_paths,
             hello_,
-            {.on_hello = [this](const names::NodeHello& hello) { node_came(hello); },
-             .on_answer = [this](const names::RunnerResponse& told) { answered(told); },
+            {.on_hello = [this](const names::NodeHello& hello) { on_node_hello(hello); },
+             .on_answer = [this](const names::RunnerResponse& response) { on_response(response); },
              .on_call = [this] { ask(); },
              .on_lost = [this] { listener_.on_change(); }}} {}
 
 void NameLeaseSource::start(std::string_view /*last_run*/) { node_.connect_soon(); }
 
-void NameLeaseSource::node_came(const names::NodeHello& hello) {
+void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   const bool is_understood =
       hello.versions.min <= hello_.versions.max && hello_.versions.min <= hello.versions.max;
   if (!is_understood) {
@@ -83,11 +81,11 @@ void NameLeaseSource::node_came(const names::NodeHello& hello) {
 void NameLeaseSource::ask() {
   const Instant now = net::Loop::now();
   const auto until = runner_.until();
-  if (!until || (now < *until && !is_undone_)) {
+  if (!until || (now < *until && !stop_has_failed_)) {
     names::RunnerRequest question = runner_.ask(now);
     question.frees_vip = has_lease() && os::frees_addresses(settings_.job->job);
     asked_ = question.number;
-    is_heard_ = false;
+    is_answered_ = false;
     node_.ask(question);
   }
   arm();
@@ -95,19 +93,19 @@ void NameLeaseSource::ask() {
 
 /// Says whether this machine wants the name. It has no turn, and all processes of the last one are
 /// dead.
-void NameLeaseSource::say_what_it_wants() {
+void NameLeaseSource::request_or_decline() {
   const bool is_aside = is_stopping_ || net::Loop::now() < aside_until_;
   runner_.is(is_aside ? names::ClaimState::over : names::ClaimState::waits);
   ask();
 }
 
-void NameLeaseSource::answered(const names::RunnerResponse& told) {
-  is_heard_ = is_heard_ || told.number == asked_;
+void NameLeaseSource::on_response(const names::RunnerResponse& response) {
+  is_answered_ = is_answered_ || response.number == asked_;
   const bool had_lease = has_lease();
   const Duration promise_before = promise();
-  runner_.read(told);
+  runner_.read(response);
   if (has_lease() && !had_lease) {
-    cluster_ = told.cluster_id;
+    cluster_ = response.cluster_id;
     // The machine that fell silent may have had the shorter promise, and so the address for longer.
     const Duration shorter = std::min(promise_before, promise());
     addresses_free_ = {};
@@ -116,55 +114,36 @@ void NameLeaseSource::answered(const names::RunnerResponse& told) {
     }
   }
   if (runner_.must_end()) answer_timer_.cancel();
-  if (runner_.must_end() && !works_ && !is_undone_) return end_lease();
+  if (runner_.must_end() && !works_ && !stop_has_failed_) return end_lease();
   arm();
   listener_.on_change();
 }
 
 std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const {
   const auto until = runner_.until();
-  if (!until || net::Loop::now() < rests_until_) return std::nullopt;
+  if (!until || net::Loop::now() < restart_at_) return std::nullopt;
   WorkLease lease{.until = *until};
   if (ends_) {
     lease.end = Revocation{.why = *ends_};
   } else if (runner_.must_end()) {
-    lease.end = Revocation{.why = on_answer_ ? why_ : ReleaseReason::handover};
+    lease.end = Revocation{.why = on_answer_ ? offer_reason_ : ReleaseReason::handover};
   }
   return lease;
-}
-
-bool NameLeaseSource::work_begins() {
-  works_ = has_lease();
-  return works_;
-}
-
-void NameLeaseSource::work_ended(bool ok) {
-  works_ = false;
-  if (!has_lease()) return;
-  if (on_answer_ && runner_.must_end()) std::exchange(on_answer_, {})(true);
-  if (!ok) {
-    is_undone_ = true;
-    if (!ends_) ends_ = ReleaseReason::command_failed;
-    arm();
-    return listener_.on_change();
-  }
-  if (ends_ || runner_.must_end() || net::Loop::now() >= *runner_.until()) return end_lease();
-  arm();
 }
 
 /// All processes of the turn are dead, so another machine may have the name at once.
 void NameLeaseSource::end_lease() {
   ends_.reset();
-  is_undone_ = false;
+  stop_has_failed_ = false;
   on_answer_ = {};
   answer_timer_.cancel();
-  say_what_it_wants();
+  request_or_decline();
   listener_.on_change();
 }
 
 void NameLeaseSource::stand_aside(Instant until) {
   aside_until_ = until;
-  if (!has_lease()) say_what_it_wants();
+  if (!has_lease()) request_or_decline();
 }
 
 /// If another machine should try, the goose is asked for one, and the turn goes on until there is
@@ -175,18 +154,18 @@ void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
     // The command has ended well, and all that it had started is dead. If no other machine waits,
     // the name comes back. The keeper hears of the end of the turn by the next beat.
     works_ = false;
-    rests_until_ = net::Loop::now() + rest;
+    restart_at_ = net::Loop::now() + restart_delay;
     end_lease();
     return on_answer(true);
   }
   if (on_answer) {
     if (on_answer_) return;
-    why_ = why;
+    offer_reason_ = why;
     on_answer_ = std::move(on_answer);
     runner_.is(names::ClaimState::leaves);
     ask();
     answer_timer_ =
-        loop_.timer_at(net::Loop::now() + timeout(promise()), [this] { nobody_takes_it(); });
+        loop_.timer_at(net::Loop::now() + offer_timeout(promise()), [this] { on_offer_timeout(); });
     return;
   }
   ends_ = why;
@@ -196,7 +175,7 @@ void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
   listener_.on_change();
 }
 
-void NameLeaseSource::nobody_takes_it() {
+void NameLeaseSource::on_offer_timeout() {
   if (!has_lease() || !on_answer_) return;
   runner_.is(names::ClaimState::runs);
   ask();
@@ -207,21 +186,21 @@ void NameLeaseSource::stop(ReleaseReason why) {
   is_stopping_ = true;
   on_answer_ = {};
   answer_timer_.cancel();
-  if (!has_lease()) return say_what_it_wants();
+  if (!has_lease()) return request_or_decline();
   if (!ends_) ends_ = why;
-  if (!works_ && !is_undone_) return end_lease();
+  if (!works_ && !stop_has_failed_) return end_lease();
   listener_.on_change();
 }
 
 void NameLeaseSource::wake() {
   const auto until = runner_.until();
-  if (!until) return say_what_it_wants();
+  if (!until) return request_or_decline();
   const Instant now = net::Loop::now();
   if (!works_ && now >= *until) return end_lease();
   ask();
-  const bool has_rested = rests_until_ != Instant{} && now >= rests_until_;
-  if (!has_rested) return;
-  rests_until_ = {};
+  const bool is_restart_due = restart_at_ != Instant{} && now >= restart_at_;
+  if (!is_restart_due) return;
+  restart_at_ = {};
   listener_.on_change();
 }
 
@@ -234,16 +213,16 @@ void NameLeaseSource::arm() {
   if (const auto until = runner_.until()) {
     if (!works_) at = *until;
     const auto ask_at = runner_.ask_at();
-    const bool may_ask = node_.is_here() && now < *until && !is_undone_;
+    const bool may_ask = node_.is_here() && now < *until && !stop_has_failed_;
     if (may_ask && ask_at) at = std::min(*ask_at, *until);
-    if (now < rests_until_) at = std::min(at.value_or(rests_until_), rests_until_);
+    if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
   } else if (!is_stopping_ && now < aside_until_ && aside_until_ != Instant::max()) {
     at = aside_until_;
   }
   if (at) timer_ = loop_.timer_at(*at, [this] { wake(); });
 }
 
-keeper::Proof NameLeaseSource::last_words() const {
+keeper::Proof NameLeaseSource::death_proof() const {
   if (!has_lease()) return {};
   const names::RunnerRequest ask{
       .number = 1, .is = names::ClaimState::over, .token = runner_.token(), .cluster_id = cluster_};

@@ -1,55 +1,95 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/process_exit.hpp"
 #include "names/runner_protocol.hpp"
+#include "runner/settings.hpp"
 #include "supervise/keeper_core/messages.hpp"
 #include "supervise/supervisor/lease_source.hpp"
 
 namespace duckduckgoose::runner {
 
-/// The permit of a runner. The node of this machine gives it (NameLeaseSource), or a record in a
-/// store of the user (StoreLeaseSource).
+/// The lease source of a runner. The node of this machine gives the lease (NameLeaseSource), or a
+/// record in a store of the user (StoreLeaseSource). In both cases the runner keeps its lease, also
+/// one whose time is over, until all its programs are dead.
 class RunnerLeaseSource : public supervise::LeaseSource {
  public:
   struct Listener {
-    /// One of the answers below may have changed.
+    /// An answer of this class may have changed.
     std::function<void()> on_change;
-    /// This runner can never get the permit, so it has to end.
+    /// This runner can never get a lease, so it has to exit.
     std::function<void(ProcessExit why)> on_end;
   };
+  RunnerLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
+      : loop_{loop}, settings_{settings}, listener_{std::move(listener)} {}
 
-  /// Begins to ask. `last_run`: the last run of this runner, if all that it had started is dead or
-  /// about to be. Empty: none is known.
+  /// Begins to ask for the lease. `last_run` is the id of the last run of this runner, if all that
+  /// it had started is dead or about to be. Empty: no such run is known.
   virtual void start(std::string_view last_run) = 0;
-  /// Gives the permit back for good, as soon as nothing runs any more.
+  /// Gives the lease back for good, as soon as nothing runs any more.
   virtual void stop(ReleaseReason why) = 0;
 
-  /// This machine has the permit. That stays true until its processes are dead.
-  [[nodiscard]] virtual bool has_lease() const = 0;
-  /// All is dead, but something may be left undone. So the turn lasts until its time is over.
-  [[nodiscard]] virtual bool is_undone() const = 0;
+  [[nodiscard]] bool has_lease() const { return until().has_value(); }
+  /// All programs are dead, but the last hook has failed. So the lease is not given back: the next
+  /// machine has to wait until its time is over.
+  [[nodiscard]] bool stop_has_failed() const { return stop_has_failed_; }
 
-  /// The others know that this runner has no turn, or it never had one.
-  [[nodiscard]] virtual bool is_heard() const = 0;
-  /// How long a runner that stops waits for that.
-  [[nodiscard]] virtual Duration last_words_time() const = 0;
-  /// If this process dies, its keeper sends this when all processes of the turn are dead. So
-  /// another machine need not wait for the end of the time. Empty: there is nothing to say.
-  [[nodiscard]] virtual keeper::Proof last_words() const = 0;
+  /// The node or the store knows that this runner has no lease, or the runner never had one.
+  [[nodiscard]] virtual bool is_release_confirmed() const = 0;
+  /// How long a runner that stops waits for is_release_confirmed().
+  [[nodiscard]] virtual Duration release_timeout() const = 0;
+  /// If this process dies, its keeper sends this message when all programs are dead. So another
+  /// machine need not wait for the end of the lease. Empty: there is nothing to release.
+  [[nodiscard]] virtual keeper::Proof death_proof() const = 0;
 
-  /// Why nobody gives the permit now, in a sentence. Empty: somebody does.
+  /// Why this runner cannot get or renew a lease now, in a sentence. Empty: it can.
   [[nodiscard]] virtual std::string trouble() const = 0;
   /// What this runner waits for if there is no trouble, in a sentence.
   [[nodiscard]] virtual std::string waits_for() const = 0;
-  /// Passes on the state of the work on this machine, for the people who ask others.
-  virtual void report(const names::Report& report) = 0;
-  /// The variables of the command about this turn: "DUCK_TOKEN=7".
+  /// Passes the state of the work on to the node, which shows it in `status`.
+  virtual void report(const names::Report& /*report*/) {}
+  /// The variables that tell the command about this lease: "DUCK_TOKEN=7".
   [[nodiscard]] virtual std::vector<std::string> variables() const = 0;
+
+  // LeaseSource
+  [[nodiscard]] keeper::TakeAddresses addresses_free() const final { return addresses_free_; }
+  [[nodiscard]] bool work_begins() final { return works_ = has_lease(); }
+  void work_ended(bool ok) final;
+
+ protected:
+  /// The end of the lease. None: this runner has no lease.
+  [[nodiscard]] virtual std::optional<Instant> until() const = 0;
+  /// Another machine is chosen to get the lease next.
+  [[nodiscard]] virtual bool has_successor() const = 0;
+  /// Gives the lease back now. All programs are dead.
+  virtual void end_lease() = 0;
+  /// Stops the renewals, so that the lease ends with its time.
+  virtual void stop_renewing() {}
+  /// Sets the timer for the next thing that is due.
+  virtual void arm() = 0;
+
+  net::Loop& loop_;
+  const Settings& settings_;
+  Listener listener_;
+  keeper::TakeAddresses addresses_free_;
+  bool works_ = false;  ///< True from work_begins() until work_ended().
+  bool stop_has_failed_ = false;
+  bool is_stopping_ = false;
+  Instant aside_until_;                ///< This machine wants no lease before this time.
+  std::optional<ReleaseReason> ends_;  ///< Why this runner gives the lease back. None: it keeps it.
+  OnAnswer on_answer_;            ///< Set while this runner offers the lease to other machines.
+  ReleaseReason offer_reason_{};  ///< The reason of that offer.
+
+ private:
+  void end_lease_if_over();
+
+  net::Timer end_timer_;
 };
 
 }  // namespace duckduckgoose::runner

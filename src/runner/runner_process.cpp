@@ -44,8 +44,8 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                        program_->reset();
                      if (work_) work_->on_keeper_message(reply);
                    },
-               .on_silent = [this] { keeper_is_silent(); },
-               .on_dead = [this] { keeper_is_dead(); },
+               .on_silent = [this] { on_keeper_silent(); },
+               .on_dead = [this] { on_keeper_dead(); },
                .on_alive = [this] { changed(); }}},
       lease_source_{make_lease_source()},
       exit_with_{settings_.job->once ? exit_code::try_again : exit_code::success} {
@@ -69,18 +69,18 @@ void RunnerProcess::start() {
                          " while that name is on this machine");
   log_.info("containment", "processes that it starts are contained by " +
                                std::string{os::to_text(settings_.job->job.containment.level())});
-  take_notes();
+  lock_directory();
 }
 
 /// Locks the folder of this name. If another runner of the same name runs on this machine, this one
 /// does nothing before that one has ended: its hooks would disturb the work of the other.
-void RunnerProcess::take_notes() {
+void RunnerProcess::lock_directory() {
   std::optional<store::StoreError> error;
   for (const std::string& folder : settings_.notes) {
     auto opened = store::Directory::open(files_, folder);
-    if (opened && settings_.take_lock && !settings_.take_lock()) return wait_for_notes();
+    if (opened && settings_.take_lock && !settings_.take_lock()) return wait_for_lock();
     if (opened) {
-      notes_.emplace(*std::move(opened));
+      directory_.emplace(*std::move(opened));
       return begin();
     }
     error = opened.error();
@@ -89,20 +89,21 @@ void RunnerProcess::take_notes() {
   if (!error || error->kind != store::StoreErrorKind::in_use) {
     return end(ProcessExit{exit_code::disk, error ? error->message : "there is no folder"});
   }
-  wait_for_notes();
+  wait_for_lock();
 }
 
-void RunnerProcess::wait_for_notes() {
-  holder_ = "another runner for " + settings_.name + " runs on this machine: this one waits for it";
-  say_state();
-  timer_ = loop_.timer_at(net::Loop::now() + lock_backoff_, [this] { take_notes(); });
+void RunnerProcess::wait_for_lock() {
+  lock_trouble_ =
+      "another runner for " + settings_.name + " runs on this machine: this one waits for it";
+  report_state();
+  timer_ = loop_.timer_at(net::Loop::now() + lock_backoff_, [this] { lock_directory(); });
   lock_backoff_ = std::min(2 * lock_backoff_, lock_backoff_max);
 }
 
 void RunnerProcess::begin() {
-  holder_.clear();
+  lock_trouble_.clear();
   if (settings_.uses_library) {
-    program_.emplace(loop_, *lease_source_, notes_->path() + "/line");
+    program_.emplace(loop_, *lease_source_, directory_->path() + "/line");
     if (const auto why = program_->listen(); !why.empty()) return end({exit_code::disk, why});
   }
   if (!settings_.start_socket.empty()) {
@@ -111,19 +112,19 @@ void RunnerProcess::begin() {
     if (!why.empty()) log_.warn("name", why + ", so the unit needs the network to start");
   }
   const std::string last_run =
-      os::last_run_in(notes_->run_marker().value_or(""));  // work_ replaces it
+      os::last_run_in(directory_->run_marker().value_or(""));  // work_ replaces it
   work_.emplace(supervise::DriverContext{.loop = loop_,
                                          .log = log_,
                                          .keeper = keeper_,
                                          .job = settings_.job,
-                                         .notes = *notes_,
+                                         .directory = *directory_,
                                          .began = began_,
                                          .words = words()},
                 *lease_source_,
                 supervise::SupervisorDriver::Listener{
                     .environment = [this] { return environment(); },
                     .on_done = [this](int exit_code, ReleaseReason why) { stop(why, exit_code); },
-                    .on_change = [this] { say_state(); }});
+                    .on_change = [this] { report_state(); }});
   work_->start();
   keeper_.beat();
   lease_source_->start(last_run);
@@ -134,11 +135,10 @@ void RunnerProcess::begin() {
 /// started after that.
 bool RunnerProcess::may_start_unit() const {
   const auto lease = lease_source_->lease();
-  if (!lease || lease->end || is_stopping_ || lease_source_->is_undone()) return false;
+  if (!lease || lease->end || is_stopping_ || lease_source_->stop_has_failed()) return false;
   const Duration promise = lease_source_->promise();
-  const Duration grace = std::min(settings_.job->grace.value_or(keeper::grace_default(promise)),
-                                  keeper::grace_max(promise));
-  return net::Loop::now() < lease->until - keeper::kill_margin(promise) - grace;
+  return net::Loop::now() <
+         lease->until - keeper::kill_margin(promise) - settings_.job->grace_for(promise);
 }
 
 void RunnerProcess::update_warnings() {
@@ -146,7 +146,7 @@ void RunnerProcess::update_warnings() {
   for (const std::string& it : warnings_) {
     if (std::ranges::find(before, it) == before.end()) log_.warn("setting", it);
   }
-  if (warnings_ != before) say_state();
+  if (warnings_ != before) report_state();
   warnings_timer_ =
       loop_.timer_at(net::Loop::now() + warnings_interval, [this] { update_warnings(); });
 }
@@ -174,39 +174,39 @@ std::vector<std::string> RunnerProcess::environment() const {
 /// To be called when the permit may have changed. If a turn has begun, the command starts first.
 void RunnerProcess::changed() {
   if (work_) work_->reconcile();
-  later_ = loop_.timer_at(net::Loop::now(), [this] { tell_what_can_wait(); });
+  later_ = loop_.timer_at(net::Loop::now(), [this] { publish_state(); });
   if (is_stopping_) resume_stopping();
 }
 
-void RunnerProcess::tell_what_can_wait() {
+void RunnerProcess::publish_state() {
   keeper_.leader_changed();
-  keeper_.arm(lease_source_->last_words());
+  keeper_.arm(lease_source_->death_proof());
   keeper_.keep_alive();
-  say_state();
+  report_state();
 }
 
 /// Says in one sentence where the name is and what this runner waits for: in the log, and to the
 /// service manager, for which the first one means that this service is ready.
-void RunnerProcess::say_state() {
+void RunnerProcess::report_state() {
   std::vector<std::string> notes = settings_.job->warnings;
   notes.insert(notes.end(), warnings_.begin(), warnings_.end());
   lease_source_->report({.trouble = trouble(),
                          .on_duck_failure = work_ && !program_
-                                                ? work_->supervisor().any_hook_failure()
+                                                ? work_->supervisor().last_hook().any_failure()
                                                 : std::nullopt,
                          .notes = std::move(notes)});
   std::string now = state();
-  if (now == said_ || is_stopping_) return;
-  said_ = std::move(now);
-  keeper_.report(said_);
-  if (lease_source_->trouble().empty()) return log_.info("name", said_);
+  if (now == reported_state_ || is_stopping_) return;
+  reported_state_ = std::move(now);
+  keeper_.report(reported_state_);
+  if (lease_source_->trouble().empty()) return log_.info("name", reported_state_);
   // A node that cannot start may come and go many times a second.
-  log_.repeat(LogLevel::warn, "name", "no node", said_, net::Loop::now());
+  log_.repeat(LogLevel::warn, "name", "no node", reported_state_, net::Loop::now());
 }
 
 std::string RunnerProcess::state() const {
   const std::string& name = settings_.name;
-  if (!holder_.empty()) return holder_;
+  if (!lock_trouble_.empty()) return lock_trouble_;
   std::string nobody = lease_source_->trouble();
   if (lease_source_->has_lease()) {
     const std::string but = nobody.empty() ? trouble() : nobody;
@@ -215,7 +215,7 @@ std::string RunnerProcess::state() const {
   if (!nobody.empty()) return nobody;
   if (work_ && !waits_for_library()) {
     const supervise::Supervisor& supervisor = work_->supervisor();
-    if (!supervisor.is_clean() && !supervisor.hook_failure())
+    if (!supervisor.is_clean() && !supervisor.last_hook().failure())
       return "this runner " + work_->cleanup_text();
   }
   const std::string why_not = trouble();
@@ -227,30 +227,30 @@ std::string RunnerProcess::trouble() const {
   if (!work_) return {};
   const Instant now = net::Loop::now();
   if (lease_source_->has_lease()) {
-    const auto* const vain = work_->supervisor().stayed_in_vain(now);
-    return vain != nullptr ? vain->why : work_->address_trouble();
+    const auto* const kept = work_->supervisor().aside().kept(now);
+    return kept != nullptr ? kept->why() : work_->address_trouble();
   }
   if (waits_for_library()) {
     return "its command has not called ddg_join() yet. If it does not use the library, give it "
            "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
   }
-  if (const auto& hook = work_->supervisor().hook_failure()) {
+  if (const auto& hook = work_->supervisor().last_hook().failure()) {
     return "the on-duck hook fails (" + *hook + "), so this machine does not take " +
            settings_.name;
   }
-  const auto* const aside = work_->supervisor().aside(now);
+  const auto* const aside = work_->supervisor().aside().moved(now);
   if (aside == nullptr) return work_->address_trouble();
-  return "this machine does not take " + settings_.name + " for 1 min, because " + aside->why;
+  return "this machine does not take " + settings_.name + " for 1 min, because " + aside->why();
 }
 
-void RunnerProcess::keeper_is_silent() {
+void RunnerProcess::on_keeper_silent() {
   log_.warn("keeper", "the keeper does not answer, so this runner ends its work itself");
   if (work_) work_->take_over(ReleaseReason::keeper_silent);
   lease_source_->give_back(ReleaseReason::keeper_silent, {});
   changed();  // without a keeper this machine does not want the name
 }
 
-void RunnerProcess::keeper_is_dead() {
+void RunnerProcess::on_keeper_dead() {
   log_.error("keeper",
              "the keeper is dead, so this runner gives " + settings_.name + " back and stops");
   if (work_) work_->take_over(ReleaseReason::keeper_dead);
@@ -263,7 +263,7 @@ void RunnerProcess::stop(ReleaseReason why, int exit_code, std::string message) 
   exit_with_ = exit_code;
   end_text_ = std::move(message);
   log_.info("stop", "this runner stops");
-  last_words_until_ = Instant::max();
+  release_deadline_ = Instant::max();
   if (work_) work_->stay_duck();
   lease_source_->stop(why);
   resume_stopping();
@@ -277,21 +277,22 @@ void RunnerProcess::resume_stopping() {
     timer_ = loop_.timer_at(at, [this] { resume_stopping(); });
   };
   const Instant now = net::Loop::now();
-  const bool is_undone = lease_source_->is_undone();
-  if (lease_source_->has_lease() && !is_undone) return;  // changed() comes here again
+  const bool stop_has_failed = lease_source_->stop_has_failed();
+  if (lease_source_->has_lease() && !stop_has_failed) return;  // changed() comes here again
   if (work_ && work_->is_busy_alone())
     return again_at(now + supervise::KeeperFallback::first_poll_delay);
-  const bool must_be_heard = !is_undone && !lease_source_->is_heard();
-  last_words_until_ = std::min(last_words_until_, now + lease_source_->last_words_time());
-  if (must_be_heard && lease_source_->trouble().empty() && now < last_words_until_) {
-    return again_at(last_words_until_);
+  const bool awaits_confirmation = !stop_has_failed && !lease_source_->is_release_confirmed();
+  release_deadline_ = std::min(release_deadline_, now + lease_source_->release_timeout());
+  if (awaits_confirmation && lease_source_->trouble().empty() && now < release_deadline_) {
+    return again_at(release_deadline_);
   }
-  if (!must_be_heard && !is_undone) keeper_.tell(keeper::CleanExit{});
+  if (!awaits_confirmation && !stop_has_failed) keeper_.tell(keeper::CleanExit{});
   const bool is_all_dead = work_ && work_->supervisor().is_clean() &&
                            !work_->supervisor().is_unkillable() &&
                            !work_->supervisor().is_warm();  // the keeper ends the standby later
-  if (notes_ && is_all_dead) static_cast<void>(notes_->write_run_marker(""));
-  const supervise::HookFailure hook = work_ ? work_->supervisor().hook_failure() : std::nullopt;
+  if (directory_ && is_all_dead) static_cast<void>(directory_->write_run_marker(""));
+  const supervise::HookFailure hook =
+      work_ ? work_->supervisor().last_hook().failure() : std::nullopt;
   if (exit_with_ == exit_code::success && hook) {
     return end({exit_code::try_again, "the on-duck hook failed (" + *hook +
                                           "), so what it undoes may still be there: check this "

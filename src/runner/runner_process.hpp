@@ -35,21 +35,21 @@ class RunnerProcess {
 
  private:
   [[nodiscard]] std::unique_ptr<RunnerLeaseSource> make_lease_source();
-  void take_notes();
-  void wait_for_notes();
+  void lock_directory();
+  void wait_for_lock();
   void begin();
   [[nodiscard]] bool may_start_unit() const;
   void update_warnings();
   void changed();
-  void tell_what_can_wait();
-  void say_state();
+  void publish_state();
+  void report_state();
   [[nodiscard]] std::string state() const;
   [[nodiscard]] std::string trouble() const;
   [[nodiscard]] bool waits_for_library() const { return program_ && !program_->has_program(); }
   [[nodiscard]] supervise::LogVocabulary words() const;
   [[nodiscard]] std::vector<std::string> environment() const;
-  void keeper_is_silent();
-  void keeper_is_dead();
+  void on_keeper_silent();
+  void on_keeper_dead();
   void stop(ReleaseReason why, int exit_code, std::string message = {});
   void resume_stopping();
   void end(ProcessExit why);
@@ -62,22 +62,23 @@ class RunnerProcess {
   supervise::KeeperChannel keeper_;
   std::unique_ptr<RunnerLeaseSource> lease_source_;
   store::SystemFiles files_;
-  std::optional<store::Directory> notes_;
+  std::optional<store::Directory> directory_;
   std::optional<LibraryChannel> program_;  ///< Set if the command uses the library under --warm.
-  std::optional<supervise::SupervisorDriver> work_;  ///< Set as soon as there are `notes_`.
+  std::optional<supervise::SupervisorDriver> work_;  ///< Set as soon as there are `directory_`.
   std::optional<StartSocket> start_socket_;
   std::vector<std::string> warnings_;  ///< The last Settings::present_warnings.
-  std::string holder_;  ///< Why there are no `notes_` yet: another runner of this name has them.
-  std::string said_;    ///< The last state() in the log.
+  std::string
+      lock_trouble_;  ///< Why there are no `directory_` yet: another runner of this name has them.
+  std::string reported_state_;  ///< The last state() in the log.
   bool is_stopping_ = false;
   bool has_ended_ = false;
   int exit_with_;         ///< The exit code after a stop.
   std::string end_text_;  ///< The sentence after a stop.
-  Instant last_words_until_;
+  Instant release_deadline_;
   Duration lock_backoff_ = std::chrono::milliseconds{50};
   net::Timer timer_;
   net::Timer warnings_timer_;
-  net::Timer later_;  ///< For tell_what_can_wait().
+  net::Timer later_;  ///< For publish_state().
 };
 
 }  // namespace duckduckgoose::runner

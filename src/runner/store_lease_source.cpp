@@ -40,11 +40,9 @@ std::string why_over(ReleaseReason reason) {
 
 StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& settings,
                                    Listener listener)
-    : loop_{loop},
+    : RunnerLeaseSource{loop, settings, std::move(listener)},
       log_{log},
-      settings_{settings},
       store_settings_{*settings.store},
-      listener_{std::move(listener)},
       store_{store_settings_.open(
           loop, {.say =
                      [this](const std::string& message) {
@@ -71,12 +69,12 @@ void StoreLeaseSource::start(std::string_view last_run) {
 void StoreLeaseSource::reconcile() {
   if (!elector_) return;
   const bool is_ready = aside_until_ != Instant::max();
-  if (!requests_ && is_ready && !is_stopping_) {
-    requests_.emplace(loop_, *elector_, *store_,
-                      [this](bool has_answered) { on_read(has_answered); });
+  if (!poller_ && is_ready && !is_stopping_) {
+    poller_.emplace(loop_, *elector_, *store_,
+                    [this](bool has_answered) { on_read(has_answered); });
   }
   elector_->wants(!is_stopping_ && net::Loop::now() >= aside_until_);
-  if (requests_ && !is_undone_) requests_->poll_now();
+  if (poller_ && !stop_has_failed_) poller_->poll_now();
   arm();
 }
 
@@ -97,13 +95,13 @@ void StoreLeaseSource::on_read(bool has_answered) {
 
 /// Ends the turn when there is an heir. If none comes in time, the turn goes on.
 void StoreLeaseSource::seek_heir() {
-  if (elector_->has_heir()) return end_with(on_answer_ ? why_ : ReleaseReason::handover);
+  if (elector_->has_heir()) return end_with(on_answer_ ? offer_reason_ : ReleaseReason::handover);
   if (elector_->sought_heir().empty() || heir_timer_.was_set()) return;
   const Duration timeout = std::min(elector::heirs_time, store_settings_.wait);
   heir_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
     heir_timer_.cancel();
     elector_->seeks_heir({});
-    requests_->poll_now();
+    poller_->poll_now();
     if (on_answer_) std::exchange(on_answer_, {})(false);
   });
 }
@@ -111,7 +109,7 @@ void StoreLeaseSource::seek_heir() {
 void StoreLeaseSource::end_with(ReleaseReason why) {
   ends_ = ends_.value_or(why);
   heir_timer_.cancel();
-  if (!works_ && !is_undone_) end_lease();
+  if (!works_ && !stop_has_failed_) end_lease();
 }
 
 std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const {
@@ -121,33 +119,18 @@ std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const
   return lease;
 }
 
-bool StoreLeaseSource::work_begins() {
-  works_ = has_lease();
-  return works_;
-}
-
-void StoreLeaseSource::work_ended(bool ok) {
-  works_ = false;
-  if (!has_lease()) return;
-  if (on_answer_ && elector_->has_heir()) std::exchange(on_answer_, {})(true);
-  if (!ok) {
-    is_undone_ = true;
-    requests_->pause();  // a write would prolong the turn
-    end_with(ReleaseReason::command_failed);
-    arm();
-    return listener_.on_change();
-  }
-  if (ends_ || net::Loop::now() >= *elector_->until()) return end_lease();
-  arm();
+void StoreLeaseSource::stop_renewing() {
+  poller_->pause();
+  heir_timer_.cancel();
 }
 
 /// All processes of the turn are dead, so another machine may take the record at once.
 void StoreLeaseSource::end_lease() {
   const ReleaseReason why =
       std::exchange(ends_, std::nullopt).value_or(ReleaseReason::lease_ran_low);
-  elector_->turn_is_over(is_undone_ ? std::string{elector::not_undone} : why_over(why));
+  elector_->turn_is_over(stop_has_failed_ ? std::string{elector::not_undone} : why_over(why));
   had_lease_ = false;
-  is_undone_ = false;
+  stop_has_failed_ = false;
   on_answer_ = {};
   heir_timer_.cancel();
   reconcile();
@@ -165,10 +148,10 @@ void StoreLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
   if (!has_lease() || ends_) return;
   if (on_answer) {
     if (on_answer_) return;
-    why_ = why;
+    offer_reason_ = why;
     on_answer_ = std::move(on_answer);
     elector_->seeks_heir(elector::anybody);
-    return requests_->poll_now();
+    return poller_->poll_now();
   }
   on_answer_ = {};  // this machine cannot wait for another one
   end_with(why);
@@ -184,14 +167,14 @@ void StoreLeaseSource::stop(ReleaseReason why) {
   listener_.on_change();
 }
 
-bool StoreLeaseSource::is_heard() const {
+bool StoreLeaseSource::is_release_confirmed() const {
   return !elector_ || !elector_->seen() || !elector_->may_hold(net::Loop::now());
 }
 
-Duration StoreLeaseSource::last_words_time() const { return elector::request_time(promise()); }
+Duration StoreLeaseSource::release_timeout() const { return elector::request_time(promise()); }
 
-keeper::Proof StoreLeaseSource::last_words() const {
-  if (!requests_) return {};
+keeper::Proof StoreLeaseSource::death_proof() const {
+  if (!poller_) return {};
   return {.request = {}, .answer = {}, .voters = {{store_settings_.mailbox}}};
 }
 
@@ -208,12 +191,12 @@ void StoreLeaseSource::arm() {
 }
 
 std::string StoreLeaseSource::trouble() const {
-  if (!requests_) return {};
+  if (!poller_) return {};
   const std::string& place = store_settings_.place;
   if (!is_answered_) {
     return has_lease() ? place + " does not answer" : "waits for an answer from " + place;
   }
-  if (!requests_->are_writes_lost()) return {};
+  if (!poller_->are_writes_lost()) return {};
   const bool is_script = place.starts_with("script:");
   return place + " does not replace the record, although no other machine writes it" +
          (is_script ? ": type `duckduckgoose try-elector " + place + "`" : "");

@@ -34,8 +34,6 @@ ProgramKind kind_of(const fake::Program& program) {
   return ProgramKind(std::ranges::find_if(program_names, is_named) - program_names.begin());
 }
 
-bool counts(Deviation it) { return it < Deviation::resume_node || it > Deviation::resume_renewals; }
-
 }  // namespace
 
 SupervisorRun::SupervisorRun(const SupervisorWorld& setup, std::span<const Branch> branches,
@@ -115,6 +113,13 @@ void SupervisorRun::restart_if_dead() {
     is_restarting_ = false;
     node_.start();
   });
+}
+
+/// The end of a stall is free if its beginning has counted. The plot has not.
+bool SupervisorRun::counts(Deviation deviation) const {
+  if (deviation < Deviation::resume_node || deviation > Deviation::resume_renewals) return true;
+  constexpr int stalls = 3;
+  return std::to_underlying(deviation) - stalls == std::to_underlying(setup_.plot);
 }
 
 Deviation SupervisorRun::choose(std::span<const Deviation> possible) {

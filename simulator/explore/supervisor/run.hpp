@@ -41,6 +41,7 @@ class SupervisorRun {
   /// When the deviations that count may happen.
   enum class Phase : std::uint8_t { before, during, after };
 
+  [[nodiscard]] bool counts(Deviation deviation) const;
   [[nodiscard]] Deviation choose(std::span<const Deviation> possible);
   void branch();
   [[nodiscard]] bool is_possible(Deviation deviation) const;

@@ -30,10 +30,10 @@ std::string_view to_text(Deviation deviation) {
 
 std::span<const SupervisorWorld> supervisor_worlds() {
   using enum Deviation;
-  static const std::vector all{stall_node,    stall_keeper,    stall_renewals, kill_node,
-                               kill_keeper,   kill_command,    slow_save,      stuck_save,
-                               handover,      depose,          sigterm,        second_sigint,
-                               program_fails, program_is_slow, program_hangs};
+  static const std::vector all{
+      resume_keeper, resume_renewals, stall_node,    stall_keeper,    stall_renewals, kill_node,
+      kill_keeper,   kill_command,    slow_save,     stuck_save,      handover,       depose,
+      sigterm,       second_sigint,   program_fails, program_is_slow, program_hangs};
   static const std::vector stalls{stall_node, stall_keeper, program_hangs};
   static const std::vector deaths{stall_keeper, kill_node, kill_keeper, program_fails,
                                   program_hangs};

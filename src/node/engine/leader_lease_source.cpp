@@ -72,7 +72,7 @@ supervise::DriverContext driver_context_of(const Context& context) {
           .log = context.log,
           .keeper = context.keeper,
           .job = context.settings.job,
-          .notes = context.directory,
+          .directory = context.directory,
           .began = context.began,
           .words = {.self = "this node",
                     .owner = "the goose",

@@ -113,7 +113,7 @@ void show_traffic(wire::MetricsWriter& out, const StatusInputs& facts) {
   for (const auto& [answer, count] : facts.context.server.answers()) {
     out.add(count, {{"path", answer.first}, {"code", std::to_string(answer.second)}});
   }
-  const supervise::Supervisor::Commands& commands = facts.work.supervisor().commands();
+  const supervise::Service::Counts& commands = facts.work.supervisor().service().counts();
   out.counter("duckduckgoose_command_starts_total", "How often the command of the goose started.")
       .add(commands.starts);
   out.tally("duckduckgoose_command_exits_total", "How the command of the goose has ended.", "how",

@@ -106,7 +106,7 @@ wire::NoGoose why_none(const StatusInputs& facts, Instant now) {
   }
   if (auto few = too_few(facts, now)) return *few;
   const supervise::Supervisor& supervisor = facts.work.supervisor();
-  if (supervisor.hook_failure()) return wire::HookFailed{*supervisor.hook_failure()};
+  if (supervisor.last_hook().failure()) return wire::HookFailed{*supervisor.last_hook().failure()};
   if (raft.is_voter() && now < raft.may_vote_at()) {
     return wire::Promised{.left = raft.may_vote_at() - now,
                           .restarted_ago = now - facts.context.began};
@@ -122,8 +122,8 @@ wire::NoGoose why_none(const StatusInputs& facts, Instant now) {
   if (facts.context.settings.job && facts.context.keeper.is_silent()) {
     return wire::CleaningUp{"waits for its keeper, which does not answer"};
   }
-  if (const auto* aside = supervisor.aside(now)) {
-    return wire::StandingAside{.left = aside->until - now, .why = aside->why};
+  if (const auto* aside = supervisor.aside().moved(now)) {
+    return wire::StandingAside{.left = aside->until - now, .why = aside->why()};
   }
   if (none_may_lead(facts)) {
     return wire::Electing{.term = raft.record().term,
@@ -264,17 +264,17 @@ Why why_of(const StatusInputs& facts, Instant now) {
     why.message += "; " + *alone;
   }
   if (const Member* const old = predecessor(facts)) why.message += "; " + succession_text(*old);
-  if (const supervise::HookFailure& how = facts.work.supervisor().hook_failure()) {
+  if (const supervise::HookFailure& how = facts.work.supervisor().last_hook().failure()) {
     const wire::NoGoose failed = wire::HookFailed{*how};
     add_own(wire::message_of(failed));
     why.code = wire::code_of(failed);
   }
-  if (const auto* work = facts.work.supervisor().stayed_in_vain(now); work != nullptr && leads) {
-    add_own("this node cannot do the work, because " + work->why +
+  if (const auto* work = facts.work.supervisor().aside().kept(now); work != nullptr && leads) {
+    add_own("this node cannot do the work, because " + work->why() +
             ", and no other node can be the goose");
-  } else if (const auto* aside = facts.work.supervisor().aside(now)) {
+  } else if (const auto* aside = facts.work.supervisor().aside().moved(now)) {
     add_own("this node stays a duck for " + wire::format_duration(aside->until - now) +
-            ", because " + aside->why);
+            ", because " + aside->why());
   }
   why.parts.summary = why.message;
   return why;

@@ -377,7 +377,7 @@ wire::Status status_of(const StatusInputs& facts, Instant now) {
   status.draining = facts.draining;
   status.healthy = facts.work.is_healthy();
   if (!status.healthy || !status.goose) status.cause_parts = std::move(why.parts);
-  status.on_duck_failure = facts.work.supervisor().hook_failure();
+  status.on_duck_failure = facts.work.supervisor().last_hook().failure();
   const auto& job = facts.context.settings.job;
   status.containment = job ? os::to_text(job->job.containment.level()) : "none";
   status.job = job_of(facts.context.settings);

@@ -11,6 +11,8 @@
 
 namespace duckduckgoose::supervise {
 
+constexpr Duration poll_interval_max = std::chrono::milliseconds{20};
+
 KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const JobSettings& job, std::string owner,
                                std::function<void(const Supervisor::Event&)> on_event)
     : loop_{loop},
@@ -27,16 +29,11 @@ void KeeperFallback::disarm() {
   timer_.cancel();
 }
 
-bool KeeperFallback::is_busy() const {
-  const bool kills = kills_since_ && net::Loop::now() < *kills_since_ + keeper::kill_timeout;
-  return kills || hook_ != 0 || vip_release_.is_going_on();
-}
-
 void KeeperFallback::kill() {
   const Instant now = net::Loop::now();
   if (watchdog_.kill() && vip_release_.begin(now)) {
     close_addresses();
-    return on_event_(Supervisor::AllDead{job_.job.containment.living_chooser() == 0});
+    return on_event_(Supervisor::AllKilled{job_.job.containment.living_chooser() == 0});
   }
   if (!kills_since_) kills_since_ = now;
   const Duration since = now - *kills_since_;
@@ -47,9 +44,8 @@ void KeeperFallback::kill() {
                     " are still alive after SIGKILL, or their address cannot be removed",
                 now);
   }
-  timer_ =
-      loop_.timer_at(now + std::clamp<Duration>(since, first_poll_delay, Supervisor::tell_every),
-                     [this] { kill(); });
+  timer_ = loop_.timer_at(now + std::clamp<Duration>(since, first_poll_delay, poll_interval_max),
+                          [this] { kill(); });
 }
 
 /// The connections to the addresses are reset when another machine has them, so nothing waits for
@@ -80,7 +76,7 @@ void KeeperFallback::watch_hook(Instant limit) {
     return;
   }
   const os::Containment& containment = job_.job.containment;
-  if (!containment.kill_all(getpid(), 0, Supervisor::tell_every)) {
+  if (!containment.kill_all(getpid(), 0, poll_interval_max)) {
     return hook_ended("it could not be killed");
   }
   const int exit_code = ended.value_or(exit_code::signalled + SIGKILL);
@@ -91,11 +87,11 @@ void KeeperFallback::watch_hook(Instant limit) {
              by_keeper);
 }
 
-void KeeperFallback::hook_ended(const HookFailure& failure, bool was_disturbed) {
+void KeeperFallback::hook_ended(const HookFailure& failure, bool was_interrupted) {
   hook_ = 0;
-  on_event_(Supervisor::HookOver{.failure = failure,
-                                 .was_disturbed = was_disturbed,
-                                 .keeper_is_dead = job_.job.containment.living_chooser() == 0});
+  on_event_(Supervisor::HookExited{.failure = failure,
+                                   .was_interrupted = was_interrupted,
+                                   .keeper_is_dead = job_.job.containment.living_chooser() == 0});
 }
 
 }  // namespace duckduckgoose::supervise

@@ -27,14 +27,14 @@ class KeeperFallback {
   /// A thread kills all processes then, also while this process waits for its disk.
   void arm(Instant at) { watchdog_.arm(at); }
   void disarm();
-  /// It has killed all processes since disarm() was last called.
+  /// The thread has begun to kill since disarm() was last called.
   [[nodiscard]] bool has_killed() const { return watchdog_.has_killed(); }
 
   /// Kills all processes and closes the addresses, and tries again until that is done. Then
-  /// Supervisor::AllDead follows. The permit is not given back before that, so all other machines
+  /// Supervisor::AllKilled follows. The lease is not given back before that, so all other machines
   /// wait.
   void kill();
-  /// Supervisor::HookOver follows.
+  /// Supervisor::HookExited follows.
   void run_hook(const std::vector<std::string>& variables);
 
   /// The addresses are the keeper's now, so this process must not remove them any more.
@@ -42,8 +42,8 @@ class KeeperFallback {
     if (vip_release_.is_going_on()) static_cast<void>(vip_release_.finish());
   }
 
-  /// If this process ended now, some of this would not be done.
-  [[nodiscard]] bool is_busy() const;
+  /// The connections to the addresses are not reset yet, so this process must not end.
+  [[nodiscard]] bool releases_addresses() const { return vip_release_.is_going_on(); }
 
   /// A process that was killed is mostly dead by then.
   static constexpr Duration first_poll_delay = std::chrono::milliseconds{1};
@@ -51,19 +51,19 @@ class KeeperFallback {
  private:
   void close_addresses();
   void watch_hook(Instant limit);
-  void hook_ended(const HookFailure& failure, bool was_disturbed = false);
+  void hook_ended(const HookFailure& failure, bool was_interrupted = false);
 
   net::Loop& loop_;
   Log& log_;
   const JobSettings& job_;
-  std::string owner_;
+  std::string owner_;  ///< LogVocabulary::owner.
   std::function<void(const Supervisor::Event&)> on_event_;
   os::WatchdogThread watchdog_;
   os::VipRelease vip_release_;
-  std::optional<Instant> kills_since_;
-  pid_t hook_ = 0;
-  net::Timer timer_;  ///< No message of the keeper stops it.
-  net::Timer leaving_timer_;
+  std::optional<Instant> kills_since_;  ///< When kill() first found a living process.
+  pid_t hook_ = 0;            ///< The process of the last hook. 0: this process runs none.
+  net::Timer timer_;          ///< Polls the killed processes, or the hook.
+  net::Timer leaving_timer_;  ///< Drives `vip_release_`.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -3,11 +3,20 @@
 #include <chrono>
 #include <utility>
 
-#include "membership/words.hpp"
+#include "base/ensure.hpp"
 #include "os/process/program.hpp"
+#include "raft/text.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::supervise {
+
+namespace {
+
+constexpr Duration orphan_poll_interval = std::chrono::milliseconds{5};
+/// The effects of one step cause a few events at most, so a longer queue is a bug.
+constexpr std::size_t events_max = 64;
+
+}  // namespace
 
 SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_source,
                                    Listener listener)
@@ -17,19 +26,19 @@ SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_sou
       supervisor_{context_.job ? &*context_.job : nullptr, context_.words} {
   if (!context_.job) return;
   fallback_.emplace(context_.loop, context_.log, *context_.job, context_.words.owner,
-                    [this](const Supervisor::Event& event) { step(event); });
+                    [this](const Supervisor::Event& event) { post(event); });
   if (context_.job->job.addresses.empty()) return;
-  addresses_.emplace(
-      context_.loop, context_.log, *context_.job,
-      VipMonitor::Listener{.has_addresses = [this] { return supervisor_.has_addresses(); },
-                           .on_free = [this] { step(Supervisor::AddressesFree{}); },
-                           .on_change = [this] { listener_.on_change(); }});
+  addresses_.emplace(context_.loop, context_.log, *context_.job,
+                     VipMonitor::Listener{
+                         .has_addresses = [this] { return supervisor_.service().has_addresses(); },
+                         .on_free = [this] { post(Supervisor::AddressesFree{}); },
+                         .on_change = [this] { listener_.on_change(); }});
 }
 
 void SupervisorDriver::start() {
-  const auto note = context_.notes.run_marker();
-  if (!note) context_.log.warn("earlier_run", note.error().message);
-  const auto earlier = os::marker_of_earlier_run(note.value_or(""));
+  const auto marker = context_.directory.run_marker();
+  if (!marker) context_.log.warn("earlier_run", marker.error().message);
+  const auto earlier = os::marker_of_earlier_run(marker.value_or(""));
   if (earlier) {
     orphans_.emplace(*earlier);
     orphans_timer_ = context_.loop.timer_at(net::Loop::now(), [this] { poll_orphans(); });
@@ -48,15 +57,15 @@ void SupervisorDriver::start() {
     }
     addresses_->poll();
   }
-  step(Supervisor::Starts{.has_orphans = earlier.has_value()});
+  post(Supervisor::Started{.has_orphans = earlier.has_value()});
 }
 
-/// Replaces the note of the earlier run by one of this run. This must wait until the processes of
+/// Replaces the marker of the earlier run by one of this run. This must wait until the processes of
 /// the earlier run are dead. If this process ended before, the next run would not know of them.
 void SupervisorDriver::mark_this_run() {
   const auto& job = context_.job;
-  const std::string note = job ? os::to_text(os::marker_of_this_run(job->job.containment)) : "";
-  const auto written = context_.notes.write_run_marker(note);
+  const std::string marker = job ? os::to_text(os::marker_of_this_run(job->job.containment)) : "";
+  const auto written = context_.directory.write_run_marker(marker);
   if (!written) context_.log.warn("earlier_run", written.error().message);
 }
 
@@ -73,107 +82,137 @@ void SupervisorDriver::poll_orphans() {
   }
   if (!killed->empty()) {
     context_.log.warn("earlier_run", "killed what an earlier run of " + context_.words.self +
-                                         " had left behind: " + membership::joined(*killed));
+                                         " had left behind: " + joined(*killed));
   }
   orphans_.reset();
   mark_this_run();
-  step(Supervisor::OrphansReaped{});
+  post(Supervisor::OrphansReaped{});
+}
+
+void SupervisorDriver::post(Supervisor::Event event) {
+  ensure(events_.size() < events_max);
+  const bool is_repeated = std::holds_alternative<Supervisor::LeaseChanged>(event) &&
+                           !events_.empty() && events_.back().index() == event.index();
+  if (!is_repeated) events_.push_back(std::move(event));
+  if (std::exchange(is_processing_, true)) return;
+  while (!events_.empty()) {
+    const Supervisor::Event next = std::move(events_.front());
+    events_.pop_front();
+    step(next);
+  }
+  is_processing_ = false;
 }
 
 void SupervisorDriver::step(const Supervisor::Event& event) {
-  const Supervisor::Moment moment{.now = net::Loop::now(),
-                                  .lease = lease_source_.lease(),
-                                  .promise = lease_source_.promise(),
-                                  .is_guarded = context_.keeper.guards(),
-                                  .is_unguarded = context_.keeper.is_silent(),
-                                  .was_killed = fallback_ && fallback_->has_killed()};
-  carry_out(supervisor_.step(moment, event));
-}
-
-/// Each order may lead to another step at once, whose orders are then carried out first.
-void SupervisorDriver::carry_out(const Supervisor::Effects& effects) {
   KeeperChannel& keeper = context_.keeper;
-  for (std::size_t i = 0; i < Supervisor::alarms; ++i) {
+  const Inputs inputs{.now = net::Loop::now(),
+                      .lease = lease_source_.lease(),
+                      .promise = lease_source_.promise(),
+                      .keeper_answers = keeper.guards(),
+                      .keeper_is_silent = keeper.is_silent(),
+                      .watchdog_has_killed = fallback_ && fallback_->has_killed()};
+  const Effects effects = supervisor_.step(inputs, event);
+  for (std::size_t i = 0; i < timers; ++i) {
     const auto& at = effects.wake_at.at(i);
     if (at == Instant::max()) {
-      alarms_.at(i).cancel();
+      timers_.at(i).cancel();
     } else if (at) {
-      alarms_.at(i) = context_.loop.timer_at(*at, [this, i] { step(Supervisor::Alarm(i)); });
+      timers_.at(i) = context_.loop.timer_at(*at, [this, i] { post(Timer(i)); });
     }
   }
-  for (const Supervisor::Line& line : effects.lines) write(line);
-  if (effects.disarm) fallback_->disarm();
-  if (effects.kill_at) fallback_->arm(*effects.kill_at);
-  if (effects.take_over) fallback_->kill();
-  if (effects.forget_keeper) context_.job->job.containment.end();
-  if (effects.hook) {
+  for (const Effects::LogEntry& entry : effects.log) write(entry);
+  if (effects.disarm_watchdog) fallback_->disarm();
+  if (effects.arm_watchdog) fallback_->arm(*effects.arm_watchdog);
+  if (effects.kill_all) fallback_->kill();
+  if (effects.remove_containment) context_.job->job.containment.end();
+  if (effects.run_hook) {
     std::vector<std::string> variables = environment_;
-    os::set_variable(variables, "DUCK_CAUSE", lease_source_.why_it_ends(*effects.hook));
+    os::set_variable(variables, "DUCK_CAUSE", lease_source_.why_it_ends(*effects.run_hook));
     fallback_->run_hook(variables);
   }
   if (effects.aside_until) lease_source_.stand_aside(*effects.aside_until);
-  if (effects.ask) ask(*effects.ask);
-  if (effects.begin) step(Supervisor::Told{begin(*effects.begin)});
-  if (effects.halt) static_cast<void>(keeper.tell(keeper::KillProgram{*effects.halt}));
-  if (effects.take_addresses) step(Supervisor::Told{take_addresses()});
-  if (effects.start)
-    step(Supervisor::Told{keeper.tell(keeper::StartProgram{*effects.start}), effects.start});
-  if (effects.start_standby) {
-    context_.job->job.containment.permit_all();
-    step(Supervisor::Told{keeper.tell(keeper::StartWarmCommand{environment_at_start()}),
-                          keeper::ProgramKind::command});
+  if (const auto request = effects.request) {
+    const bool ok = send(*request, effects);
+    events_.emplace_front(Supervisor::Response{*request, ok});
   }
+  if (effects.kill) keeper.tell(keeper::KillProgram{*effects.kill});
   if (effects.work_ended) lease_source_.work_ended(*effects.work_ended);
-  if (const auto& end = effects.end) {
-    const std::string why = end->why ? lease_source_.why_it_ends(*end->why) : why_it_ends_;
-    static_cast<void>(keeper.tell(keeper::StopWork{{end->limit}, why}));
+  if (const auto& stop = effects.stop) {
+    const std::string why = stop->why ? lease_source_.why_it_ends(*stop->why) : why_it_ends_;
+    keeper.tell(keeper::StopWork{{stop->deadline}, why});
   }
-  if (effects.give_back) give_back(*effects.give_back);
-  if (effects.has_changed) listener_.on_change();
-  if (effects.done) listener_.on_done(effects.done->exit_code, effects.done->why);
-  if (effects.look) reconcile();
+  if (effects.give_back) lease_source_.give_back(*effects.give_back, {});
+  if (const auto cause = effects.offer) {
+    lease_source_.give_back(release_reason_of(*cause), [this, cause](bool is_taken) {
+      post(Supervisor::OfferAnswered{*cause, is_taken});
+    });
+  }
+  if (effects.status_changed) listener_.on_change();
+  if (effects.exit) listener_.on_done(effects.exit->code, effects.exit->why);
+  if (effects.reconcile) reconcile();
 }
 
-void SupervisorDriver::write(const Supervisor::Line& line) {
+void SupervisorDriver::write(const Effects::LogEntry& entry) {
   Log& log = context_.log;
-  if (line.message.empty()) {
-    log.forget(line.topic);
-  } else if (!line.topic.empty()) {
-    log.repeat(line.level, line.event, line.topic, line.message, net::Loop::now());
-  } else if (line.exit_code) {
-    log.write(line.level, line.event, line.message,
-              {{"exit_code", std::to_string(*line.exit_code)}});
+  if (entry.message.empty()) {
+    log.forget(entry.topic);
+  } else if (!entry.topic.empty()) {
+    log.repeat(entry.level, entry.event, entry.topic, entry.message, net::Loop::now());
+  } else if (entry.exit_code) {
+    log.write(entry.level, entry.event, entry.message,
+              {{"exit_code", std::to_string(*entry.exit_code)}});
   } else {
-    log.write(line.level, line.event, line.message);
+    log.write(entry.level, entry.event, entry.message);
   }
 }
 
-void SupervisorDriver::ask(const Supervisor::Ask& ask) {
-  const bool may_begin = !ask.needs_lease || lease_source_.work_begins();
-  if (ask.is_turn) {
+/// A takeover has forbidden the keeper to start programs, so each beginning allows that again.
+bool SupervisorDriver::send(Request request, const Effects& effects) {
+  KeeperChannel& keeper = context_.keeper;
+  switch (request) {
+    case Request::acquire:
+    case Request::prepare_hook:
+    case Request::acquire_for_hook:
+      return acquire(request);
+    case Request::begin:
+      why_it_ends_ = effects.begin->why_it_ends;
+      context_.job->job.containment.permit_all();
+      return keeper.tell(keeper::BeginWork{effects.begin->work, why_it_ends_, environment_});
+    case Request::take_addresses:
+      return take_addresses();
+    case Request::start_hook:
+      return keeper.tell(keeper::StartProgram{keeper::ProgramKind::on_goose});
+    case Request::start_command:
+      return keeper.tell(keeper::StartProgram{keeper::ProgramKind::command});
+    case Request::start_check:
+      return keeper.tell(keeper::StartProgram{keeper::ProgramKind::health});
+    case Request::start_warm_command:
+      context_.job->job.containment.permit_all();
+      return keeper.tell(keeper::StartWarmCommand{environment_without_lease()});
+  }
+  std::unreachable();
+}
+
+/// The last hook alone keeps the variables of the work that it undoes. But a new warm command has
+/// done no work yet.
+bool SupervisorDriver::acquire(Request request) {
+  const bool ok = request == Request::prepare_hook || lease_source_.work_begins();
+  if (request == Request::acquire) {
     environment_ = listener_.environment();
   } else if (environment_.empty() || (supervisor_.is_warm() && !lease_source_.lease())) {
-    // A new standby had no turn yet.
-    environment_ = environment_at_start();
+    environment_ = environment_without_lease();
   }
   context_.keeper.beat();  // for the keeper to know the lease, or that there is none
-  step(Supervisor::Asked{may_begin});
+  return ok;
 }
 
-/// The variables for a hook that runs before the first turn of this process. The token and the term
-/// are left out, because they would be those of another goose.
-std::vector<std::string> SupervisorDriver::environment_at_start() const {
+/// The token and the term are left out, because they would be those of another goose.
+std::vector<std::string> SupervisorDriver::environment_without_lease() const {
   std::vector<std::string> variables = listener_.environment();
   std::erase_if(variables, [](const std::string& it) {
     return it.starts_with("DUCK_TOKEN=") || it.starts_with("DUCK_TERM=");
   });
   return variables;
-}
-
-bool SupervisorDriver::begin(const Supervisor::Begin& begin) {
-  why_it_ends_ = begin.why;
-  context_.job->job.containment.permit_all();
-  return context_.keeper.tell(keeper::BeginWork{begin.work, begin.why, environment_});
 }
 
 /// The keeper takes the addresses when no other machine can have them any more.
@@ -189,31 +228,19 @@ bool SupervisorDriver::take_addresses() {
   return true;
 }
 
-void SupervisorDriver::give_back(const Supervisor::GiveBack& order) {
-  if (order.why.empty()) return lease_source_.give_back(order.reason, {});
-  lease_source_.give_back(order.reason, [this, order](bool is_given) {
-    step(Supervisor::Answered{.is_given = is_given, .reason = order.reason, .why = order.why});
-  });
-}
-
-void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& reply) {
-  if (const auto* has = std::get_if<keeper::AddressResult>(&reply)) {
-    if (!has->ok) addresses_->poll_now();  // the reason depends on it
-    step(Supervisor::AddressesTaken{has->ok, addresses_->are_set_by_others()});
-    if (supervisor_.has_addresses()) addresses_->taken();
-  } else if (const auto* asked = std::get_if<keeper::AddressProbed>(&reply)) {
-    addresses_->on_probe(*asked);
-  } else if (const auto* part = std::get_if<keeper::ProgramExited>(&reply)) {
-    step(*part);
-  } else if (const auto* ended = std::get_if<keeper::WorkEnded>(&reply)) {
-    step(*ended);
-  } else if (std::holds_alternative<keeper::WorkStopping>(reply)) {
-    step(keeper::WorkStopping{});
-  } else if (std::holds_alternative<keeper::LastHookBegan>(reply)) {
-    step(keeper::LastHookBegan{});
-  } else if (std::holds_alternative<keeper::WorkUnkillable>(reply)) {
-    step(keeper::WorkUnkillable{});
+void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
+  if (const auto* const result = std::get_if<keeper::AddressResult>(&message)) {
+    if (!result->ok) addresses_->poll_now();  // the cause depends on it
+    post(Supervisor::AddressResult{result->ok, addresses_->are_set_by_others()});
+    if (supervisor_.service().has_addresses()) addresses_->taken();
   }
+  if (const auto* const probe = std::get_if<keeper::AddressProbed>(&message))
+    addresses_->on_probe(*probe);
+  std::visit(
+      [this](const auto& it) {
+        if constexpr (std::is_constructible_v<Supervisor::Event, decltype(it)>) post(it);
+      },
+      message);
 }
 
 bool SupervisorDriver::is_healthy() const {
@@ -221,19 +248,11 @@ bool SupervisorDriver::is_healthy() const {
          !(addresses_ && addresses_->are_set_by_others());
 }
 
-std::optional<bool> SupervisorDriver::has_addresses() const {
-  return addresses_ ? std::optional{supervisor_.has_addresses()} : std::nullopt;
-}
-
-std::string SupervisorDriver::address_trouble() const {
-  return addresses_ ? addresses_->trouble() : "";
-}
-
 std::string SupervisorDriver::cleanup_text() const {
   if (!orphans_) return "runs its on-duck hook before it may " + context_.words.begin;
   const std::vector<std::string> found = orphans_->found();
   return "waits until the processes are dead that an earlier run has left behind" +
-         (found.empty() ? "" : ": " + membership::joined(found));
+         (found.empty() ? "" : ": " + joined(found));
 }
 
 }  // namespace duckduckgoose::supervise

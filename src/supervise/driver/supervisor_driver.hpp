@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -13,74 +14,77 @@
 #include "supervise/driver/keeper_channel.hpp"
 #include "supervise/driver/keeper_fallback.hpp"
 #include "supervise/driver/vip_monitor.hpp"
-#include "supervise/supervisor/lease_source.hpp"
 #include "supervise/supervisor/supervisor.hpp"
 
 namespace duckduckgoose::supervise {
 
-/// The parts of a process that its work needs. All that is referred to here lives longer than the
-/// work.
+/// The parts of a node or a runner that its supervisor needs. They all outlive the driver.
 struct DriverContext {
   net::Loop& loop;
   Log& log;
   KeeperChannel& keeper;
-  const std::optional<JobSettings>& job;
-  const store::Directory& notes;  ///< Has the note of this run, and at the start of an earlier one.
-  Instant began;                  ///< When this process has started.
+  const std::optional<JobSettings>& job;  ///< None: this process runs no programs.
+  const store::Directory& directory;      ///< The place of the os::RunMarker.
+  Instant began;                          ///< When this process has started.
   LogVocabulary words;
 };
 
-/// Does what a Supervisor orders, and tells it what has happened.
+/// Runs a Supervisor on the event loop: it gives the supervisor its events, one after the other,
+/// and carries out the effects. An event that an effect causes waits until all effects of the
+/// present step are done.
 class SupervisorDriver {
  public:
   struct Listener {
-    /// The variables of the command and the hooks: Begin::environment.
+    /// Returns the variables of the command and the hooks, each as "NAME=value".
     std::function<std::vector<std::string>()> environment;
     /// The process is to stop, and to exit with this code.
     std::function<void(int exit_code, ReleaseReason why)> on_done;
-    std::function<void()> on_change;  ///< An answer of shift() or address_trouble() has changed.
+    std::function<void()> on_change;  ///< An answer of supervisor() or address_trouble() is new.
   };
   SupervisorDriver(DriverContext context, LeaseSource& lease_source, Listener listener);
   SupervisorDriver(const SupervisorDriver&) = delete;
   SupervisorDriver& operator=(const SupervisorDriver&) = delete;
 
-  /// To be called before this machine may get the permit for the first time.
+  /// To be called before this machine may get its first lease.
   void start();
-  /// The process is about to stop, and this machine does not get the permit any more.
-  void stay_duck() { step(Supervisor::StayDuck{}); }
-  /// To be called whenever the permit may have changed.
-  void reconcile() { step(Supervisor::Look{}); }
-  /// Lets the work go on until the present lease ends. reconcile() does this too. A process calls
-  /// it before it waits for its disk: otherwise the work would end with the lease before.
-  void follow_lease() { step(Supervisor::Saves{}); }
-  void on_keeper_message(const keeper::FromKeeper& reply);
-  /// The keeper does not answer, is dead, or comes late. So this process ends the work itself.
-  void take_over(ReleaseReason why) { step(Supervisor::TakeOver{why}); }
+  /// The process is about to stop, and this machine takes no lease any more.
+  void stay_duck() { post(Supervisor::ShuttingDown{}); }
+  /// To be called whenever the lease may have changed.
+  void reconcile() { post(Supervisor::LeaseChanged{}); }
+  /// Lets the work go on until the present lease ends. A process calls this before it waits for its
+  /// disk, because the watchdog would otherwise kill at the end of the lease before. It cannot wait
+  /// in the queue, and its only effect is on the watchdog.
+  void follow_lease() { step(Supervisor::AboutToSave{}); }
+  void on_keeper_message(const keeper::FromKeeper& message);
+  /// The keeper does not answer, or is dead. So this process ends the work itself.
+  void take_over(ReleaseReason why) { post(Supervisor::KeeperLost{why}); }
 
   [[nodiscard]] const Supervisor& supervisor() const { return supervisor_; }
   [[nodiscard]] bool is_healthy() const;
   /// This process ends the work without the keeper. If it stopped now, not all would be done.
-  [[nodiscard]] bool is_busy_alone() const { return fallback_ && fallback_->is_busy(); }
-  /// None if there is no --vip.
-  [[nodiscard]] std::optional<bool> has_addresses() const;
+  [[nodiscard]] bool is_busy_alone() const {
+    return supervisor_.is_taking_over() || (fallback_ && fallback_->releases_addresses());
+  }
+  /// This machine has the addresses of --vip. None: there is no --vip.
+  [[nodiscard]] std::optional<bool> has_addresses() const {
+    return addresses_ ? std::optional{supervisor_.service().has_addresses()} : std::nullopt;
+  }
   /// Why clients may not reach this machine at an address of --vip, in a sentence. Empty: no such
   /// reason is known.
-  [[nodiscard]] std::string address_trouble() const;
-  /// The task that is left for this process, to follow "this node ". Only while the shift is not
-  /// clean.
+  [[nodiscard]] std::string address_trouble() const {
+    return addresses_ ? addresses_->trouble() : "";
+  }
+  /// Why the supervisor is not clean, in words that follow "this node ".
   [[nodiscard]] std::string cleanup_text() const;
 
-  static constexpr Duration orphan_poll_interval = std::chrono::milliseconds{5};
-
  private:
+  void post(Supervisor::Event event);
   void step(const Supervisor::Event& event);
-  void carry_out(const Supervisor::Effects& effects);
-  void write(const Supervisor::Line& line);
-  void ask(const Supervisor::Ask& ask);
-  [[nodiscard]] bool begin(const Supervisor::Begin& begin);
+  void write(const Effects::LogEntry& entry);
+  [[nodiscard]] bool send(Request request, const Effects& effects);
+  [[nodiscard]] bool acquire(Request request);
   [[nodiscard]] bool take_addresses();
-  void give_back(const Supervisor::GiveBack& order);
-  [[nodiscard]] std::vector<std::string> environment_at_start() const;
+  [[nodiscard]] std::vector<std::string> environment_without_lease() const;
   void mark_this_run();
   void poll_orphans();
 
@@ -88,12 +92,14 @@ class SupervisorDriver {
   LeaseSource& lease_source_;
   Listener listener_;
   Supervisor supervisor_;
-  std::optional<KeeperFallback> fallback_;  ///< Set if there is a job.
-  std::optional<VipMonitor> addresses_;     ///< Set if the job has addresses.
-  std::optional<os::OrphanReaper> orphans_;
-  std::vector<std::string> environment_;
-  std::string why_it_ends_;  ///< As the keeper was told when the work began.
-  std::array<net::Timer, Supervisor::alarms> alarms_;
+  std::deque<Supervisor::Event> events_;     ///< The events that wait for their step.
+  bool is_processing_ = false;               ///< A call of post() works through `events_`.
+  std::optional<KeeperFallback> fallback_;   ///< None: there is no job.
+  std::optional<VipMonitor> addresses_;      ///< None: the job has no addresses.
+  std::optional<os::OrphanReaper> orphans_;  ///< Set while programs of an earlier run may live.
+  std::vector<std::string> environment_;     ///< The variables of the present work, or of the last.
+  std::string why_it_ends_;                  ///< The reason in the last keeper::BeginWork.
+  std::array<net::Timer, timers> timers_;
   net::Timer orphans_timer_;
 };
 

@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "supervise/supervisor/supervisor.hpp"
-
 namespace duckduckgoose::supervise {
 
 namespace {
@@ -63,13 +61,15 @@ struct VipMonitor::KernelReport {
 };
 
 VipMonitor::VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listener listener)
-    : loop_{loop}, log_{log}, job_{job.job}, listener_{std::move(listener)} {}
+    : loop_{loop}, log_{log}, settings_{job}, listener_{std::move(listener)} {}
 
 /// Another program may set an address of --vip on this machine at any time.
 void VipMonitor::poll() {
   if (!answer_) {
     answer_ = std::make_shared<KernelReport>();
-    const auto ask = [answer = answer_, addresses = job_.addresses] { answer->ask(addresses); };
+    const auto ask = [answer = answer_, addresses = settings_.job.addresses] {
+      answer->ask(addresses);
+    };
     if (!net::Loop::run_beside(ask)) ask();
   }
   const bool is_there = answer_->is_there;
@@ -81,7 +81,7 @@ void VipMonitor::poll() {
 void VipMonitor::poll_now() {
   answer_.reset();  // it was asked before
   KernelReport answer;
-  answer.ask(job_.addresses);
+  answer.ask(settings_.job.addresses);
   apply(answer);
 }
 
@@ -101,7 +101,8 @@ void VipMonitor::apply(const KernelReport& answer) {
   }
   if (set_by_others_ == before) return;
   if (set_by_others_.empty()) {
-    log_.info("address", "no other program has set " + addresses_text(job_) + " here any more");
+    log_.info("address",
+              "no other program has set " + settings_.addresses_text() + " here any more");
     listener_.on_free();
   } else {
     log_.warn("address", set_by_others_);
@@ -114,15 +115,15 @@ void VipMonitor::apply(const KernelReport& answer) {
 void VipMonitor::on_probe(const keeper::AddressProbed& asked) {
   if (!listener_.has_addresses()) return;
   const std::string before = std::exchange(elsewhere_, {});
-  if (asked.other && asked.other->index < job_.addresses.size()) {
+  if (asked.other && asked.other->index < settings_.job.addresses.size()) {
     elsewhere_ = fmt::format(
         "another machine, with the hardware address {:02x}, has {} too, and some clients reach "
         "that one: remove the address there",
-        fmt::join(asked.other->machine, ":"), job_.addresses[asked.other->index].text);
+        fmt::join(asked.other->machine, ":"), settings_.job.addresses[asked.other->index].text);
     log_.repeat(LogLevel::warn, "address", topic, elsewhere_, net::Loop::now());
   } else if (!before.empty()) {
     log_.forget(topic);
-    log_.info("address", "no other machine has " + addresses_text(job_) + " any more");
+    log_.info("address", "no other machine has " + settings_.addresses_text() + " any more");
   }
   if (elsewhere_ != before) listener_.on_change();
 }

@@ -47,7 +47,7 @@ class VipMonitor {
 
   net::Loop& loop_;
   Log& log_;
-  const os::Job& job_;
+  const JobSettings& settings_;
   Listener listener_;
   std::string elsewhere_;      ///< A sentence: another machine has an address too.
   std::string set_by_others_;  ///< A sentence: another program has set one on this machine.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -8,19 +9,23 @@
 
 #include "base/types.hpp"
 #include "os/job.hpp"
+#include "raft/text.hpp"
+#include "supervise/keeper_core/keeper_core.hpp"
 
 namespace duckduckgoose::supervise {
 
-/// What the node does when the goose's command ends by itself.
+/// What happens when the command ends by itself: --on-exit.
 enum class OnExit : std::uint8_t { restart, handover, stop };
 
-/// The programs that the keeper runs while the node is the goose (docs/services.md).
+/// The programs that run while this machine has the lease, and their times (docs/services.md).
 struct JobSettings {
   os::Job job;
   OnExit on_exit = OnExit::restart;
-  bool once = false;                ///< The node ends with the command, and with its exit code.
-  std::optional<Duration> grace{};  ///< From SIGTERM to SIGKILL; none: a quarter of the promise.
-  Duration stop_timeout = std::chrono::seconds{8};  ///< Like `grace` while the lease is renewed.
+  bool once = false;  ///< The process ends with the command, and with its exit code.
+  /// The time from SIGTERM to SIGKILL when the lease is not renewed. None: see grace_for().
+  std::optional<Duration> grace{};
+  /// The time from SIGTERM to SIGKILL at a planned move, and the time limit of the on-duck hook.
+  Duration stop_timeout = std::chrono::seconds{8};
   /// How long health checks may fail after the first start: see RestartPolicy.
   Duration start_timeout = std::chrono::seconds{10};
   Duration health_timeout = std::chrono::seconds{2};  ///< A check that takes longer is killed.
@@ -29,6 +34,17 @@ struct JobSettings {
   std::vector<std::string> warnings{};
 
   [[nodiscard]] bool has_command() const { return !job.command.empty(); }
+  [[nodiscard]] bool has_last_hook() const { return !job.on_duck.empty(); }
+  /// The grace that fits into a lease with this promise.
+  [[nodiscard]] Duration grace_for(Duration promise) const {
+    return std::min(grace.value_or(keeper::grace_default(promise)), keeper::grace_max(promise));
+  }
+  /// The addresses of --vip: "10.0.0.5 and 10.0.0.6".
+  [[nodiscard]] std::string addresses_text() const {
+    std::vector<std::string> all(job.addresses.size());
+    std::ranges::transform(job.addresses, all.begin(), &os::VirtualAddress::text);
+    return joined(all);
+  }
 };
 
 }  // namespace duckduckgoose::supervise

@@ -31,8 +31,8 @@ TEST(Stop, waits_a_moment_for_a_node_that_does_not_answer) {
   it.answers = false;
   const Duration took = until_ended(it);
   EXPECT_EQ(it.said.back(), "over 7");
-  EXPECT_GE(took, NameLeaseSource::hearing_time);
-  EXPECT_LT(took, NameLeaseSource::hearing_time + 10ms);
+  EXPECT_GE(took, NameLeaseSource::answer_timeout);
+  EXPECT_LT(took, NameLeaseSource::answer_timeout + 10ms);
 }
 
 TEST(Stop, waits_for_no_node_that_has_answered_or_is_gone) {

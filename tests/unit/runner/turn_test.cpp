@@ -181,7 +181,7 @@ TEST(Turn, is_over_at_once_when_a_command_that_leaves_nothing_behind_has_ended_w
   it.give(7);
   EXPECT_LT(it.until_said("waits 7"), 10ms);
   it.give(8);  // no other machine waits
-  EXPECT_EQ(it.until_runs(), NameLeaseSource::rest);
+  EXPECT_EQ(it.until_runs(), NameLeaseSource::restart_delay);
   it.until_said("waits 8");
   it.give(9);
   it.run_for(100ms);

@@ -2,13 +2,13 @@
 
 #include <gtest/gtest.h>
 
-namespace duckduckgoose::node::testing {
+namespace duckduckgoose::supervise::testing {
 namespace {
 
 using namespace std::chrono_literals;
 
 /// Runs a check every 2 s until another machine should try. Returns the time of the last one.
-Duration moves_after(supervise::RestartPolicy& policy, Instant start) {
+Duration moves_after(RestartPolicy& policy, Instant start) {
   for (Duration at{0}; at < 10min; at += 2s) {
     if (policy.check_ended(start + at, false)) return at;
   }
@@ -16,7 +16,7 @@ Duration moves_after(supervise::RestartPolicy& policy, Instant start) {
 }
 
 TEST(RestartPolicy, give_a_command_twice_as_long_each_time_it_comes_back_without_a_success) {
-  supervise::RestartPolicy policy{true, 10s};
+  RestartPolicy policy{true, 10s};
   Instant now{};
   for (const Duration expected : {10s, 20s, 40s, 80s, 90s, 90s}) {
     policy.turn_begins();
@@ -27,7 +27,7 @@ TEST(RestartPolicy, give_a_command_twice_as_long_each_time_it_comes_back_without
 }
 
 TEST(RestartPolicy, count_all_checks_when_one_has_succeeded) {
-  supervise::RestartPolicy policy{true, 10s};
+  RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
   EXPECT_FALSE(policy.check_ended(Instant{1s}, false));
@@ -36,7 +36,7 @@ TEST(RestartPolicy, count_all_checks_when_one_has_succeeded) {
 }
 
 TEST(RestartPolicy, forget_failed_checks_when_one_succeeds) {
-  supervise::RestartPolicy policy{true, 10s};
+  RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
   for (int i = 0; i < 100; ++i) {
@@ -45,7 +45,7 @@ TEST(RestartPolicy, forget_failed_checks_when_one_succeeds) {
 }
 
 TEST(RestartPolicy, count_failed_checks_anew_when_the_work_stays) {
-  supervise::RestartPolicy policy{true, 0s};
+  RestartPolicy policy{true, 0s};
   policy.turn_begins();
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(moves_after(policy, Instant{}), 4s);
@@ -56,7 +56,7 @@ TEST(RestartPolicy, count_failed_checks_anew_when_the_work_stays) {
 
 // A machine that could not hand over at first must not keep the work from those that come later.
 TEST(RestartPolicy, move_sick_work_as_soon_as_another_machine_can_take_it) {
-  supervise::RestartPolicy policy{true, 10s};
+  RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
   EXPECT_EQ(moves_after(policy, Instant{}), 10s);
@@ -65,7 +65,7 @@ TEST(RestartPolicy, move_sick_work_as_soon_as_another_machine_can_take_it) {
 }
 
 TEST(RestartPolicy, let_the_time_go_on_when_a_command_ends_before_its_first_success) {
-  supervise::RestartPolicy policy{true, 10s};
+  RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
   EXPECT_FALSE(policy.command_ended(Instant{6s}, 0));
@@ -74,7 +74,7 @@ TEST(RestartPolicy, let_the_time_go_on_when_a_command_ends_before_its_first_succ
 }
 
 TEST(RestartPolicy, give_a_command_time_again_when_it_ends_after_a_success) {
-  supervise::RestartPolicy policy{true, 10s};
+  RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
   EXPECT_FALSE(policy.check_ended(Instant{2s}, true));
@@ -84,7 +84,7 @@ TEST(RestartPolicy, give_a_command_time_again_when_it_ends_after_a_success) {
 }
 
 TEST(RestartPolicy, remember_how_long_a_start_took) {
-  supervise::RestartPolicy policy{true, 10s};
+  RestartPolicy policy{true, 10s};
   for (const auto& [took, next] : {std::pair{20s, 40s}, {80s, 90s}, {1s, 10s}}) {
     policy.turn_begins();
     policy.command_starts(Instant{});
@@ -95,7 +95,7 @@ TEST(RestartPolicy, remember_how_long_a_start_took) {
 
 TEST(RestartPolicy, begin_with_the_time_that_was_given) {
   for (const auto& [given, then] : {std::pair{60s, 90s}, {200s, 200s}, {1s, 2s}, {0s, 0s}}) {
-    supervise::RestartPolicy policy{true, given};
+    RestartPolicy policy{true, given};
     policy.turn_begins();
     EXPECT_EQ(policy.start_time(), given);
     policy.command_starts(Instant{});
@@ -105,7 +105,7 @@ TEST(RestartPolicy, begin_with_the_time_that_was_given) {
 }
 
 TEST(RestartPolicy, give_an_on_goose_hook_more_time_until_it_succeeds) {
-  supervise::RestartPolicy policy{false, 10s};
+  RestartPolicy policy{false, 10s};
   policy.turn_begins();
   policy.hook_starts(Instant{});
   policy.stayed();
@@ -117,7 +117,7 @@ TEST(RestartPolicy, give_an_on_goose_hook_more_time_until_it_succeeds) {
 }
 
 TEST(RestartPolicy, count_the_time_of_a_command_from_its_last_start) {
-  supervise::RestartPolicy policy{false, 10s};
+  RestartPolicy policy{false, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
   EXPECT_FALSE(policy.command_ended(Instant{12s}, 1));
@@ -129,13 +129,13 @@ TEST(RestartPolicy, count_the_time_of_a_command_from_its_last_start) {
 
 /// Each command runs for this long, and ends with the exit code. Returns whether another machine
 /// should try.
-bool fails(supervise::RestartPolicy& policy, int exit_code = 1, Duration ran = 10ms) {
+bool fails(RestartPolicy& policy, int exit_code = 1, Duration ran = 10ms) {
   policy.command_starts(Instant{});
   return policy.command_ended(Instant{ran}, exit_code);
 }
 
 TEST(RestartPolicy, wait_longer_and_longer_if_no_other_node_can_try) {
-  supervise::RestartPolicy policy{false, 0s};
+  RestartPolicy policy{false, 0s};
   int failures = 0;
   for (const Duration pause : {1s, 2s, 4s, 8s, 16s, 30s, 30s}) {
     const bool must_move = fails(policy, ++failures == 3 ? 137 : 1);
@@ -150,7 +150,7 @@ TEST(RestartPolicy, wait_longer_and_longer_if_no_other_node_can_try) {
 
 TEST(RestartPolicy, forget_failures_when_the_command_ran_for_a_while_or_ended_well) {
   for (const auto& [exit_code, ran] : {std::pair<int, Duration>{1, 10s}, {0, 10ms}}) {
-    supervise::RestartPolicy policy{false, 0s};
+    RestartPolicy policy{false, 0s};
     EXPECT_FALSE(fails(policy));
     EXPECT_FALSE(fails(policy));
     EXPECT_FALSE(fails(policy, exit_code, ran));
@@ -161,4 +161,4 @@ TEST(RestartPolicy, forget_failures_when_the_command_ran_for_a_while_or_ended_we
 }
 
 }  // namespace
-}  // namespace duckduckgoose::node::testing
+}  // namespace duckduckgoose::supervise::testing

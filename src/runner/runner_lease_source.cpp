@@ -1,0 +1,28 @@
+#include "runner/runner_lease_source.hpp"
+
+namespace duckduckgoose::runner {
+
+void RunnerLeaseSource::work_ended(bool ok) {
+  works_ = false;
+  if (!has_lease()) return;
+  const bool is_offer_taken = on_answer_ && has_successor();
+  if (is_offer_taken) std::exchange(on_answer_, {})(true);
+  if (!ok) {
+    stop_has_failed_ = true;
+    if (!ends_) ends_ = ReleaseReason::command_failed;
+    stop_renewing();
+    arm();
+    return listener_.on_change();
+  }
+  if (!is_offer_taken) return end_lease_if_over();
+  // The supervisor stands aside in its next step. Until then this runner would ask for a new lease.
+  end_timer_ = loop_.timer_at(net::Loop::now(), [this] { end_lease_if_over(); });
+}
+
+void RunnerLeaseSource::end_lease_if_over() {
+  if (!has_lease() || works_) return;
+  const bool is_over = ends_ || has_successor() || net::Loop::now() >= *until();
+  return is_over ? end_lease() : arm();
+}
+
+}  // namespace duckduckgoose::runner

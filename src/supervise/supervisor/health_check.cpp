@@ -1,0 +1,55 @@
+#include "supervise/supervisor/health_check.hpp"
+
+#include <utility>
+
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::supervise {
+
+void HealthCheck::start(Step& step) {
+  if (step.job->job.health.empty()) return;
+  state_ = State::waiting;
+  on_timer(step);
+}
+
+void HealthCheck::stop(Step& step) {
+  state_ = State::off;
+  step.cancel(Timer::health);
+}
+
+/// A check that waits for a dead disk cannot be killed. No other machine could take the work then,
+/// because this one has to wait until all its processes are dead. So the command goes on.
+void HealthCheck::on_timer(Step& step) {
+  if (state_ == State::waiting) {
+    step.out.request = Request::start_check;
+    next_at_ = step.in.now + interval;
+    return step.wake_after(Timer::health, step.job->health_timeout);
+  }
+  if (std::exchange(state_, State::killed) == State::killed) {
+    failed_at_ = step.in.now;
+    step.warn("health", "the health command failed: it cannot be killed", "health command");
+  }
+  step.out.kill = keeper::ProgramKind::health;
+  step.wake_after(Timer::health, interval);
+}
+
+void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
+  if (state_ == State::off) return;
+  const Instant now = step.in.now;
+  const bool was_too_slow = std::exchange(state_, State::waiting) == State::killed;
+  step.wake_at(Timer::health, next_at_);
+  failed_at_ = exit_code == 0 ? std::nullopt : std::optional{now};
+  if (policy.check_ended(now, exit_code == 0)) step.out.offer = GiveUpCause::unhealthy;
+  if (exit_code == 0) {
+    step.recovered = GiveUpCause::unhealthy;
+    return;
+  }
+  const std::string how = was_too_slow ? "it was too slow, and was killed after " +
+                                             wire::format_duration(step.job->health_timeout) +
+                                             " (DUCK_HEALTH_TIMEOUT)"
+                                       : os::how_ended(exit_code);
+  step.warn("health", "the health command failed: " + how + ", " + policy.failed_checks_text(now),
+            "health command");
+}
+
+}  // namespace duckduckgoose::supervise

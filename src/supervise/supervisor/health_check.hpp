@@ -1,0 +1,47 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+#include "supervise/supervisor/restart_policy.hpp"
+#include "supervise/supervisor/step.hpp"
+
+namespace duckduckgoose::supervise {
+
+/// Runs the health command again and again while the command runs.
+///
+/// | state   | means                       | event                        | next state |
+/// |---------|-----------------------------|------------------------------|------------|
+/// | off     | the command does not run    | start()                      | waiting    |
+/// | waiting | the next check is due later | the keeper starts a check    | running    |
+/// | running | a check runs                | the check exits              | waiting    |
+/// |         |                             | Timer::health: it is too slow| killed     |
+/// | killed  | the check got SIGKILL       | the check exits              | waiting    |
+///
+/// stop() leads from each state to `off`.
+class HealthCheck {
+ public:
+  /// The time from the start of a check to that of the next one, if it has ended by then.
+  static constexpr Duration interval = std::chrono::seconds{2};
+
+  /// Does nothing if the job has no health command.
+  void start(Step& step);
+  void stop(Step& step);
+  void on_timer(Step& step);
+  /// `ok`: the keeper has got the request to start a check.
+  void on_start(bool ok) { state_ = ok ? State::running : State::waiting; }
+  void on_exit(Step& step, int exit_code, RestartPolicy& policy);
+
+  /// When the last check has failed. None: it has succeeded, or there was none.
+  [[nodiscard]] std::optional<Instant> failed_at() const { return failed_at_; }
+
+ private:
+  enum class State : std::uint8_t { off, waiting, running, killed };
+
+  State state_ = State::off;
+  Instant next_at_;  ///< The next check starts no earlier than this.
+  std::optional<Instant> failed_at_;
+};
+
+}  // namespace duckduckgoose::supervise

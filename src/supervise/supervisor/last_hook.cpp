@@ -1,0 +1,51 @@
+#include "supervise/supervisor/last_hook.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace duckduckgoose::supervise {
+
+HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after) {
+  if (exit_code == 0) return std::nullopt;
+  return os::why_hook_failed(exit_code, killed_after);
+}
+
+void LastHook::require(const Step& step) {
+  if (state_ == State::done && step.job != nullptr && step.job->has_last_hook())
+    state_ = State::due;
+}
+
+void LastHook::on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby) {
+  reported_ = failure_of_hook(exit.exit_code, exit.killed_after);
+  if (!reported_ || stops_standby) warm_failure_ = reported_;
+  if (!reported_ || !stops_standby) return;
+  step.warn("hook",
+            step.words.last_hook + " failed (" + *reported_ + "), so the command has to end");
+}
+
+void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interrupted) {
+  if (state_ == State::done) return;
+  step.out.status_changed = true;
+  if (failure && was_interrupted) {
+    state_ = State::interrupted;
+    return step.wake_after(Timer::last_hook, backoff_min);
+  }
+  failure_ = failure;
+  state_ = failure ? State::due : State::done;
+  const LogVocabulary& words = step.words;
+  if (failure) {
+    step.warn("hook",
+              fmt::format("{} failed ({}): {} does not {} until it succeeds", words.last_hook,
+                          *failure, words.self, words.begin),
+              "on-duck");
+    step.wake_after(Timer::last_hook, backoff_);
+    backoff_ = std::min(2 * backoff_, backoff_max);
+    return;
+  }
+  step.info("hook", words.last_hook + " has succeeded");
+  for (const char* const topic : {"on-duck", "on-duck starts"}) step.info("hook", "", topic);
+  backoff_ = backoff_min;
+}
+
+}  // namespace duckduckgoose::supervise

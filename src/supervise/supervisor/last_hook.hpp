@@ -1,0 +1,68 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "supervise/supervisor/step.hpp"
+
+namespace duckduckgoose::supervise {
+
+/// How the on-duck hook has failed: "exit code 2". None: it has succeeded.
+using HookFailure = std::optional<std::string>;
+/// `killed_after`: the time of the hook, if it was killed because that was over.
+[[nodiscard]] HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after);
+
+/// Knows whether the on-duck hook has to run, which undoes the work on this machine. The machine
+/// takes no new lease until the hook has succeeded.
+///
+/// | state       | means                             | a run of the hook | next state  |
+/// |-------------|-----------------------------------|-------------------|-------------|
+/// | done        | there is nothing to undo          | (require())       | due         |
+/// | due         | the hook runs when the work ends, | succeeds          | done        |
+/// |             | or after a backoff                | fails             | due         |
+/// |             |                                   | is interrupted    | interrupted |
+/// | interrupted | the hook runs again soon, if      | as in `due`       |             |
+/// |             | possible before the lease is gone |                   |             |
+///
+/// A run is interrupted when a keeper that stood still wakes up. Then the keeper and this process
+/// both end the work, and each may kill the hook of the other. That says nothing about the hook.
+class LastHook {
+ public:
+  static constexpr Duration backoff_min = std::chrono::milliseconds{100};
+  static constexpr Duration backoff_max = std::chrono::seconds{30};
+
+  /// This machine has something to undo, or may have: the process starts, or the work does.
+  void require(const Step& step);
+  /// The keeper will run the hook when the work ends. Until it reports, the run counts as failed.
+  void expect_run() { reported_ = "it was not run"; }
+  /// The keeper reports the exit of the hook. `stops_standby`: if the hook has failed, the keeper
+  /// ends the command of --warm.
+  void on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby);
+  /// A run is over, and its result counts.
+  void on_result(Step& step, const HookFailure& failure, bool was_interrupted);
+
+  [[nodiscard]] bool is_due() const { return state_ != State::done; }
+  [[nodiscard]] bool is_interrupted() const { return state_ == State::interrupted; }
+  /// The result of the keeper's present run.
+  [[nodiscard]] const HookFailure& reported() const { return reported_; }
+  /// How the hook has failed last. None: it has not failed, or has succeeded since.
+  [[nodiscard]] const HookFailure& failure() const { return failure_; }
+  /// The result of failure(), or else a failure for which the command of --warm was stopped. The
+  /// machine is clean then, but the hook may have had more to undo than the work of the command.
+  [[nodiscard]] const HookFailure& any_failure() const {
+    return failure_ ? failure_ : warm_failure_;
+  }
+
+ private:
+  enum class State : std::uint8_t { done, due, interrupted };
+
+  State state_ = State::done;
+  Duration backoff_ = backoff_min;  ///< How long the next run waits after a failure.
+  HookFailure reported_;
+  HookFailure failure_;
+  HookFailure warm_failure_;
+};
+
+}  // namespace duckduckgoose::supervise

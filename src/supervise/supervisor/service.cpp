@@ -1,0 +1,172 @@
+#include "supervise/supervisor/service.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::supervise {
+
+namespace {
+
+/// A check without a command and an on-goose hook is about a cable, or something else that runs.
+RestartPolicy restart_policy_of(const JobSettings* job) {
+  if (job == nullptr) return {false, Duration{0}};
+  const bool starts = job->has_command() || !job->job.on_goose.empty();
+  return {!job->job.health.empty(), starts ? job->start_timeout : Duration{0}};
+}
+
+}  // namespace
+
+Service::Service(const JobSettings* job)
+    : has_command_{job != nullptr && job->has_command()},
+      is_warm_{job != nullptr && job->job.warm},
+      policy_{restart_policy_of(job)} {}
+
+void Service::start(Step& step) {
+  policy_.turn_begins();
+  has_addresses_ = step.job->job.addresses.empty();
+  state_ = step.job->job.on_goose.empty() ? State::start_command : State::start_hook;
+  start_next(step);
+}
+
+/// The kernel may refuse an address in any state, so the addresses always come first.
+void Service::start_next(Step& step) {
+  if (!is_active()) return;
+  if (!has_addresses_) {
+    step.out.request = Request::take_addresses;
+  } else if (state_ == State::start_hook) {
+    step.out.request = Request::start_hook;
+  } else if (!has_command_ || is_warm_) {
+    state_ = State::running;
+    health_.start(step);
+  } else if (state_ == State::start_command) {
+    step.out.request = Request::start_command;
+  }
+}
+
+void Service::retry(Step& step) {
+  policy_.stayed();
+  const bool is_complete = state_ == State::running && command_runs() && has_addresses_;
+  if (!is_complete) step.wake_after(Timer::start, policy_.backoff());
+}
+
+void Service::stop(Step& step) {
+  state_ = command_runs() && !is_warm_ ? State::stopping : State::inactive;
+  step.cancel(Timer::start);
+  step.cancel(Timer::start_timeout);
+  health_.stop(step);
+}
+
+void Service::reset(Step& step) {
+  stop(step);
+  on_addresses_removed(step);
+  if (std::exchange(state_, State::inactive) == State::stopping) ++counts_.exits["stopped"];
+}
+
+void Service::on_addresses_removed(Step& step) {
+  if (!std::exchange(has_addresses_, false) || step.job->job.addresses.empty()) return;
+  step.info("address", "this machine does not have " + step.job->addresses_text() + " any more");
+}
+
+void Service::on_response(Step& step, Request request, bool ok) {
+  if (request == Request::start_check) return health_.on_start(ok);
+  if (!ok) {
+    const bool is_warm = request == Request::start_warm_command;
+    return step.wake_after(is_warm ? Timer::warm_restart : Timer::start,
+                           RestartPolicy::backoff_min);
+  }
+  if (request == Request::start_hook) {
+    policy_.hook_starts(step.in.now);
+    step.info("hook", "the on-goose hook starts");
+    step.wake_after(Timer::start_timeout, hook_timeout(step));
+  } else if (request != Request::take_addresses) {
+    on_command_start(step);
+  }
+}
+
+void Service::on_addresses(Step& step, bool ok, bool are_in_use) {
+  if (!is_active()) return;
+  has_addresses_ = ok;
+  if (!ok) {
+    step.out.offer = are_in_use ? GiveUpCause::address_in_use : GiveUpCause::address_refused;
+    return;
+  }
+  step.recovered = GiveUpCause::address_refused;
+  step.info("address", "this machine has " + step.job->addresses_text());
+  step.out.status_changed = true;
+  start_next(step);
+}
+
+Duration Service::hook_timeout(const Step& step) const {
+  return std::max(step.job->stop_timeout, policy_.start_time());
+}
+
+void Service::on_hook_timeout(Step& step) const {
+  step.warn("hook", "the on-goose hook takes longer than " +
+                        wire::format_duration(hook_timeout(step)) +
+                        " and is killed: --start-timeout gives it more time");
+  step.out.kill = keeper::ProgramKind::on_goose;
+}
+
+void Service::on_hook_exit(Step& step, int exit_code) {
+  if (state_ != State::start_hook) return;
+  step.cancel(Timer::start_timeout);
+  if (exit_code != 0) {
+    step.warn("hook", "the on-goose hook failed: " + os::how_ended(exit_code));
+    step.out.offer = GiveUpCause::hook_failed;
+    return;
+  }
+  state_ = State::start_command;
+  policy_.hook_succeeded(step.in.now);
+  step.recovered = GiveUpCause::hook_failed;
+  step.info("hook", "the on-goose hook has succeeded");
+  start_next(step);
+}
+
+void Service::on_command_start(Step& step) {
+  policy_.command_starts(step.in.now);
+  ++counts_.starts;
+  step.info("command", "the command starts");
+  warm_command_runs_ = is_warm_;
+  if (is_warm_) return;
+  state_ = State::running;
+  health_.start(step);
+}
+
+void Service::on_command_exit(Step& step, int exit_code) {
+  ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
+  step.info("command", "the command has ended: " + os::how_ended(exit_code));
+  step.out.log.back().exit_code = exit_code;
+  if (is_warm_) return on_warm_command_lost(step, exit_code);
+  health_.stop(step);
+  state_ = is_active() ? State::start_command : State::inactive;
+  if (is_active()) restart_or_offer(step, exit_code);
+}
+
+/// The command starts again as a standby, when this machine has given its lease back.
+void Service::on_warm_command_lost(Step& step, int exit_code) {
+  warm_command_runs_ = false;
+  health_.stop(step);
+  static_cast<void>(policy_.command_ended(step.in.now, exit_code));
+  step.wake_after(Timer::warm_restart, policy_.backoff());
+  if (is_active()) step.out.give_back = ReleaseReason::command_failed;
+  step.out.status_changed = true;
+}
+
+void Service::restart_or_offer(Step& step, int exit_code) {
+  if (step.job->once || step.job->on_exit == OnExit::stop) {
+    step.out.exit = {exit_code, ReleaseReason::command_ended};
+    return;
+  }
+  const bool is_crash_loop = policy_.command_ended(step.in.now, exit_code);
+  if (step.job->on_exit == OnExit::handover) {
+    step.out.offer = exit_code == 0 ? GiveUpCause::command_ended : GiveUpCause::command_failed;
+  } else if (is_crash_loop) {
+    step.out.offer = GiveUpCause::crash_loop;
+  } else {
+    step.wake_after(Timer::start, policy_.backoff());
+  }
+}
+
+}  // namespace duckduckgoose::supervise

@@ -1,0 +1,50 @@
+#include "supervise/supervisor/stand_aside.hpp"
+
+#include <array>
+#include <utility>
+
+namespace duckduckgoose::supervise {
+
+ReleaseReason release_reason_of(GiveUpCause cause) {
+  if (cause == GiveUpCause::command_ended) return ReleaseReason::handover;
+  return cause == GiveUpCause::unhealthy ? ReleaseReason::unhealthy : ReleaseReason::command_failed;
+}
+
+std::string RecentFailure::why() const {
+  constexpr std::array texts{"its on-goose hook fails",
+                             "its health command fails",
+                             "it cannot have its address",
+                             "another program has set its address on this machine",
+                             "its command has ended",
+                             "its command has failed",
+                             "its command fails again and again"};
+  return texts.at(std::size_t(cause));
+}
+
+void StandAside::on_moved(Step& step, GiveUpCause cause) {
+  kept_ = {};
+  if (cause == GiveUpCause::command_ended) return;
+  moved_ = {step.in.now + aside_time, cause};
+  step.warn("aside", step.words.stays_away + " for 1 min, because " + moved_.why());
+  step.out.status_changed = true;
+}
+
+void StandAside::on_kept(Step& step, GiveUpCause cause) {
+  const RecentFailure failure{step.in.now + kept_time, cause};
+  if (cause != GiveUpCause::command_ended) kept_ = failure;
+  step.warn("aside",
+            step.words.nobody_else + ", so this one tries again, although " + failure.why(),
+            "nobody else");
+}
+
+void StandAside::forget(GiveUpCause cause) {
+  if (kept_.cause == cause) kept_ = {};
+  if (moved_.cause == cause) moved_ = {};
+}
+
+void StandAside::update(Step& step, bool is_blocked) {
+  const Instant until = is_blocked ? Instant::max() : moved_.until;
+  if (std::exchange(announced_, until) != until) step.out.aside_until = until;
+}
+
+}  // namespace duckduckgoose::supervise

@@ -1,0 +1,149 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "log/settings.hpp"
+#include "supervise/supervisor/job_settings.hpp"
+#include "supervise/supervisor/lease_source.hpp"
+
+/// The inputs and the effects of one step of the Supervisor, which its state machines share.
+namespace duckduckgoose::supervise {
+
+/// The words of the log that differ between the command of the goose and that of a service.
+struct LogVocabulary {
+  std::string self;         ///< This process: "this node".
+  std::string owner;        ///< The owner of the programs: "the goose".
+  std::string begin;        ///< The thing that this process waits to do: "become the goose".
+  std::string stays_away;   ///< This machine stands aside: "this node stays a duck".
+  std::string nobody_else;  ///< There is no successor: "no other node can be the goose".
+  std::string has_started;  ///< DUCK_CAUSE of the hook at the start: "its node starts".
+  /// DUCK_CAUSE if the keeper ends the work unasked: "its node could not stay the goose".
+  std::string was_late;
+  /// The last hook. If the command uses the library, that hook is ours, and the user knows of none.
+  std::string last_hook = "the on-duck hook";
+};
+
+/// The facts that the driver reads anew before each step.
+struct Inputs {
+  Instant now;
+  std::optional<LeaseSource::WorkLease> lease{};  ///< None: this machine has no lease.
+  Duration promise{};                             ///< The result of LeaseSource::promise().
+  bool keeper_answers = false;
+  bool keeper_is_silent = false;     ///< There is a keeper, and it does not answer.
+  bool watchdog_has_killed = false;  ///< The watchdog thread has begun to kill all programs.
+
+  /// This machine has a lease that is neither over nor revoked.
+  [[nodiscard]] bool may_run() const { return lease && !lease->end && now < lease->until; }
+  [[nodiscard]] Duration kill_margin() const { return keeper::kill_margin(promise); }
+};
+
+/// The timers of a supervisor. A timer that has expired is an event.
+enum class Timer : std::uint8_t {
+  start,          ///< The work begins, or its next program starts.
+  start_timeout,  ///< The on-goose hook has taken too long.
+  health,         ///< The next health check is due, or the present one has taken too long.
+  hold,           ///< The lease is revoked, and the last hold is over now.
+  stop,           ///< The keeper is told again that the work has to stop.
+  takeover,       ///< The keeper should have killed all programs by now.
+  last_hook,      ///< The on-duck hook runs again.
+  warm_restart,   ///< The command of --warm starts again.
+};
+inline constexpr std::size_t timers = 8;
+
+/// The things that a supervisor asks for. The driver answers each one with a Response.
+enum class Request : std::uint8_t {
+  acquire,           ///< Asks the lease source to keep the lease until the work has ended.
+  prepare_hook,      ///< Prepares a run of only the last hook. The lease source is not asked.
+  acquire_for_hook,  ///< Does the same, but asks the lease source as `acquire` does.
+  begin,             ///< Tells the keeper that programs are about to start: Effects::begin.
+  // The other requests go to the keeper, too.
+  take_addresses,
+  start_hook,
+  start_command,
+  start_check,
+  start_warm_command,
+};
+
+/// The reason why this machine wants another one to take the work.
+enum class GiveUpCause : std::uint8_t {
+  hook_failed,  ///< The on-goose hook has failed.
+  unhealthy,
+  address_refused,
+  address_in_use,  ///< Another program has set one of the addresses on this machine.
+  command_ended,   ///< The command has succeeded, and --on-exit is `handover`.
+  command_failed,  ///< The command has failed, and --on-exit is `handover`.
+  crash_loop,
+};
+
+/// The work of the driver after a step. The driver does it in this order.
+struct Effects {
+  /// An entry of the log.
+  struct LogEntry {
+    LogLevel level{};
+    std::string event{};
+    std::string message{};  ///< Empty: the trouble of `topic` is over.
+    std::string topic{};    ///< Not empty: the entry may come again and again (Log::repeat).
+    std::optional<int> exit_code{};
+  };
+  /// The time at which the keeper kills the command, and the reason for the last hook.
+  struct Stop {
+    Instant deadline;
+    std::optional<ReleaseReason> why{};  ///< None: the reason of `begin` stays.
+  };
+  /// The process is to stop, and to exit with this code.
+  struct Exit {
+    int code = 0;
+    ReleaseReason why{};
+  };
+
+  std::array<std::optional<Instant>, timers> wake_at{};  ///< Instant::max() cancels a timer.
+  std::vector<LogEntry> log{};
+
+  // These effects are for the KeeperFallback.
+  bool disarm_watchdog = false;
+  std::optional<Instant> arm_watchdog{};    ///< The watchdog thread kills all programs then.
+  bool kill_all = false;                    ///< AllKilled follows.
+  bool remove_containment = false;          ///< The keeper is dead, and so are all its programs.
+  std::optional<ReleaseReason> run_hook{};  ///< HookExited follows.
+
+  /// This machine must not get a lease before this time. The lease source hears of it before
+  /// `work_ended`, because it could otherwise give the next lease at once.
+  std::optional<Instant> aside_until{};
+  std::optional<Request> request{};
+  std::optional<keeper::BeginWork> begin{};   ///< The message of Request::begin, without variables.
+  std::optional<keeper::ProgramKind> kill{};  ///< The keeper kills this program, which is too slow.
+  std::optional<bool> work_ended{};           ///< The argument of LeaseSource::work_ended().
+  std::optional<Stop> stop{};                 ///< The keeper has to end the work.
+  std::optional<ReleaseReason> give_back{};   ///< This machine cannot keep its lease.
+  std::optional<GiveUpCause> offer{};  ///< Another machine should try. OfferAnswered follows.
+  bool status_changed = false;         ///< The Supervisor has something new to show.
+  std::optional<Exit> exit{};
+  bool reconcile = false;  ///< The Supervisor needs a LeaseChanged with new Inputs.
+};
+
+/// One step in the making.
+struct Step {
+  const JobSettings* job;  ///< Null: nothing runs here, and only an earlier run is waited for.
+  const LogVocabulary& words;
+  const Inputs& in;
+  Effects out{};
+  /// The part of the work that had this trouble has succeeded in this step.
+  std::optional<GiveUpCause> recovered{};
+
+  void wake_at(Timer timer, Instant at) { out.wake_at.at(std::size_t(timer)) = at; }
+  void wake_after(Timer timer, Duration delay) { wake_at(timer, in.now + delay); }
+  void cancel(Timer timer) { wake_at(timer, Instant::max()); }
+  void info(std::string event, std::string message, std::string topic = {}) {
+    out.log.push_back({LogLevel::info, std::move(event), std::move(message), std::move(topic)});
+  }
+  void warn(std::string event, std::string message, std::string topic = {}) {
+    out.log.push_back({LogLevel::warn, std::move(event), std::move(message), std::move(topic)});
+  }
+};
+
+}  // namespace duckduckgoose::supervise

@@ -1,0 +1,72 @@
+#include "supervise/supervisor/takeover.hpp"
+
+#include <utility>
+
+namespace duckduckgoose::supervise {
+
+namespace {
+
+/// After so many passes the loop has read all that was there. One is not enough, because a timer
+/// that is due at once may come before a socket.
+constexpr int passes_to_read_all = 2;
+
+}  // namespace
+
+// Three killers follow each other within the kill margin before the end of the lease: the keeper at
+// its beginning, the loop of this process after three eighths of it, and the watchdog thread after
+// a half.
+void Takeover::follow_lease(Step& step, bool is_at_work) {
+  if (!step.in.lease) return;
+  lease_end_ = step.in.lease->until;
+  if (!is_at_work || !command_may_live()) return;
+  const Instant at = lease_end_ - step.in.kill_margin() / 2;
+  if (std::exchange(watchdog_at_, at) != at) step.out.arm_watchdog = at;
+}
+
+bool Takeover::is_keeper_late(Step& step) {
+  if (state_ != State::keeper) return false;
+  const Instant deadline = lease_end_ - step.in.kill_margin() * 5 / 8;
+  if (step.in.now >= deadline || step.in.watchdog_has_killed) return true;
+  passes_to_wait_ = passes_to_read_all;
+  step.wake_at(Timer::takeover, deadline);
+  return false;
+}
+
+bool Takeover::has_read_all(Step& step) {
+  if (passes_to_wait_ == 0) return true;
+  --passes_to_wait_;
+  step.wake_after(Timer::takeover, Duration{0});
+  return false;
+}
+
+/// The hook may run longer than the lease lasts, so nothing must kill it at the end of the lease. A
+/// watchdog that has killed already also keeps the keeper from starting programs, such as this
+/// hook.
+void Takeover::on_keeper_hook(Step& step) {
+  state_ = step.in.watchdog_has_killed ? State::keeper_hook_late : State::keeper_hook;
+  disarm_watchdog(step);
+  step.cancel(Timer::takeover);
+}
+
+void Takeover::begin(Step& step, ReleaseReason why) {
+  state_ = State::killing;
+  reason_ = why;
+  step.out.kill_all = true;
+}
+
+void Takeover::run_hook(Step& step) {
+  state_ = State::own_hook;
+  step.out.run_hook = reason_;
+}
+
+void Takeover::reset(Step& step) {
+  state_ = State::keeper;
+  disarm_watchdog(step);
+}
+
+void Takeover::disarm_watchdog(Step& step) {
+  step.out.disarm_watchdog = true;
+  watchdog_at_.reset();
+}
+
+}  // namespace duckduckgoose::supervise

@@ -1,0 +1,187 @@
+#include "supervise/supervisor/supervisor.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "fake/world.hpp"
+
+/// The effects of a Supervisor, without any process. `duckduckgoose-sim search` has the same with
+/// the keeper, and tests/unit/node/work_test.cpp with a whole cluster.
+namespace duckduckgoose::supervise {
+namespace {
+
+using namespace std::chrono_literals;
+using keeper::ProgramExited;
+using keeper::ProgramKind;
+using ::testing::ElementsAre;
+
+class Supervised : public ::testing::Test {
+ protected:
+  static JobSettings job() {
+    return {.job = {.command = {"command"},
+                    .on_goose = "on-goose",
+                    .on_duck = "on-duck",
+                    .health = "check",
+                    .containment = *os::Containment::choose(os::Level::sweep, "")}};
+  }
+  explicit Supervised(std::optional<Duration> warm = {}) {
+    settings.job.warm = warm;
+    supervisor = Supervisor{&settings, {}};
+  }
+
+  /// Does the step, and grants each request until there is none. Returns the last effects.
+  Effects step(const Supervisor::Event& event) {
+    Effects effects = supervisor.step(in, event);
+    if (!effects.request) return effects;
+    if (effects.request > Request::begin) started.push_back(*effects.request);
+    return step(Supervisor::Response{*effects.request, true});
+  }
+  /// The on-duck hook succeeds, as after each start.
+  void clean_up() {
+    step(Supervisor::Started{});
+    step(Timer::last_hook);
+    step(keeper::LastHookBegan{});
+    step(ProgramExited{.part = ProgramKind::on_duck});
+    step(keeper::WorkEnded{});
+    ASSERT_TRUE(supervisor.is_clean());
+    started.clear();
+  }
+  void get_lease() {
+    clean_up();
+    in.lease = LeaseSource::WorkLease{.until = in.now + 1s};
+    step(Supervisor::LeaseChanged{});
+  }
+  [[nodiscard]] Service::State state() const { return supervisor.service().state(); }
+
+  fake::World world{1};
+  JobSettings settings = job();
+  Supervisor supervisor{nullptr, {}};
+  Inputs in{.now = Instant{1h}, .promise = 1s, .keeper_answers = true};
+  std::vector<Request> started;
+};
+
+TEST_F(Supervised, command_goes_through_its_states) {
+  get_lease();
+  EXPECT_EQ(state(), Service::State::inactive) << "the lease source has to hear of it first";
+  step(Timer::start);
+  EXPECT_EQ(state(), Service::State::start_hook);
+  step(ProgramExited{.part = ProgramKind::on_goose});
+  EXPECT_EQ(state(), Service::State::running);
+  EXPECT_THAT(started,
+              ElementsAre(Request::start_hook, Request::start_command, Request::start_check));
+  step(ProgramExited{.part = ProgramKind::command, .exit_code = 1});
+  EXPECT_EQ(state(), Service::State::start_command);
+  step(Timer::start);
+  step(keeper::WorkStopping{});
+  EXPECT_EQ(state(), Service::State::stopping);
+  step(ProgramExited{.part = ProgramKind::command});
+  EXPECT_EQ(state(), Service::State::inactive);
+}
+
+/// A node saves before it begins, which may take longer than its lease lasts.
+TEST_F(Supervised, starts_nothing_if_the_lease_has_ended_meanwhile) {
+  get_lease();
+  ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
+  in.now += 2s;
+  const Effects effects = supervisor.step(in, Supervisor::Response{Request::acquire, true});
+  EXPECT_FALSE(effects.request);
+  EXPECT_EQ(effects.work_ended, true);
+}
+
+TEST_F(Supervised, starts_nothing_if_the_keeper_has_become_silent_meanwhile) {
+  get_lease();
+  ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
+  in.keeper_answers = false;
+  EXPECT_FALSE(supervisor.step(in, Supervisor::Response{Request::acquire, true}).request);
+  EXPECT_FALSE(step(Supervisor::KeeperLost{ReleaseReason::keeper_silent}).kill_all);
+}
+
+/// The keeper had run the last hook well, but came so late with this news that the node ran it
+/// again.
+class LateKeeper : public Supervised, public ::testing::WithParamInterface<bool> {};
+
+TEST_P(LateKeeper, is_not_believed_if_the_later_hook_was_killed_or_has_failed) {
+  get_lease();
+  step(Timer::start);
+  step(keeper::WorkStopping{});
+  step(keeper::LastHookBegan{});
+  step(Supervisor::KeeperLost{ReleaseReason::keeper_silent});
+  EXPECT_TRUE(step(Supervisor::AllKilled{}).run_hook);
+  const Supervisor::HookExited failed{.failure = "it failed", .was_interrupted = GetParam()};
+  EXPECT_EQ(step(failed).aside_until, Instant::max());
+  EXPECT_FALSE(step(Supervisor::LeaseChanged{}).aside_until)
+      << "a lone node would keep the lease for ever";
+  step(ProgramExited{.part = ProgramKind::on_duck});
+  step(keeper::WorkEnded{});
+  EXPECT_FALSE(supervisor.is_clean());
+  in.lease.reset();
+  EXPECT_EQ(supervisor.step(in, Timer::last_hook).request, Request::prepare_hook);
+}
+
+INSTANTIATE_TEST_SUITE_P(Hooks, LateKeeper, ::testing::Bool());
+
+/// The command of --warm. Its machine may get the lease when the on-duck hook has succeeded.
+class WarmCommand : public Supervised {
+ protected:
+  WarmCommand() : Supervised{8s} {}
+};
+
+TEST_F(WarmCommand, frees_the_name_when_it_ends_and_starts_again_after_the_lease) {
+  get_lease();
+  step(Timer::start);
+  step(ProgramExited{.part = ProgramKind::on_goose});
+  ASSERT_THAT(started, ElementsAre(Request::start_hook, Request::start_check));
+  EXPECT_TRUE(step(ProgramExited{.part = ProgramKind::command, .exit_code = 1}).give_back);
+  EXPECT_FALSE(supervisor.is_clean());
+  EXPECT_FALSE(supervisor.step(in, Timer::warm_restart).request) << "no hook would tell it";
+  step(keeper::WorkStopping{});
+  const Effects over = step(keeper::WorkEnded{});
+  EXPECT_EQ(over.work_ended, true);
+  EXPECT_EQ(over.aside_until, Instant::max()) << "the name would come back";
+  in.lease.reset();
+  step(Timer::warm_restart);
+  EXPECT_EQ(started.back(), Request::start_warm_command);
+  EXPECT_FALSE(supervisor.is_clean()) << "it has not heard that it is a standby";
+  step(ProgramExited{.part = ProgramKind::on_duck});
+  step(keeper::WorkEnded{});
+  EXPECT_TRUE(supervisor.is_clean());
+}
+
+TEST_F(WarmCommand, frees_the_name_if_it_ends_just_before_the_work_begins) {
+  get_lease();
+  step(ProgramExited{.part = ProgramKind::command, .exit_code = 1});
+  EXPECT_TRUE(step(Timer::start).give_back);
+  EXPECT_TRUE(started.empty());
+}
+
+TEST_F(WarmCommand, gets_the_on_goose_hook_again_if_no_other_machine_can_take_the_work) {
+  get_lease();
+  step(Timer::start);
+  EXPECT_EQ(step(ProgramExited{.part = ProgramKind::on_goose, .exit_code = 1}).offer,
+            GiveUpCause::hook_failed);
+  step(Supervisor::OfferAnswered{GiveUpCause::hook_failed, false});
+  step(Timer::start);
+  EXPECT_THAT(started, ElementsAre(Request::start_hook, Request::start_hook));
+}
+
+TEST_F(WarmCommand, is_killed_if_the_keeper_dies) {
+  clean_up();
+  EXPECT_FALSE(step(Supervisor::KeeperLost{ReleaseReason::keeper_silent}).kill_all);
+  EXPECT_TRUE(step(Supervisor::KeeperLost{ReleaseReason::keeper_dead}).kill_all);
+}
+
+TEST_F(WarmCommand, is_not_said_to_run_after_its_lease_if_it_had_none) {
+  clean_up();
+  const auto is_outlived = [](const Effects::LogEntry& it) { return it.event == "outlived"; };
+  const auto ended =
+      step(ProgramExited{.part = ProgramKind::command, .exit_code = 1, .at = in.now});
+  EXPECT_TRUE(std::ranges::none_of(ended.log, is_outlived));
+  step(Timer::warm_restart);
+  step(Supervisor::KeeperLost{ReleaseReason::keeper_dead});
+  EXPECT_TRUE(std::ranges::none_of(step(Supervisor::AllKilled{true}).log, is_outlived));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::supervise
