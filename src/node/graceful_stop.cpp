@@ -34,7 +34,7 @@ GracefulStop::GracefulStop(const Context& context, Engine& engine,
 /// If this node is the goose, its command has to end before another node can become the goose and
 /// remove this one.
 void GracefulStop::leave_cluster(std::function<void()> done) {
-  is_leaving_ = true;
+  phase_ = Phase::leaving;
   const auto& job = context_.settings.job;
   const Duration work_takes = job ? job->stop_timeout : Duration{0};
   ask_to_leave(net::Loop::now() + work_takes + change_time, std::move(done));
@@ -44,39 +44,34 @@ void GracefulStop::leave_cluster(std::function<void()> done) {
 /// replaced soon, so this node asks again. It does not stop before the goose has answered its last
 /// request: a request that the goose still keeps would remove the node when it comes back.
 void GracefulStop::ask_to_leave(Instant until, std::function<void()> done) {
-  forwarder_.run(
-      {.method = "DELETE",
-       .target = "/members/" + wire::to_text(engine_.id()),
-       .body = {},
-       .until = until},
-      [this, until, done = std::move(done)](const Result& result) {
-        const auto problem = problem_in(result);
-        const Instant again = net::Loop::now() + leave_again_after;
-        const bool is_under_way = result.status == 202;
-        const bool may_pass =
-            is_under_way || (problem && std::ranges::find(passing, problem->type) != passing.end());
-        const bool is_needed = problem && problem->type == needed;
-        const Duration no_takes =
-            is_needed ? AdminHandler::timeout(engine_.config().promise) : Duration{0};
-        if (may_pass && again + no_takes < until) {
-          timer_ =
-              context_.loop.timer_at(again, [this, until, done] { ask_to_leave(until, done); });
-          return;
-        }
-        if (result.status == 200) {
-          context_.log.info("leave", "this node has left its cluster");
-        } else {
-          context_.log.warn("leave",
-                            "this node could not leave its cluster and stays a member: " +
-                                (problem ? problem->detail : "it was not removed in time"));
-        }
-        done();
-      });
+  const std::string target = std::string{wire::members_path} + wire::to_text(engine_.id());
+  auto on_result = [this, until, done = std::move(done)](const Result& result) {
+    const auto problem = problem_in(result);
+    const Instant again = net::Loop::now() + leave_again_after;
+    const bool is_under_way = result.status == 202;
+    const bool may_pass =
+        is_under_way || (problem && std::ranges::find(passing, problem->type) != passing.end());
+    const bool is_needed = problem && problem->type == needed;
+    const Duration refusal_takes =
+        is_needed ? MembershipChanges::removal_timeout(engine_.config().promise) : Duration{0};
+    if (may_pass && again + refusal_takes < until) {
+      timer_ = context_.loop.timer_at(again, [this, until, done] { ask_to_leave(until, done); });
+      return;
+    }
+    if (result.status == 200) {
+      context_.log.info("leave", "this node has left its cluster");
+    } else {
+      context_.log.warn("leave", "this node could not leave its cluster and stays a member: " +
+                                     (problem ? problem->detail : "it was not removed in time"));
+    }
+    done();
+  };
+  forwarder_.run({.method = "DELETE", .target = target, .until = until}, std::move(on_result));
 }
 
 void GracefulStop::stop(ReleaseReason why, std::function<void(bool owes)> done) {
-  is_stopping_ = true;
-  connector_.rest();
+  phase_ = Phase::stopping;
+  connector_.prepare_to_end();
   on_stopped_ = std::move(done);
   work_.stay_duck();
   engine_.drain(why, std::nullopt, [this](const Answer& answer) {

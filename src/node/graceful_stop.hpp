@@ -12,7 +12,8 @@
 
 namespace duckduckgoose::node {
 
-/// How a node leaves its cluster and stops, so that the others notice it as little as possible.
+/// Makes the node leave its cluster and stop, in such a way that the others notice it as little as
+/// possible.
 class GracefulStop {
  public:
   GracefulStop(const Context& context, Engine& engine, supervise::SupervisorDriver& work,
@@ -30,13 +31,17 @@ class GracefulStop {
   /// tell the voters of its death.
   void stop(ReleaseReason why, std::function<void(bool owes)> done);
 
+  /// To be called when there is another goose, or none. A stopping node waits for the next goose.
   void goose_changed(const Leadership& leadership);
 
-  [[nodiscard]] bool has_begun() const { return is_stopping_; }
-  [[nodiscard]] bool is_under_way() const { return is_leaving_ || is_stopping_; }
-  /// This node stops, and still has its links.
+  /// True as soon as stop() was called.
+  [[nodiscard]] bool has_begun() const { return phase_ == Phase::stopping; }
+  /// True as soon as leave_cluster() or stop() was called.
+  [[nodiscard]] bool is_under_way() const { return phase_ != Phase::running; }
+  /// True while this node stops, and still has its links.
   [[nodiscard]] bool waits_for_next_goose() const { return on_stopped_ != nullptr; }
 
+  /// How long a stopping node waits for its links to close, and then for its HTTP connections.
   static constexpr Duration link_close_time = std::chrono::milliseconds{250};
   /// How long a stopping node waits for the next goose. Until there is one, the election may need
   /// the vote of this node, and a slow disk takes its time to save that vote.
@@ -45,11 +50,15 @@ class GracefulStop {
   /// nodes begin to follow the new goose. If the links were closed at once, the other nodes would
   /// first have to deal with the closed links.
   static constexpr Duration settle_time = std::chrono::milliseconds{2};
-  /// The same, if there are so many links that it takes longer until all nodes have heard of the
-  /// new goose. With a thousand closed links the cores would be busy, and delay the new goose.
+  /// Replaces `settle_time` if there are so many links that it takes longer until all nodes have
+  /// heard of the new goose. With a thousand closed links the cores would be busy, and delay the
+  /// new goose.
   static constexpr Duration settle_time_if_many = std::chrono::milliseconds{100};
 
  private:
+  /// A node goes through these phases in this order. A node is `leaving` only with --leave-on-stop.
+  enum class Phase { running, leaving, stopping };
+
   void ask_to_leave(Instant until, std::function<void()> done);
   void close_links();
   void close_links_after(Duration wait);
@@ -61,8 +70,7 @@ class GracefulStop {
   LeaderForwarder& forwarder_;
   Notices& notices_;
   PeerConnector& connector_;
-  bool is_leaving_ = false;
-  bool is_stopping_ = false;
+  Phase phase_ = Phase::running;
   std::function<void(bool)> on_stopped_;  ///< Set while this node stops, until it closes its links.
   net::Timer timer_;
 };

@@ -1,11 +1,8 @@
 #include "node/identity.hpp"
 
-#include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "net/address.hpp"
-#include "node/context/hosts.hpp"
 #include "node/context/preflight.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
@@ -37,7 +34,7 @@ Identity::Identity(Context& context, Engine& engine, membership::AddressBook& ad
       only_place_{only_place_of(context.server)} {}
 
 wire::Hello Identity::hello() const {
-  const Record& mine = engine_.raft().record();
+  const Record& mine = engine_.record();
   wire::Hello hello;
   hello.version = program_version;
   hello.cluster = mine.cluster.name;
@@ -80,17 +77,17 @@ std::vector<std::string> Identity::features() const {
 }
 
 void Identity::note_profile() {
-  const bool is_witness = !engine_.raft().record().node.may_lead;
+  const bool is_witness = !engine_.record().node.may_lead;
   engine_.meet(id(), membership::profile_in(features(), context_.address, !is_witness));
 }
 
 wire::Welcome Identity::welcome() const {
-  const Record& mine = engine_.raft().record();
+  const Record& mine = engine_.record();
   wire::Welcome welcome{};
   welcome.cluster = mine.cluster.name;
   if (mine.is_fresh()) return welcome;
   welcome.enrolment = wire::Welcome::Enrolment{mine.cluster.id, mine.config};
-  const auto leader = engine_.raft().leadership().leader;
+  const auto leader = engine_.leadership().leader;
   const std::string address = leader ? address_book_.address_of(leader->id) : std::string{};
   if (!address.empty()) welcome.goose = wire::KnownGoose{leader->id, address};
   return welcome;
@@ -115,7 +112,7 @@ void Identity::move_to(const std::string& address) {
 /// All nodes may have the same --join, so the setting does not say which of its addresses is that
 /// of this node. The node knows when it has dialled one of them and met itself there.
 void Identity::joins(const std::optional<std::string>& slot) {
-  context_.slot = slot ? slot : slot_of(engine_.raft().record(), context_.settings);
+  context_.slot = slot ? slot : slot_of(engine_.record(), context_.settings);
   if (context_.slot) move_to(*context_.slot);
 }
 

@@ -14,8 +14,8 @@
 
 namespace duckduckgoose::node {
 
-/// What this node says of itself to others: its address, its certificate and its hello. A node may
-/// learn its address only from its first links.
+/// Makes all that this node shows of itself to other nodes: its address, its certificate and its
+/// hello. A node may learn its address only from its first links.
 class Identity final : public ThisNode {
  public:
   Identity(Context& context, Engine& engine, membership::AddressBook& address_book);
@@ -30,11 +30,12 @@ class Identity final : public ThisNode {
   [[nodiscard]] bool found_itself(const std::string& address) override;
   [[nodiscard]] bool met_at_own_address(NodeId who, const std::string& local) override;
 
-  /// This node founds a cluster with others.
+  /// Notes with which others this node wants to found a cluster, for its hello.
   void founds(std::optional<membership::BootstrapConfig> bootstrap) {
     bootstrap_ = std::move(bootstrap);
   }
-  /// This node has asked all addresses of --join, and has met itself at `slot`. None: at none.
+  /// This node joins a cluster. `slot` is the address of --join at which it has met itself, if any.
+  /// The node takes that address as its own.
   void joins(const std::optional<std::string>& slot);
 
   /// Makes the certificate anew, because the address or the secrets have changed.
@@ -49,8 +50,9 @@ class Identity final : public ThisNode {
   Context& context_;
   Engine& engine_;
   membership::AddressBook& address_book_;
-  const std::string only_place_;  ///< Where this node listens, if that is one numeric address.
-  /// Of the cluster that this node founds with others.
+  /// The only numeric address on which this node listens. Empty: it listens on several.
+  const std::string only_place_;
+  /// The founders and settings of the cluster that this node founds with others, if it does.
   std::optional<membership::BootstrapConfig> bootstrap_;
   bool was_found_ = false;  ///< This node has met itself at its address.
 };
@@ -60,7 +62,8 @@ inline constexpr std::string_view not_recovered_feature = "not-recovered";
 /// The name in `features` by which a node says that it has met itself at its address.
 inline constexpr std::string_view found_feature = "found-itself";
 
-[[nodiscard]] inline bool says(const wire::Hello& hello, std::string_view feature) {
+/// True if the hello lists this feature.
+[[nodiscard]] inline bool has_feature(const wire::Hello& hello, std::string_view feature) {
   return std::ranges::find(hello.features, feature) != hello.features.end();
 }
 

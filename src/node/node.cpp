@@ -7,10 +7,8 @@
 
 #include "membership/words.hpp"
 #include "net/server.hpp"
-#include "node/context/hosts.hpp"
 #include "node/context/preflight.hpp"
 #include "node/node_instance.hpp"
-#include "node/peers/secret_reader.hpp"
 #include "store/fresh.hpp"
 #include "store/system_files.hpp"
 #include "wire/ids.hpp"
@@ -18,11 +16,10 @@
 namespace duckduckgoose::node {
 
 struct Node::Impl {
-  Impl(net::Loop& on, store::Directory opened, net::Server listening, Settings told,
+  Impl(net::Loop& on, store::Directory opened, net::Server listening, Settings given,
        const std::string& address);
   ~Impl();
 
-  void serve();
   void use(const trust::SecretFile& secret);
   void begin(const Record& record, const membership::Decision& start);
   void log_start(const Record& record, const membership::Decision& start);
@@ -31,6 +28,13 @@ struct Node::Impl {
   void hand_over_and_end();
   void stop_without_keeper();
   void end(ProcessExit failure);
+  /// Makes a callback that calls `method` of the present instance, if there is one.
+  template <class Method>
+  auto to_instance(Method method) {
+    return [this, method](auto&&... arguments) {
+      if (instance) std::invoke(method, *instance, std::forward<decltype(arguments)>(arguments)...);
+    };
+  }
 
   std::unique_ptr<store::SystemFiles> files;
   Log log;
@@ -50,13 +54,6 @@ struct Node::Impl {
 };
 
 namespace {
-
-net::ServerOptions server_options(const Settings& settings) {
-  net::ServerOptions options;
-  options.host = settings.listen;
-  options.port = settings.port;
-  return options;
-}
 
 /// Says "resumes cluster default: a goose needs 1 more of localhost:4002, localhost:4003". It does
 /// not mention `reset`: an operator might type it in a hurry, and this voter would forget its
@@ -80,27 +77,18 @@ std::string resuming(const Record& record) {
 
 }  // namespace
 
-Node::Impl::Impl(net::Loop& on, store::Directory opened, net::Server listening, Settings told,
+Node::Impl::Impl(net::Loop& on, store::Directory opened, net::Server listening, Settings given,
                  const std::string& address)
-    : log{told.log, &on},
+    : log{given.log, &on},
       directory{std::move(opened)},
-      keeper{on, told.keeper, told.liveness,
+      keeper{on, given.keeper, given.liveness,
              supervise::KeeperChannel::Listener{
                  .beat = [this] { return instance ? instance->beat() : keeper::Beat{}; },
                  .on_stop = [this] { stop(); },
-                 .on_work =
-                     [this](const keeper::FromKeeper& reply) {
-                       if (instance) instance->on_keeper_message(reply);
-                     },
-                 .on_silent =
-                     [this] {
-                       if (instance) instance->on_keeper_lost(false);
-                     },
+                 .on_work = to_instance(&NodeInstance::on_keeper_message),
+                 .on_silent = std::bind_front(to_instance(&NodeInstance::on_keeper_lost), false),
                  .on_dead = [this] { stop_without_keeper(); },
-                 .on_alive =
-                     [this] {
-                       if (instance) instance->keeper_answers();
-                     }}},
+                 .on_alive = to_instance(&NodeInstance::keeper_answers)}},
       server{std::move(listening)},
       history{on, log, directory.path()},
       context{.loop = on,
@@ -110,7 +98,7 @@ Node::Impl::Impl(net::Loop& on, store::Directory opened, net::Server listening, 
               .keyring = keyring,
               .server = server,
               .history = history,
-              .settings = std::move(told),
+              .settings = std::move(given),
               .address = address,
               .began = net::Loop::now(),
               .began_at = wall_now()},
@@ -125,19 +113,6 @@ Node::Impl::Impl(net::Loop& on, store::Directory opened, net::Server listening, 
 Node::Impl::~Impl() {
   end_timer.cancel();
   instance.reset();
-}
-
-void Node::Impl::serve() {
-  server.serve(
-      [this](const net::Request& request, net::Responder responder) {
-        if (instance) instance->handle(request, std::move(responder));
-      },
-      [this](net::Link link) {
-        if (instance) instance->accept(std::move(link));
-      },
-      [this](const net::Request& request) {
-        return keyring.refusal_of(request, trust::Action::peer);
-      });
 }
 
 void Node::Impl::log_start(const Record& record, const membership::Decision& start) {
@@ -174,10 +149,8 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
                  : "this node is a witness, also without --witness, since its first start");
   }
   if (const auto why = why_alone(context.settings, record)) log.warn("alone", *why);
-  if (const auto why = why_grace_is_cut(context.settings, record.config.promise);
-      why && !record.is_fresh()) {
-    log.warn("setting", *why);
-  }
+  const auto grace_is_cut = why_grace_is_cut(context.settings, record.config.promise);
+  if (grace_is_cut && !record.is_fresh()) log.warn("setting", *grace_is_cut);
   constexpr std::array<std::string_view, 4> for_work{"grace", "stop-timeout", "start-timeout",
                                                      "contain"};
   for (const SettingSource& it : context.settings.sources) {
@@ -190,32 +163,24 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
 
 void Node::Impl::use(const trust::SecretFile& secret) {
   keyring = Keyring{secret.secrets, context.settings.insecure};
+  const SecretReader::Listener listener{.on_change = to_instance(&NodeInstance::secrets_changed),
+                                        .on_poll = to_instance(&NodeInstance::renew_a_link)};
   secret_reader.emplace(context.loop, log, keyring, *context.settings.secret_file, secret,
-                        SecretReader::Listener{.on_change =
-                                                   [this] {
-                                                     if (instance) instance->secrets_changed();
-                                                   },
-                                               .on_reconnect =
-                                                   [this] {
-                                                     if (instance) instance->renew_a_link();
-                                                   }});
+                        listener);
 }
 
 void Node::Impl::begin(const Record& record, const membership::Decision& start) {
-  instance = std::make_unique<NodeInstance>(
-      context, record, start,
-      NodeInstance::Listener{.on_end =
-                                 [this](const InstanceEnd& why) {
-                                   if (const auto* failure = std::get_if<ProcessExit>(&why))
-                                     return end(*failure);
-                                   begin_with_new_id(std::get<NewId>(why));
-                                 },
-                             .on_done =
-                                 [this](int code, ReleaseReason why) {
-                                   exit_with = code;
-                                   stops_because = why;
-                                   stop();
-                                 }});
+  const auto on_instance_end = [this](const InstanceEnd& why) {
+    if (const auto* failure = std::get_if<ProcessExit>(&why)) return end(*failure);
+    begin_with_new_id(std::get<NewId>(why));
+  };
+  const auto on_done = [this](int code, ReleaseReason why) {
+    exit_with = code;
+    stops_because = why;
+    stop();
+  };
+  instance = std::make_unique<NodeInstance>(context, record, start,
+                                            NodeInstance::Listener{on_instance_end, on_done});
   keeper.beat();
 }
 
@@ -240,9 +205,9 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
     record.seen = old.seen;
   }
   record = started_again(std::move(record));
-  membership::Start told = start_of(context.settings, record, false);
-  told.cluster = old.cluster.name;
-  auto start = membership::decide_start(record, told);
+  membership::Start wanted = start_of(context.settings, record, false);
+  wanted.cluster = old.cluster.name;
+  auto start = membership::decide_start(record, wanted);
   if (const auto* refuse = std::get_if<membership::Refuse>(&start)) {
     return end(failure_of(*refuse));
   }
@@ -310,7 +275,7 @@ std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings)
   const auto secret = read_secret(settings);
   if (!secret) return std::unexpected{secret.error()};
   // This comes first, so that a second process for the same port changes no data.
-  auto server = net::Server::listen(loop, server_options(settings));
+  auto server = net::Server::listen(loop, {.host = settings.listen, .port = settings.port});
   if (!server) return std::unexpected{failure_of(server.error())};
   settings.port = server->port();
 
@@ -341,7 +306,11 @@ std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings)
   impl->history.load();
   if (membership::was_just_recovered(*record)) impl->history.continue_in_next_cluster();
   impl->begin(*record, *decision);
-  impl->serve();
+  const auto check_peer = [&keyring = impl->keyring](const net::Request& request) {
+    return keyring.refusal_of(request, trust::Action::peer);
+  };
+  impl->server.serve(impl->to_instance(&NodeInstance::handle),
+                     impl->to_instance(&NodeInstance::accept), check_peer);
   impl->keeper.report(impl->instance->status().cause);
   return Node{std::move(impl)};
 }
@@ -357,5 +326,30 @@ std::uint16_t Node::port() const { return impl_->context.settings.port; }
 const std::string& Node::address() const { return impl_->context.address; }
 NodeId Node::id() const { return impl_->instance->record().node.id; }
 wire::Status Node::status() const { return impl_->instance->status(); }
+
+std::expected<std::string, ProcessExit> init(const Settings& settings) {
+  if (auto fine = check(settings); !fine) return std::unexpected{fine.error()};
+  if (auto fine = check_founder(settings); !fine) return std::unexpected{fine.error()};
+  store::SystemFiles files;
+  auto directory = store::Directory::open(files, settings.data);
+  if (!directory) return std::unexpected{failure_of(directory.error())};
+  auto record = load_or_make(*directory, settings);
+  if (!record) return std::unexpected{record.error()};
+  const std::string address = own_address(settings, settings.port, *record);
+
+  const auto decision = decide(*record, settings, true);
+  if (!decision) return std::unexpected{decision.error()};
+  const std::string& name = std::get<membership::FoundAlone>(*decision).cluster;
+  Raft raft{started_again(*record), {}, net::Loop::now()};
+  const Effects effects = raft.step(
+      net::Loop::now(),
+      membership::found_alone(*record, name, address, settings.promise.value_or(promise_default)));
+  if (auto saved = directory->save(*effects.persist); !saved) {
+    return std::unexpected{failure_of(saved.error())};
+  }
+  return "founded cluster " + name + " (" + wire::to_text(raft.record().cluster.id) + ") in " +
+         directory->path() + ": start this node without --join, and the others" +
+         (is_loopback_address(address) ? " on this machine" : "") + " with --join " + address;
+}
 
 }  // namespace duckduckgoose::node

@@ -11,11 +11,13 @@
 #include "node/context/settings.hpp"
 #include "wire/status.hpp"
 
-/// One running node: core, upkeep, founding, record, wire and port put together on one event loop.
+/// One running node: core, membership, record, links and HTTP server, put together on one event
+/// loop.
 namespace duckduckgoose::node {
 
-/// A running node. It may only be used from the thread of its loop. To destroy it does the same as
-/// `kill -9` to a process: the other nodes are told nothing, and its promises still bind.
+/// A running node, which may only be used from the thread of its loop. Destroying the object does
+/// the same as `kill -9` to a process: the other nodes are told nothing, and its promises still
+/// bind.
 class Node {
  public:
   /// Listens, locks the data directory, loads the record, saves that the node has started once
@@ -39,7 +41,7 @@ class Node {
   void stop();
 
   [[nodiscard]] std::uint16_t port() const;
-  [[nodiscard]] const std::string& address() const;  ///< At which other nodes are to reach it.
+  [[nodiscard]] const std::string& address() const;  ///< The host:port that others dial.
   [[nodiscard]] NodeId id() const;
   [[nodiscard]] wire::Status status() const;  ///< What GET /status says at this instant.
 
@@ -52,7 +54,7 @@ class Node {
 
 /// Runs a node as a whole process. It starts the node, obeys SIGINT and SIGTERM (a second signal
 /// ends the process at once), and returns when the node has ended. After a normal stop the exit
-/// code is 0 and the sentence is empty.
+/// code is 0 and the message is empty.
 [[nodiscard]] ProcessExit run(const Settings& settings);
 
 /// `duckduckgoose init`: founds a cluster of one node in the data directory, and does not run the

@@ -35,31 +35,32 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
       lease_source_{engine_, address_book_},
       work_{driver_context_of(context),
             lease_source_,
-            {.environment = [this] { return reporter_.environment_of_work(); },
-             .on_done = [this](int exit_code,
-                               ReleaseReason why) { listener_.on_done(exit_code, why); },
+            {.environment = [this] { return environment_of_work(facts_); },
+             .on_done = listener_.on_done,
              .on_change = [this] { reporter_.report(); }}},
       peers_{context.loop,    context.log, context.keyring,
              identity_,       *this,       store::random_bits().value(),
              links_that_fit()},
-      name_exchange_{
-          context,
-          engine_,
-          peers_,
-          {.on_turn = [this] { reporter_.update_names(); },
-           .find = [this](const std::string& name,
-                          auto on_found) { api_.tell_place(name, std::move(on_found)); }}},
-      reporter_{context,
-                engine_,
-                peers_,
-                address_book_,
-                {.facts = [this] { return facts(); }, .on_news = [this] { api_.forget_status(); }}},
-      admin_{context, engine_, peers_, address_book_, identity_, reporter_, name_exchange_},
-      forwarder_{context, engine_, peers_, address_book_, admin_, reporter_},
-      api_{context, [this] { return facts(); },
-           [this](Duration wanted) { return engine_.hold(wanted); },
-           [this](const wire::DeathRequest& request) { on_death(request); }, forwarder_},
-      connector_{context, engine_, peers_, address_book_, reporter_, admin_, forwarder_},
+      name_exchange_{context,
+                     engine_,
+                     peers_,
+                     {.on_turn = [this] { history_sync_.update_names(); },
+                      .find = std::bind_front(&NameFinder::describe_holder, &name_finder_)}},
+      facts_{context,
+             engine_,
+             peers_,
+             address_book_,
+             observed_,
+             work_,
+             metrics_,
+             sequence_,
+             joining_,
+             name_exchange_,
+             [this] { return stopping_.is_under_way(); }},
+      reporter_{facts_, observed_, metrics_, history_sync_, [this] { api_.forget_status(); }},
+      api_{facts_, engine_, forwarder_, name_finder_,
+           std::bind_front(&NodeInstance::on_death, this)},
+      connector_{facts_, engine_, peers_, address_book_, reporter_, [this] { resume_requests(); }},
       notices_{context.loop, engine_, peers_},
       rejoining_{context, engine_, address_book_},
       stopping_{context, engine_, work_, peers_, forwarder_, notices_, connector_} {
@@ -83,7 +84,7 @@ void NodeInstance::begin(const membership::Decision& start) {
     join(*ask);
   } else {
     if (record().config.removed_by(engine_.id()) == RemovedBy::operator_) {
-      context_.log.warn("removed", reporter_.why());
+      context_.log.warn("removed", why_of(facts_, net::Loop::now()).message);
     }
     const auto old_name = why_name_is_old(context_.settings, context_.address);
     if (old_name) context_.log.info("address", *old_name);
@@ -101,22 +102,20 @@ void NodeInstance::join(const membership::AskTargets& ask) {
                                  ", where other machines cannot reach it: add --listen ::"
                            : std::string{};
   identity_.founds(ask.bootstrap);
-  membership::Discovery search{record().node, ask, settings.advertise};
-  if (!is_reachable_at(settings) && !slot_of(record(), settings)) search.find_own_slot();
+  membership::Discovery discovery{record().node, ask, settings.advertise};
+  if (!is_reachable_at(settings) && !slot_of(record(), settings)) discovery.find_own_slot();
+  const auto on_join = [this](const membership::Join& found) {
+    const Configuration& config = found.enrolled.config;
+    if (auto why = why_not_alone(context_.settings, config, engine_.id())) return end(*why);
+    identity_.joins(joining_->own_slot());
+    context_.log.info("join", found.message);
+    enrol(found.enrolled);
+  };
   joining_ = std::make_unique<Joiner>(
-      context_.loop, context_.keyring, std::move(search), identity_.hello(), peers_.counts(),
+      context_.loop, context_.keyring, std::move(discovery), identity_.hello(), peers_.counts(),
       unreachable,
       Joiner::Listener{
-          .on_join =
-              [this](const membership::Join& join) {
-                const Configuration& config = join.enrolled.config;
-                if (auto why = why_not_alone(context_.settings, config, engine_.id())) {
-                  return end(*why);
-                }
-                identity_.joins(joining_->own_slot());
-                context_.log.info("join", join.message);
-                enrol(join.enrolled);
-              },
+          .on_join = on_join,
           .on_wait = [this](const std::string& message) { reporter_.waits(message); },
           .on_refuse = [this](const membership::Refuse& refuse) { end(failure_of(refuse)); }});
   // Many name servers keep the answer "no such name" for 30 s. So a node that asks for a pod before
@@ -135,9 +134,9 @@ void NodeInstance::enrol(const Enrolled& enrolled) {
   connector_.wait_for_goose();
 }
 
-/// One turn of the loop: the core has made a step, its messages are sent, and each part looks at
-/// what is new. Upkeep may make several steps in one turn. If a part gives the core an event here,
-/// that waits until this step is done.
+/// The core has made a step, its messages are sent, and each part reacts to what is new. The goose
+/// may make several steps in one pass of the loop, when it reconciles the voters. If a part gives
+/// the core an event here, that waits until this step is done.
 void NodeInstance::stepped(const Effects& effects) {
   // Also set when there is no goose any more.
   const std::optional<Leadership>& goose_change = effects.announce;
@@ -167,7 +166,7 @@ void NodeInstance::stepped(const Effects& effects) {
   work_.reconcile();
   admin_.answer_pending();
   if (goose_change) forwarder_.retry_waiting();
-  if (goose_change || is_other_config) api_.tell_readers();
+  if (goose_change || is_other_config) api_.publish_changes();
   name_exchange_.stepped();
   context_.keeper.keep_alive();
 }
@@ -179,13 +178,13 @@ void NodeInstance::withdrawn() {
 
 void NodeInstance::send(const Effects& effects) {
   for (const Message& message : effects.send) {
-    peers_.send(message.to, message, name_exchange_.rider_of(message));
+    peers_.send(message.to, message, name_exchange_.piggyback_for(message));
   }
   if (effects.notice) notices_.send(*effects.notice);
 }
 
 void NodeInstance::disk_failed(const store::StoreError& error) {
-  reporter_.disk_failed(error.message);
+  observed_.disk_failure = error.message;
   end(failure_of(error));
 }
 
@@ -222,7 +221,7 @@ std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_a
   // nowhere for half a minute. n4 has dialled that address, too, and has met itself there, which
   // proves the same. A node that was only told the address of n2 never meets itself there, so it
   // displaces nobody.
-  if (says(theirs, found_feature)) {
+  if (has_feature(theirs, found_feature)) {
     std::vector<NodeId> reached;
     for (const Member& voter : engine_.config().members) {
       if (peers_.reaches(voter.id)) reached.push_back(voter.id);
@@ -266,10 +265,7 @@ void NodeInstance::on_death(const wire::DeathRequest& request) {
   Message message{.cluster = record().cluster.id,
                   .from = release.incarnation,
                   .to = engine_.id(),
-                  .saves = 0,
-                  .term = {},
-                  .stamp = {},
-                  .config = {},
+
                   .body = release};
   reporter_.received(message);
   engine_.step(Received{std::move(message)});
@@ -279,26 +275,15 @@ void NodeInstance::on_death(const wire::DeathRequest& request) {
 /// before the answer is ready, it numbers its calls from 1 again. It would take this answer for
 /// that to another call, so the answer is dropped.
 void NodeInstance::called(NodeId who, const wire::Call& call) {
-  if (call.method == "GET" && call.target == Reporter::newest_tenure) {
-    return peers_.reply(who,
-                        {.id = call.id, .status = 200, .body = reporter_.newest_tenure_seen()});
+  if (auto body = history_sync_.answer(call)) {
+    return peers_.reply(who, {.id = call.id, .status = 200, .body = *std::move(body)});
   }
-  if (call.method == "GET" && call.target.starts_with(Reporter::tenures_after)) {
-    const std::string token = call.target.substr(Reporter::tenures_after.size());
-    return peers_.reply(
-        who, {.id = call.id, .status = 200, .body = reporter_.tenures_seen_after(token)});
-  }
-  if (call.method == "POST" && call.target == Reporter::history_told) {
-    reporter_.learn_turns(call.body);
-    return peers_.reply(who, {.id = call.id, .status = 200, .body = {}});
-  }
-  const Instant linked = peers_.find(who)->since;
-  admin_.perform(
-      call.method, call.target, call.body, [this, who, linked, id = call.id](Result result) {
-        const auto peer = peers_.find(who);
-        if (!peer || peer->since != linked) return;
-        peers_.reply(who, {.id = id, .status = result.status, .body = json_of(std::move(result))});
-      });
+  auto on_result = [this, who, since = peers_.find(who)->since, id = call.id](Result result) {
+    const auto peer = peers_.find(who);
+    if (!peer || peer->since != since) return;
+    peers_.reply(who, {.id = id, .status = result.status, .body = json_of(std::move(result))});
+  };
+  admin_.perform({call.method, call.target, call.body}, on_result);
 }
 
 void NodeInstance::met_at(NodeId who, const std::vector<std::string>& hosts) {
@@ -359,23 +344,14 @@ void NodeInstance::end(const std::optional<InstanceEnd>& why) {
   if (!why || is_over) return;
   // A node that stops needs no new id.
   if (std::holds_alternative<NewId>(*why) && stopping_.waits_for_next_goose()) return;
-  connector_.rest();
+  connector_.prepare_to_end();
   end_timer_ = context_.loop.timer_at(net::Loop::now(), [this, why] { listener_.on_end(*why); });
 }
 
-StatusInputs NodeInstance::facts() {
-  return {.context = context_,
-          .engine = engine_,
-          .peers = peers_,
-          .names = address_book_,
-          .observed = reporter_.observed(),
-          .work = work_,
-          .metrics = reporter_.metrics(),
-          .sequence = reporter_.sequence(),
-          .joining = joining(),
-          .name_exchange = name_exchange_,
-          .foreigner = reporter_.foreigner(),
-          .draining = stopping_.is_under_way()};
+/// There may be a new link, for which an operator's request has waited.
+void NodeInstance::resume_requests() {
+  admin_.answer_pending();
+  forwarder_.retry_waiting();
 }
 
 }  // namespace duckduckgoose::node

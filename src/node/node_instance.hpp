@@ -26,16 +26,17 @@
 
 namespace duckduckgoose::node {
 
-/// One incarnation of a node, from its saved start to its end: the page on which all its parts are
-/// connected. A node that must take a new id ends its NodeInstance and begins another one.
+/// One incarnation of a node, from its saved start to its end. This class owns all parts of the
+/// node, and connects them. A node that must take a new id ends its NodeInstance and begins another
+/// one.
 ///
 /// Something happens: a message comes, a link ends, a client asks, or a timer is due. The part that
-/// hears of it gives the core an event by Engine::step(). The engine carries out what the core
-/// wants, and then calls stepped(), in which each part looks at what is new.
+/// notices the event gives the core an event by Engine::step(). The engine carries out what the
+/// core wants, and then calls stepped(), in which each part reacts to what is new.
 class NodeInstance final : private EngineOwner, private PeersOwner {
  public:
   struct Listener {
-    /// Not called from the constructor.
+    /// The instance must end, for this reason. Called from the loop, never from the constructor.
     std::function<void(const InstanceEnd& why)> on_end;
     /// The command has ended, so the node is to stop.
     std::function<void(int exit_code, ReleaseReason why)> on_done;
@@ -50,15 +51,17 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   void handle(const net::Request& request, net::Responder responder) {
     api_.handle(request, std::move(responder));
   }
-  [[nodiscard]] wire::Status status() const { return reporter_.status(); }
-  [[nodiscard]] const Record& record() const { return engine_.raft().record(); }
+  [[nodiscard]] wire::Status status() const { return status_of(facts_, net::Loop::now()); }
+  [[nodiscard]] const Record& record() const { return engine_.record(); }
 
   // The keeper.
+  /// The promise and the end of the lease, which the node sends with each sign of life.
   [[nodiscard]] keeper::Beat beat() const;
   void on_keeper_message(const keeper::FromKeeper& reply) { work_.on_keeper_message(reply); }
   /// The keeper does not answer, or is dead: this node ends what the keeper had started, and hands
   /// over if another node can be the goose.
   void on_keeper_lost(bool keeper_is_dead);
+  /// The keeper answers again after it was silent.
   void keeper_answers() { work_.reconcile(); }
 
   // The secrets.
@@ -68,11 +71,11 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
 
   // The end.
   [[nodiscard]] GracefulStop& stopping() { return stopping_; }
-  /// How the on-duck hook failed last; empty: it has succeeded, or there is none.
+  /// How the on-duck hook failed last; none: the hook has succeeded, or there is no hook.
   [[nodiscard]] const supervise::HookFailure& hook_failure() const {
     return work_.supervisor().last_hook().failure();
   }
-  /// To be called before this object is destroyed.
+  /// Answers the forwarded requests that still wait. To be called before this object is destroyed.
   void end_requests() { forwarder_.end(); }
 
  private:
@@ -106,7 +109,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   void enrol(const Enrolled& enrolled);
   void on_death(const wire::DeathRequest& request);
   void end(const std::optional<InstanceEnd>& why);
-  [[nodiscard]] StatusInputs facts();
+  void resume_requests();
 
   Context& context_;
   Listener listener_;
@@ -117,9 +120,15 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   supervise::SupervisorDriver work_;
   Peers peers_;
   NameExchange name_exchange_;
+  Observed observed_{.since = net::Loop::now(), .since_at = wall_now()};
+  Metrics metrics_{net::Loop::now()};
+  StatusSequence sequence_;
+  StatusInputs facts_;
+  HistorySync history_sync_{facts_, peers_};
   Reporter reporter_;
-  AdminHandler admin_;
-  LeaderForwarder forwarder_;
+  AdminHandler admin_{facts_, engine_, peers_, identity_};
+  LeaderForwarder forwarder_{facts_, peers_, admin_};
+  NameFinder name_finder_{facts_, forwarder_};
   Api api_;
   PeerConnector connector_;
   Notices notices_;

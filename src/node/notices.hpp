@@ -17,19 +17,22 @@ class Notices {
   Notices(net::Loop& loop, const Engine& engine, Peers& peers)
       : loop_{loop}, engine_{engine}, peers_{peers} {}
 
+  /// Sends the notice to the linked nodes that get no heartbeats: at once, or after a handover
+  /// when `no_goose_delay` is over.
   void send(const Message& notice);
+  /// Sends the notice that waits, if there is one, without further delay.
   void send_waiting();
   /// There is another goose, so the notice that waits is wrong.
   void forget_waiting() { waiting_.reset(); }
 
-  /// Mostly the observers hear of the next goose before that.
+  /// How long the notice that there is no goose waits after a handover.
   static constexpr Duration no_goose_delay = std::chrono::milliseconds{50};
 
  private:
   net::Loop& loop_;
   const Engine& engine_;
   Peers& peers_;
-  std::optional<Message> waiting_;
+  std::optional<Message> waiting_;  ///< The notice that waits for `timer_`, if any.
   net::Timer timer_;
 };
 

@@ -25,19 +25,19 @@ Duration since_name_was_due(Instant now) { return now.time_since_epoch() % name_
 
 }  // namespace
 
-PeerConnector::PeerConnector(const Context& context, Engine& engine, Peers& peers,
+PeerConnector::PeerConnector(const StatusInputs& facts, Engine& engine, Peers& peers,
                              membership::AddressBook& address_book, Reporter& reporter,
-                             AdminHandler& changes, LeaderForwarder& forwarder)
-    : context_{context},
+                             std::function<void()> on_reconnect)
+    : context_{facts.context},
       engine_{engine},
       peers_{peers},
       address_book_{address_book},
       reporter_{reporter},
-      admin_{changes},
-      forwarder_{forwarder} {}
+      warnings_{facts},
+      on_reconnect_{std::move(on_reconnect)} {}
 
 void PeerConnector::reconnect() {
-  if (engine_.raft().record().is_fresh()) return;
+  if (engine_.record().is_fresh()) return;
   dial_others();
   favour_voters();
   engine_.arm_keeper();
@@ -48,8 +48,7 @@ void PeerConnector::reconnect_soon() {
   soon_timer_ = context_.loop.timer_at(net::Loop::now(), [this] {
     for (const NodeId id : std::exchange(newly_linked_, {})) introduce(id);
     reconnect();
-    admin_.answer_pending();
-    forwarder_.retry_waiting();
+    on_reconnect_();
   });
 }
 
@@ -68,7 +67,7 @@ void PeerConnector::linked(NodeId id) {
 
 /// An election may be under way, and dials would delay it. So this node waits before it dials.
 void PeerConnector::link_lost() {
-  if (!rests_) reconnect_after(Redialer::election_takes);
+  if (!is_ending_) reconnect_after(Redialer::election_takes);
 }
 
 void PeerConnector::goose_changed(const Leadership& leadership) {
@@ -86,9 +85,9 @@ void PeerConnector::wait_for_goose() {
 
 void PeerConnector::miss_goose() {
   const bool is_removed = engine_.config().removed_by(engine_.id()).has_value();
-  if (rests_ || is_removed || engine_.raft().leadership().leader) return;
+  if (is_ending_ || is_removed || engine_.leadership().leader) return;
   const Instant now = net::Loop::now();
-  reporter_.tell_of_no_goose(now);
+  reporter_.warn_of_no_goose(now);
   reconnect();  // other nodes may have said where the goose is
   goose_backoff_ = std::min(2 * goose_backoff_, goose_backoff_max);
   goose_timer_ = context_.loop.timer_at(now + goose_backoff_, [this] { miss_goose(); });
@@ -96,7 +95,7 @@ void PeerConnector::miss_goose() {
 
 void PeerConnector::dial_others() {
   membership::AddressBook::Situation now{
-      .is_lost = !engine_.raft().is_voter() && !engine_.raft().leadership().leader,
+      .is_lost = !engine_.raft().is_voter() && !engine_.leadership().leader,
       // n1 was recovered while n2 and n3 went on. Then there are two clusters of one name, which
       // must notice each other.
       .must_ask_join = is_lone_voter() || misses_slot(context_.settings, context_.address)};
@@ -134,13 +133,13 @@ void PeerConnector::favour_voters() {
 
 Need PeerConnector::need() const {
   const Configuration& config = engine_.config();
-  const bool has_goose = engine_.raft().leadership().leader.has_value();
-  if (is_lone_voter()) return {.delay_min = ForeignPeer::kept / 2};
+  const bool has_goose = engine_.leadership().leader.has_value();
+  if (is_lone_voter()) return {.backoff_min = ForeignPeer::kept / 2};
   if (!engine_.raft().is_voter()) {
     // A thousand observers may lose their goose at the same time. They wait before they dial, so
     // that the voters can elect the next goose first. But they wait less than two promises, after
     // which they would believe that there is no goose.
-    return {.timeout = std::min(timeout_max, config.promise / 2),
+    return {.timeout = std::min(observer_wait_max, config.promise / 2),
             .dead_after = has_goose ? Duration{0} : config.promise / 2};
   }
   const auto is_there = [this](const Member& it) {
@@ -165,13 +164,13 @@ void PeerConnector::ask_silent_voters() {
             ": it or its machine was stopped, or it waited for the disk or for a core",
         now);
   }
-  reporter_.warn_of_lasting_trouble(now);
+  warnings_.check(now);
   if (context_.slot && since_name_was_due(now) < 2 * promise) reconnect_soon();
   Instant next = now + promise / 2;
   // An observer hears only the goose, once a promise. There may be a thousand observers, so they
   // ask only when even the goose is silent, or when they have neither a goose nor a link to a
   // voter.
-  const bool has_goose = engine_.raft().leadership().leader.has_value();
+  const bool has_goose = engine_.leadership().leader.has_value();
   const Instant heard = peers_.voters_heard().value_or(has_goose ? now : now - 2 * promise);
   const Instant wait_deadline = heard + promise + promise / 2;
   if (engine_.raft().is_voter() || now >= wait_deadline) {

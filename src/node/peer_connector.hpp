@@ -3,12 +3,8 @@
 #include <vector>
 
 #include "membership/address_book.hpp"
-#include "node/admin/admin_handler.hpp"
-#include "node/admin/leader_forwarder.hpp"
-#include "node/context/context.hpp"
-#include "node/engine/engine.hpp"
-#include "node/peers/peers.hpp"
 #include "node/status/reporter.hpp"
+#include "node/status/warnings.hpp"
 
 namespace duckduckgoose::node {
 
@@ -17,35 +13,37 @@ namespace duckduckgoose::node {
 /// that know more. It also keeps the keeper's list of the voters that hear of this node's death.
 class PeerConnector {
  public:
-  PeerConnector(const Context& context, Engine& engine, Peers& peers,
-                membership::AddressBook& address_book, Reporter& reporter, AdminHandler& changes,
-                LeaderForwarder& forwarder);
+  /// `on_reconnect` is called at the end of each reconnect_soon(), when there may be new links.
+  PeerConnector(const StatusInputs& facts, Engine& engine, Peers& peers,
+                membership::AddressBook& address_book, Reporter& reporter,
+                std::function<void()> on_reconnect);
   PeerConnector(const PeerConnector&) = delete;
   PeerConnector& operator=(const PeerConnector&) = delete;
 
-  /// Something has changed that counts for the links: a link, the configuration, the goose, or an
-  /// address.
+  /// Decides anew which nodes are dialled. To be called when a link, the configuration, the goose
+  /// or an address has changed.
   void reconnect();
-  /// The same, but from the loop, because a callback of a link must not do that.
+  /// Calls reconnect() from the loop, because a callback of a link must not call it directly.
   void reconnect_soon();
-  /// The same, after `wait`. Later calls do not make the wait longer: if one goose after the other
-  /// were lost, no node would be dialled any more.
+  /// Calls reconnect() after `wait`. Later calls do not make the wait longer: if one goose after
+  /// the other were lost, no node would be dialled any more.
   void reconnect_after(Duration wait);
 
-  /// The node is linked, and does not know yet where the others are, or not any more.
+  /// The node `id` is linked, and may not know where the others are. So it is told soon.
   void linked(NodeId id);
   void link_lost();
   void goose_changed(const Leadership& leadership);
+  /// The configuration has replaced `before`. The goose tells the voters where new voters are.
   void voters_changed(const Configuration& before);
   /// Begins to warn of the missing goose, and to look for other nodes that may know more.
   void wait_for_goose();
   /// This node ends soon, so it does not look for other nodes any more when it loses one.
-  void rest() { rests_ = true; }
+  void prepare_to_end() { is_ending_ = true; }
 
   /// If this node did nothing for at least this time, the log says so.
   static constexpr Duration standstill_logged_min = std::chrono::seconds{1};
   /// The longest time that an observer waits before it dials again after it has lost a link.
-  static constexpr Duration timeout_max = std::chrono::milliseconds{400};
+  static constexpr Duration observer_wait_max = std::chrono::milliseconds{400};
   /// A link between voters ends if sent data are not acknowledged for one promise, but never sooner
   /// or later than these times. If it ended sooner, a few lost packets would be enough to end it.
   static constexpr Duration acknowledgement_time_min = std::chrono::milliseconds{200};
@@ -65,16 +63,18 @@ class PeerConnector {
   Peers& peers_;
   membership::AddressBook& address_book_;
   Reporter& reporter_;
-  AdminHandler& admin_;
-  LeaderForwarder& forwarder_;
+  Warnings warnings_;  ///< Checked each time `silence_timer_` fires.
+  std::function<void()> on_reconnect_;
+  /// The nodes that still have to be told where the others are.
   std::vector<NodeId> newly_linked_;
-  net::Timer soon_timer_;
-  net::Timer later_timer_;
-  net::Timer silence_timer_;
-  Instant silence_due_;  ///< When that timer is due. If it comes much later, the node stood still.
+  net::Timer soon_timer_;     ///< The timer of reconnect_soon().
+  net::Timer later_timer_;    ///< The timer of reconnect_after().
+  net::Timer silence_timer_;  ///< Calls ask_silent_voters(), on a voter twice in each promise.
+  /// When `silence_timer_` is due. If the timer fires much later, the node stood still.
+  Instant silence_due_;
   net::Timer goose_timer_;     ///< Runs while there is no goose.
-  Duration goose_backoff_{0};  ///< Until the next line about the missing goose.
-  bool rests_ = false;
+  Duration goose_backoff_{0};  ///< The time until the next warning about the missing goose.
+  bool is_ending_ = false;     ///< prepare_to_end() was called.
 };
 
 }  // namespace duckduckgoose::node

@@ -22,12 +22,12 @@ bool Rejoining::is_from_goose_behind(const Message& message) const {
 }
 
 /// This node has a higher term than the goose, so it cannot follow. If this node is a voter, the
-/// goose takes its term over. But if upkeep has dropped it from the voters, its term changes
+/// goose takes its term over. But if the goose has dropped it from the voters, its term changes
 /// nothing, so it needs a new id.
 std::optional<InstanceEnd> Rejoining::on_goose_behind(ConfigVersion stamp) {
   const Instant now = net::Loop::now();
   const Duration promise = engine_.config().promise;
-  const bool follows = engine_.raft().leadership().leader.has_value();
+  const bool follows = engine_.leadership().leader.has_value();
   const bool was_removed = engine_.config().removed_by(engine_.id()).has_value();
   if (follows || stamp != engine_.config().stamp || was_removed) {
     goose_behind_.reset();
@@ -43,8 +43,8 @@ std::optional<InstanceEnd> Rejoining::on_goose_behind(ConfigVersion stamp) {
 std::optional<InstanceEnd> Rejoining::if_cluster_ended() {
   // Without --join this node would found a cluster of its own.
   if (context_.settings.join.empty()) return std::nullopt;
-  const Record& mine = engine_.raft().record();
-  const bool has_goose = engine_.raft().leadership().leader.has_value();
+  const Record& mine = engine_.record();
+  const bool has_goose = engine_.leadership().leader.has_value();
   if (!address_book_.has_cluster_ended(mine, has_goose, net::Loop::now())) return std::nullopt;
   const bool was_led = mine.config.stamp.term > Term{};
   return NewId{.in_cluster = false,
@@ -58,11 +58,11 @@ std::optional<InstanceEnd> Rejoining::if_cluster_ended() {
 std::optional<InstanceEnd> Rejoining::met_foreign(const std::string& who,
                                                   const wire::Hello& theirs) const {
   const Configuration& config = address_book_.config();
-  const bool was_led = engine_.raft().record().config.stamp.term > Term{};
+  const bool was_led = engine_.record().config.stamp.term > Term{};
   const bool is_out = config.removed_by(engine_.id()) == RemovedBy::operator_;
-  const bool was_founded = says(theirs, not_recovered_feature);
+  const bool was_founded = has_feature(theirs, not_recovered_feature);
   if (was_founded || !was_led || is_out || !config.has(theirs.incarnation.id)) return std::nullopt;
-  if (engine_.raft().leadership().leader) {
+  if (engine_.leadership().leader) {
     context_.log.repeat(LogLevel::error, "recovered", "recovered",
                         "a cluster of its own was recovered on " + who +
                             " although this one lives, so there may be two geese: stop " + who +

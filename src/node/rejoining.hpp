@@ -18,7 +18,7 @@ namespace duckduckgoose::node {
 /// for one as at its first start.
 struct NewId {
   bool in_cluster = true;
-  std::string why;
+  std::string why;  ///< The reason, in words for the log.
 };
 /// Why a NodeInstance ends before its node is stopped. With a ProcessExit the process must end.
 using InstanceEnd = std::variant<ProcessExit, NewId>;
@@ -29,22 +29,25 @@ class Rejoining {
   Rejoining(const Context& context, const Engine& engine, membership::AddressBook& address_book)
       : context_{context}, engine_{engine}, address_book_{address_book} {}
 
-  /// Upkeep has removed this node.
+  /// True if the goose has removed this node by itself, because the node was silent for long.
   [[nodiscard]] bool is_replaced() const {
     return engine_.config().removed_by(engine_.id()) == RemovedBy::upkeep;
   }
 
-  /// The message comes from a goose whose term is lower than that of this node. To be called before
-  /// the core gets the message.
+  /// True if the message comes from a goose whose term is lower than that of this node. To be
+  /// called before the core gets the message.
   [[nodiscard]] bool is_from_goose_behind(const Message& message) const;
-  /// Such a message has come, and its goose has the configuration `stamp`.
+  /// To be called after a message for which is_from_goose_behind() was true. `stamp` is the version
+  /// of the configuration in that message. Returns a NewId if this has lasted for three promises.
   [[nodiscard]] std::optional<InstanceEnd> on_goose_behind(ConfigVersion stamp);
   void goose_changed() { goose_behind_.reset(); }
 
-  /// To be called when a node has answered at the address of a voter.
+  /// Returns a NewId if the cluster can never have a goose again. To be called when a node has
+  /// answered at the address of a voter.
   [[nodiscard]] std::optional<InstanceEnd> if_cluster_ended();
 
-  /// The node at the address `who` is in another cluster of the same name.
+  /// The node at the address `who` is in another cluster of the same name. Returns why this
+  /// instance must end, if an operator has recovered the cluster there.
   [[nodiscard]] std::optional<InstanceEnd> met_foreign(const std::string& who,
                                                        const wire::Hello& theirs) const;
 

@@ -13,12 +13,6 @@
 
 namespace duckduckgoose::node {
 
-namespace {
-
-std::string name_of(int signal) { return signal == SIGINT ? "SIGINT" : "SIGTERM"; }
-
-}  // namespace
-
 ProcessExit run(const Settings& settings) {
   os::allow_open_files(Peers::links_max + net::ServerLimits{}.connections_max +
                        net::files_reserved);
@@ -45,7 +39,8 @@ ProcessExit run(const Settings& settings) {
     if (std::ranges::find(ignored, signal) != ignored.end()) return settings.ignore(signal);
     // If there is a keeper, it gets the signals as well, and ends the node at a second one.
     if (++signals == 1 || settings.keeper) return node->stop();
-    end({exit_code::signalled + signal, "ended at once by a second signal, " + name_of(signal)});
+    const std::string name = signal == SIGINT ? "SIGINT" : "SIGTERM";
+    end({exit_code::signalled + signal, "ended at once by a second signal, " + name});
   };
   loop.on_signal(on_signal, ignored);
   loop.run();

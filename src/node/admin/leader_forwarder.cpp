@@ -4,81 +4,61 @@
 #include <utility>
 #include <vector>
 
-#include "node/status/reporter.hpp"
 #include "wire/names_status.hpp"
 
 namespace duckduckgoose::node {
 
-LeaderForwarder::LeaderForwarder(const Context& context, Engine& engine, Peers& peers,
-                                 const Names& names, AdminHandler& changes,
-                                 const Reporter& reporter)
-    : context_{context},
-      engine_{engine},
-      peers_{peers},
-      names_{names},
-      admin_{changes},
-      reporter_{reporter} {}
-
-void LeaderForwarder::run(Request request, OnResult on_result) {
-  if (pending_.size() >= requests_max) {
-    return on_result(
-        unavailable("too_many", "Too many changes were asked for at once; try again."));
-  }
-  const Id id = ++last_;
+void LeaderForwarder::run(AdminRequest request, OnResult on_result) {
+  if (pending_.size() >= requests_max) return on_result(too_many_changes());
+  const Id id = ++last_id_;
   const Instant end = net::Loop::now() + change_time;
   const Instant until = std::min(end, request.until.value_or(end)) + travel_time;
-  Pending& pending = pending_[id];
-  pending.request = std::move(request);
-  pending.on_result = std::move(on_result);
-  pending.until = until;
-  pending.timer = context_.loop.timer_at(until - travel_time, [this, id] { out_of_time(id); });
-  go(id);
+  Pending& pending = pending_[id] = {std::move(request), std::move(on_result), until};
+  pending.timer = facts_.context.loop.timer_at(until - travel_time, [this, id] { on_timeout(id); });
+  send(id);
 }
 
-void LeaderForwarder::go(Id id) {
+void LeaderForwarder::send(Id id) {
   Pending& pending = pending_.at(id);
   pending.retry.cancel();
-  const Leadership leadership = engine_.raft().leadership();
+  const Leadership leadership = facts_.engine.leadership();
   if (!leadership.leader) return;
   const NodeId goose = leadership.leader->id;
   if (!pending.first_goose) pending.first_goose = goose;
   if (pending.request.wants_another_goose && goose != *pending.first_goose) {
-    return finish(id, in_force(names_.name_of(goose) + " is the goose now."));
+    return finish(id, in_force(facts_.names.name_of(goose) + " is the goose now."));
   }
   const std::uint64_t attempt = ++pending.attempt;
   pending.is_with_goose = true;
-  if (leadership.mine) {
-    const Request request = pending.request;
-    return admin_.perform(
-        request.method, request.target, request.body,
-        [this, id, attempt](Result result) { answered(id, attempt, std::move(result)); });
-  }
-  pending.call =
-      peers_.call(goose, pending.request.method, pending.request.target, pending.request.body,
-                  [this, id, attempt](std::optional<wire::Reply> reply) {
-                    answered(id, attempt, reply ? received(*std::move(reply)) : goose_was_lost());
-                  });
+  // A copy, because an answer that comes at once destroys `pending`.
+  const AdminRequest request = pending.request;
+  if (leadership.mine)
+    return admin_.perform(request, std::bind_front(&LeaderForwarder::on_answer, this, id, attempt));
+  const auto on_reply = [this, id, attempt](std::optional<wire::Reply> reply) {
+    on_answer(id, attempt, reply ? received(*std::move(reply)) : goose_was_lost());
+  };
+  pending.call = peers_.call(goose, request.method, request.target, request.body, on_reply);
   pending.is_with_goose = pending.call.has_value();
 }
 
-void LeaderForwarder::answered(Id id, std::uint64_t attempt, Result result) {
+void LeaderForwarder::on_answer(Id id, std::uint64_t attempt, Result result) {
   const auto found = pending_.find(id);
   if (found == pending_.end() || found->second.attempt != attempt) return;
   Pending& pending = found->second;
   pending.is_with_goose = false;
   pending.call.reset();
   if (is_unknown_request(result)) {
-    const auto goose = engine_.raft().leadership().leader;
-    return finish(
-        id, unavailable("older_goose",
-                        "The goose " + (goose ? names_.name_of(goose->id) + " " : std::string{}) +
-                            "is of an older release that does not know this request: "
-                            "update it, or hand over to a newer node."));
+    const auto goose = facts_.engine.leadership().leader;
+    const std::string name = goose ? facts_.names.name_of(goose->id) + " " : "";
+    return finish(id, unavailable("older_goose",
+                                  "The goose " + name +
+                                      "is of an older release that does not know this request: "
+                                      "update it, or hand over to a newer node."));
   }
   // The last goose has begun the change, and may have done a part of it. The next one is busy.
-  const bool must_go_on =
+  const bool must_retry =
       pending.may_be_done && result.status == 409 && net::Loop::now() < pending.until;
-  if (!is_not_goose(result) && !must_go_on) {
+  if (!is_not_goose(result) && !must_retry) {
     return finish(id, in_doubt(pending, std::move(result)));
   }
   pending.may_be_done = pending.may_be_done || may_be_done(result);
@@ -86,8 +66,9 @@ void LeaderForwarder::answered(Id id, std::uint64_t attempt, Result result) {
     return finish(id,
                   accepted("The goose was lost after it was asked, so this may be done or not."));
   }
-  if (net::Loop::now() >= pending.until) return out_of_time(id);
-  pending.retry = context_.loop.timer_at(net::Loop::now() + retry_time, [this, id] { go(id); });
+  if (net::Loop::now() >= pending.until) return on_timeout(id);
+  pending.retry =
+      facts_.context.loop.timer_at(net::Loop::now() + retry_time, [this, id] { send(id); });
 }
 
 /// n1 begins a change and is lost. n2, the next goose, refuses the same request. But the change of
@@ -111,12 +92,12 @@ void LeaderForwarder::finish(Id id, Result result) {
   pending.on_result(std::move(result));
 }
 
-void LeaderForwarder::out_of_time(Id id) {
+void LeaderForwarder::on_timeout(Id id) {
   Pending& pending = pending_.at(id);
   const Instant now = net::Loop::now();
   const bool changes = pending.request.method != "GET";
   if (pending.is_with_goose && now < pending.until) {  // the answer may be on its way
-    pending.timer = context_.loop.timer_at(pending.until, [this, id] { out_of_time(id); });
+    pending.timer = facts_.context.loop.timer_at(pending.until, [this, id] { on_timeout(id); });
   } else if (pending.is_with_goose && changes) {
     const bool hands_over = pending.request.target == "/handover";
     finish(id, accepted(hands_over ? "The goose was asked, and hands over as soon as its work has "
@@ -135,10 +116,12 @@ void LeaderForwarder::out_of_time(Id id) {
 /// This node may know the goose and still not reach it, for example because its name server is
 /// dead. Then the answer says so, instead of "no goose".
 std::string LeaderForwarder::why_no_goose() const {
-  const auto goose = engine_.raft().leadership().leader;
-  if (!goose) return "This node has found no goose within 5 s: " + reporter_.why() + ".";
-  const std::string name = names_.name_of(goose->id);
-  if (goose->id == engine_.id() || peers_.has(goose->id)) {
+  const auto goose = facts_.engine.leadership().leader;
+  if (!goose)
+    return "This node has found no goose within 5 s: " + why_of(facts_, net::Loop::now()).message +
+           ".";
+  const std::string name = facts_.names.name_of(goose->id);
+  if (goose->id == facts_.engine.id() || peers_.has(goose->id)) {
     return "The goose " + name + " did not take the request within 5 s; ask again.";
   }
   const std::string why = peers_.why_not(goose->id);
@@ -166,7 +149,7 @@ void LeaderForwarder::retry_waiting() {
     if (!pending.is_with_goose) waiting.push_back(id);
   }
   for (const Id id : waiting) {
-    if (pending_.contains(id)) go(id);
+    if (pending_.contains(id)) send(id);
   }
 }
 

@@ -1,80 +1,65 @@
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
-
 #include "node/admin/admin_handler.hpp"
 
 namespace duckduckgoose::node {
 
 /// Brings requests to the goose. If this node is the goose, they are carried out here, else they
-/// are passed on over the link to the goose. If another node becomes the goose before the answer
+/// are forwarded over the link to the goose. If another node becomes the goose before the answer
 /// has come, the request is sent to that one, until `change_time` is over.
 class LeaderForwarder {
  public:
-  struct Request {
-    std::string method;
-    std::string target;
-    std::string body;
-    /// Any other goose will do. So the request is done as soon as there is another goose, even if
-    /// the answer of the first one got lost.
-    bool wants_another_goose = false;
-    /// If it was done already, a repetition would do it again. So it is never asked for twice.
-    bool is_once = false;
-    /// Gives up at this time, if it comes before the end of `change_time`.
-    std::optional<Instant> until{};
-  };
-
-  LeaderForwarder(const Context& context, Engine& engine, Peers& peers, const Names& names,
-                  AdminHandler& changes, const Reporter& reporter);
+  LeaderForwarder(const StatusInputs& facts, Peers& peers, AdminHandler& admin)
+      : facts_{facts}, peers_{peers}, admin_{admin} {}
   LeaderForwarder(const LeaderForwarder&) = delete;
   LeaderForwarder& operator=(const LeaderForwarder&) = delete;
 
-  void run(Request request, OnResult on_result);
+  /// `on_result` is called once: with the answer of the goose, or with the reason why there is
+  /// none.
+  void run(AdminRequest request, OnResult on_result);
 
-  /// The node stops, or begins anew. Answers all requests that still wait.
+  /// Answers all requests that still wait. To be called when the node stops, or takes a new id.
   void end();
 
-  /// There is another goose, or a new link: tries again the requests that wait for that.
+  /// Sends the requests again that wait for a goose. To be called when there is another goose, or a
+  /// new link.
   void retry_waiting();
 
-  static constexpr std::size_t requests_max = 256;
+ private:
+  static constexpr std::size_t requests_max = 256;  ///< One more request is refused with 503.
+  /// The wait before the next attempt, after a node has answered that it is not the goose.
   static constexpr Duration retry_time = std::chrono::milliseconds{50};
-  /// The goose answers within `change_time`. This time is for the way of its answer to this node.
+  /// The goose answers within `change_time`. This node waits so much longer, because the answer
+  /// still has to cross the network.
   static constexpr Duration travel_time = std::chrono::milliseconds{500};
 
- private:
   using Id = std::uint64_t;
+  /// A request whose caller has no answer yet.
   struct Pending {
-    Request request;
+    AdminRequest request;
     OnResult on_result;
-    std::optional<NodeId> first_goose;
-    std::uint64_t attempt = 0;
-    bool is_with_goose = false;
-    bool may_be_done = false;  ///< A goose has begun with it, and was lost then.
-    std::optional<Peers::CallId> call;
-    Instant until;
-    net::Timer timer;  ///< For the end of the time.
-    net::Timer retry;
+    Instant until;                        ///< The caller is answered at this time at the latest.
+    std::optional<NodeId> first_goose{};  ///< The first goose that was known for this request.
+    std::uint64_t attempt = 0;   ///< The number of the newest attempt. Older answers are ignored.
+    bool is_with_goose = false;  ///< A goose has the request now, and its answer is awaited.
+    bool may_be_done = false;    ///< A goose was lost after it had got the request.
+    std::optional<Peers::CallId> call{};  ///< The open call, if the goose is another node.
+    net::Timer timer{};                   ///< Calls on_timeout().
+    net::Timer retry{};                   ///< Begins the next attempt.
   };
 
-  void go(Id id);
-  void answered(Id id, std::uint64_t attempt, Result result);
+  void send(Id id);
+  void on_answer(Id id, std::uint64_t attempt, Result result);
   [[nodiscard]] static Result in_doubt(const Pending& pending, Result result);
   void finish(Id id, Result result);
-  void out_of_time(Id id);
+  void on_timeout(Id id);
   [[nodiscard]] std::string why_no_goose() const;
 
-  const Context& context_;
-  Engine& engine_;
+  const StatusInputs& facts_;
   Peers& peers_;
-  const Names& names_;
   AdminHandler& admin_;
-  const Reporter& reporter_;
   std::map<Id, Pending> pending_;
-  Id last_ = 0;
+  Id last_id_ = 0;
 };
 
 }  // namespace duckduckgoose::node

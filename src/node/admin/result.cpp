@@ -1,5 +1,6 @@
 #include "node/admin/result.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -10,7 +11,7 @@ namespace {
 constexpr std::string_view not_goose_type = "not_goose";
 constexpr std::string_view lost_type = "goose_lost";
 constexpr std::string_view unknown_request_type = "unknown_request";
-/// By this an older node knows the answer, and this one that of an older goose.
+/// Older releases have no type for this answer, and recognise it by the beginning of its text.
 constexpr std::string_view unknown_request_start = "The goose takes no ";
 
 /// The title of a problem is the same for each type (RFC 9457, 3.1.3).
@@ -36,18 +37,10 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 19> titles{{
     {"removed", "The node was removed from its cluster"},
 }};
 
-std::string title_of(std::string_view type) {
-  for (const auto& [known, title] : titles) {
-    if (known == type) return std::string{title};
-  }
-  return std::string{type};
-}
-
 Result problem(unsigned status, std::string_view type, std::string detail) {
-  return {status, wire::Problem{.type = std::string{type},
-                                .title = title_of(type),
-                                .status = status,
-                                .detail = std::move(detail)}};
+  const auto known = std::ranges::find(titles, type, &decltype(titles)::value_type::first);
+  const std::string title{known == titles.end() ? type : known->second};
+  return {status, wire::Problem{std::string{type}, title, status, std::move(detail)}};
 }
 
 bool is_problem(const Result& result, std::string_view type) {
@@ -80,6 +73,10 @@ Result unavailable(std::string_view type, std::string detail) {
   return problem(503, type, std::move(detail));
 }
 
+Result too_many_changes() {
+  return unavailable("too_many", "Too many changes were asked for at once; try again.");
+}
+
 Result received(wire::Reply reply) { return {reply.status, std::move(reply.body)}; }
 
 std::string json_of(Result result) {
@@ -89,18 +86,10 @@ std::string json_of(Result result) {
   return wire::to_json(std::get<wire::Status>(result.content));
 }
 
-net::Response answer_of(Result result) {
+net::Response response_of(Result result) {
   net::Response answer{.status = result.status, .body = json_of(std::move(result))};
   if (answer.status >= 400) answer.content_type = "application/problem+json";
   return answer;
-}
-
-net::Response made(unsigned status, std::string body) {
-  return {.status = status, .body = std::move(body)};
-}
-
-net::Response made_with(unsigned status, std::string header, std::string value) {
-  return {.status = status, .headers = {{std::move(header), std::move(value)}}};
 }
 
 std::optional<wire::Problem> problem_in(const Result& result) {

@@ -8,41 +8,65 @@
 
 #include "net/http.hpp"
 #include "wire/frame.hpp"
+#include "wire/request.hpp"
 #include "wire/status.hpp"
 
 namespace duckduckgoose::node {
 
-/// The answer to a request, over HTTP or a link. It becomes JSON only where it leaves this process.
+/// An HTTP request that only the goose can carry out. AdminHandler::operations() lists them.
+struct AdminRequest {
+  std::string method;
+  std::string target;  ///< The path, and perhaps a query.
+  std::string body{};
+  /// True for a handover to any node. The request is done as soon as there is another goose, even
+  /// if the answer of the first goose got lost.
+  bool wants_another_goose = false;
+  /// True if a repetition would make the change a second time. Such a request is not sent again
+  /// after a goose that had got it was lost.
+  bool is_once = false;
+  /// An earlier deadline than the end of `change_time`, if the caller has one.
+  std::optional<Instant> until{};
+};
+
+/// The target of the request by which a node has a majority confirm the goose.
+inline constexpr std::string_view confirm_target = "/status?confirm=quorum";
+
+/// The answer to a request, over HTTP or a link. The answer becomes JSON only where it leaves this
+/// process.
 struct Result {
-  unsigned status = 200;
-  /// From 400 on a Problem. A string is the JSON of another node, which may know more keys.
+  unsigned status = 200;  ///< The HTTP status code.
+  /// The body, which is a Problem if `status` is 400 or more. A string is finished JSON. The answer
+  /// of another node stays a string, because a newer release may send keys that this one would
+  /// drop.
   std::variant<wire::Done, wire::Problem, wire::Status, std::string> content{};
 };
 using OnResult = std::move_only_function<void(Result)>;
 
-[[nodiscard]] Result in_force(std::string detail);      ///< 200.
-[[nodiscard]] Result accepted(std::string detail);      ///< 202: accepted, but not in force yet.
-[[nodiscard]] Result bad_request(std::string detail);   ///< 400.
-[[nodiscard]] Result unknown_node(std::string detail);  ///< 404.
-/// The goose takes no such request: this is how an older release answers a newer one.
+[[nodiscard]] Result in_force(std::string detail);      ///< 200: the change is in force.
+[[nodiscard]] Result accepted(std::string detail);      ///< 202: not in force yet.
+[[nodiscard]] Result bad_request(std::string detail);   ///< 400: the request is malformed.
+[[nodiscard]] Result unknown_node(std::string detail);  ///< 404: no such node is known.
+/// 404: the goose takes no such request. This is how an older release answers a newer one.
 [[nodiscard]] Result unknown_request(std::string_view method);
 [[nodiscard]] bool is_unknown_request(const Result& result);
 /// 404: no machine has this name or waits for it.
 [[nodiscard]] Result unknown_name(const std::string& name);
-[[nodiscard]] Result conflict(std::string_view type, std::string detail);     ///< 409.
-[[nodiscard]] Result unavailable(std::string_view type, std::string detail);  ///< 503.
+/// 503: too many operators' requests wait already.
+[[nodiscard]] Result too_many_changes();
+/// 409: the state of the cluster forbids the change. `type` is the `type` of the Problem.
+[[nodiscard]] Result conflict(std::string_view type, std::string detail);
+/// 503: this node cannot answer now. `type` is the `type` of the Problem.
+[[nodiscard]] Result unavailable(std::string_view type, std::string detail);
 
 /// The answer of another node.
 [[nodiscard]] Result received(wire::Reply reply);
 
 [[nodiscard]] std::string json_of(Result result);
-[[nodiscard]] net::Response answer_of(Result result);
-/// An answer that is no Result: with this body, or with only this header.
-[[nodiscard]] net::Response made(unsigned status, std::string body);
-[[nodiscard]] net::Response made_with(unsigned status, std::string header, std::string value);
-/// None: it is no problem, or cannot be read.
+[[nodiscard]] net::Response response_of(Result result);
+
+/// The Problem in the body. None: the result is a success, or its body cannot be read.
 [[nodiscard]] std::optional<wire::Problem> problem_in(const Result& result);
-/// None: it is no status, or cannot be read.
+/// The Status in the body. None: the body is something else, or cannot be read.
 [[nodiscard]] std::optional<wire::Status> status_in(const Result& result);
 
 /// 503 with a type by which a duck knows that it has to ask another node.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "log/log.hpp"
 #include "net/loop.hpp"
@@ -34,13 +35,14 @@ struct Context {
   net::Server& server;
   History& history;
   Settings settings;
-  std::string address;  ///< At which other nodes are to reach this node.
-  /// The address in --join at which this node met itself.
+  std::string address;  ///< The host:port at which other nodes are to reach this node.
+  /// The address in --join that is this node's own: the node has dialled it and met itself there.
+  /// None: no such address is known.
   std::optional<std::string> slot{};
-  Instant began;
+  Instant began;            ///< When the node started, by the clock of the loop.
   wire::WallTime began_at;  ///< When the node started, for people.
-  /// No other machine can reach this node: it listens on loopback only, and --advertise names no
-  /// other place.
+  /// True if no other machine can reach this node: it listens on loopback only, and --advertise
+  /// names no other place.
   bool is_secluded = false;
 };
 
@@ -53,5 +55,23 @@ struct Context {
 [[nodiscard]] inline wire::WallTime wall_now() {
   return wire::WallTime{std::chrono::milliseconds{net::Loop::unix_ms()}};
 }
+
+/// True for an address that leads each machine to itself: "localhost:4001".
+[[nodiscard]] bool is_loopback_address(const std::string& address);
+
+/// The hosts at which callers reach this node: those of the machine, those of the node's address
+/// and of --advertise, and those of DUCK_ALLOWED_HOSTS.
+[[nodiscard]] std::vector<std::string> hosts_of(const Context& context);
+
+/// The hosts that the Host field of a request may name (net/browser_rules.hpp): `hosts`, and those
+/// of --join. A node finds its own address in --join by dialling all of them. On Debian /etc/hosts
+/// leads the machine's own name to 127.0.1.1, and on loopback a node refuses requests with an
+/// unknown host. So without the hosts of --join the node would refuse itself.
+[[nodiscard]] std::vector<std::string> hosts_for_browsers(std::vector<std::string> hosts,
+                                                          const Settings& settings);
+
+/// True if `node` is the id of this node, or an address at which other machines reach it.
+[[nodiscard]] bool is_meant(std::string_view node, const Context& context, NodeId id,
+                            const std::vector<std::string>& hosts);
 
 }  // namespace duckduckgoose::node

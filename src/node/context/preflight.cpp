@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "net/address.hpp"
-#include "node/context/hosts.hpp"
+#include "node/context/context.hpp"
 #include "store/fresh.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "wire/address.hpp"
@@ -57,10 +57,8 @@ ProcessExit failure_of(const membership::Refuse& refuse) {
   std::unreachable();
 }
 
-bool is_loopback_only(const Settings& settings) { return net::is_loopback(settings.listen); }
-
 std::expected<void, ProcessExit> check(const Settings& settings) {
-  if (is_loopback_only(settings) || settings.insecure || settings.secret_file) return {};
+  if (net::is_loopback(settings.listen) || settings.insecure || settings.secret_file) return {};
   const std::string why =
       settings.listens_for
           ? *settings.listens_for + " is not localhost, so this node has to listen on all addresses"
@@ -180,7 +178,7 @@ membership::Start start_of(const Settings& settings, const Record& record, bool 
           .expect = settings.expect,
           .needs_cluster = settings.needs_cluster,
           .promise = settings.promise.value_or(promise_default),
-          .loopback_only = is_loopback_only(settings),
+          .loopback_only = net::is_loopback(settings.listen),
           .init = init,
           .data = settings.data,
           .joins_other_host = std::ranges::any_of(settings.join, is_elsewhere),

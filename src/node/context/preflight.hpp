@@ -15,18 +15,16 @@
 /// What is checked and prepared before a node begins.
 namespace duckduckgoose::node {
 
+/// The exit code and the message with which the process ends after this error.
 [[nodiscard]] ProcessExit failure_of(const store::StoreError& error);
 [[nodiscard]] ProcessExit failure_of(const net::ListenError& error);
 [[nodiscard]] ProcessExit failure_of(const membership::Refuse& refuse);
-
-/// True if only this machine can reach the node.
-[[nodiscard]] bool is_loopback_only(const Settings& settings);
 
 /// Refuses a node that other machines can reach without a secret: every process there could take
 /// part in the cluster.
 [[nodiscard]] std::expected<void, ProcessExit> check(const Settings& settings);
 
-/// None: the settings name no secret file.
+/// Reads the secret file. None: the settings name no secret file.
 [[nodiscard]] std::expected<std::optional<trust::SecretFile>, ProcessExit> read_secret(
     const Settings& settings);
 
@@ -36,7 +34,7 @@ namespace duckduckgoose::node {
 /// Other nodes learn their address from their first link, but a founder has no link yet.
 [[nodiscard]] std::expected<void, ProcessExit> check_founder(const Settings& settings);
 
-/// --join has this address, in small or capital letters.
+/// True if --join has this address, in small or capital letters.
 [[nodiscard]] bool is_in_join(const Settings& settings, const std::string& address);
 
 /// The address in --join at which this node met itself at an earlier start. None if --join has
@@ -44,7 +42,7 @@ namespace duckduckgoose::node {
 [[nodiscard]] std::optional<std::string> slot_of(const Record& record, const Settings& settings);
 
 /// True if one of the addresses in --join is that of this node, and `address`, which it has now, is
-/// none of them. It has joined before its name led to it.
+/// none of them. Such a node has joined before its host name led to its machine.
 [[nodiscard]] bool misses_slot(const Settings& settings, const std::string& address);
 
 /// The hint that the other nodes know this one by a name that is not in --join any more, or none.
@@ -73,6 +71,7 @@ namespace duckduckgoose::node {
 [[nodiscard]] std::optional<std::string> why_grace_is_cut(const Settings& settings,
                                                           Duration promise);
 
+/// Collects the settings by which membership::decide_start() decides how the node starts.
 [[nodiscard]] membership::Start start_of(const Settings& settings, const Record& record, bool init);
 
 /// The warning that this node founded a cluster alone, although it belongs to another one, or none.
@@ -85,7 +84,7 @@ namespace duckduckgoose::node {
                                                        const Configuration& config, NodeId self);
 
 /// Decides how the node starts, or why it does not. If it is to found a cluster alone, its `born`
-/// becomes the present time. `init`: because of `duckduckgoose init`.
+/// becomes the present time. `init`: the user has typed `duckduckgoose init`.
 [[nodiscard]] std::expected<membership::Decision, ProcessExit> decide(Record& record,
                                                                       const Settings& settings,
                                                                       bool init);

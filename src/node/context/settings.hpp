@@ -19,51 +19,68 @@ class StepWatcher;
 
 /// One setting as the user gave it, for the first log lines.
 struct SettingSource {
-  std::string name;    ///< "port"
-  std::string value;   ///< "4002"; never a secret.
-  std::string source;  ///< "--port", "DUCK_PORT", "default"
+  std::string name;    ///< The name of the setting: "port".
+  std::string value;   ///< The value, which is never a secret: "4002".
+  std::string source;  ///< Where the value comes from: "--port", "DUCK_PORT", "default".
 };
 
 /// The settings of a node at its start. They were checked when they were read: addresses are
 /// host:port, the cluster has a valid name, and the promise is in its range.
 struct Settings {
   std::string listen = "localhost";  ///< A host name or a numeric address without brackets.
-  /// The node in --join because of which this node listens on all addresses, although there is no
-  /// --listen.
+  /// Without --listen a node listens on all addresses if --join names another machine. This is that
+  /// entry of --join, for error messages. None: `listen` was not chosen in this way.
   std::optional<std::string> listens_for;
-  std::uint16_t port = wire::port_default;  ///< 0: any free one.
-  std::vector<std::string> join;            ///< host:port each; none: found or resume.
-  /// `join` has names of pods. The name server of Kubernetes learns them only a moment after the
-  /// pods have started.
+  std::uint16_t port = wire::port_default;  ///< 0: the system chooses a free port.
+  /// The nodes to ask for a cluster, each as host:port. Empty: a fresh node founds a cluster alone.
+  std::vector<std::string> join;
+  /// True if `join` has names of pods. The name server of Kubernetes learns them only a moment
+  /// after the pods have started.
   bool joins_pods = false;
-  std::optional<std::size_t> expect;  ///< How many nodes found a cluster together: all of `join`.
+  /// The number of nodes that found a cluster together, which are all those of `join`. None: this
+  /// node does not found a cluster with others.
+  std::optional<std::size_t> expect;
   /// Set if this node belongs to a cluster, but no setting names it, or perhaps `join` names only
   /// this node. So it must not found one alone. The text says why the setting may be missing, and
   /// what to write where.
   std::optional<std::string> needs_cluster;
-  std::optional<std::string> cluster;    ///< Its name, if one was given.
-  std::optional<std::string> advertise;  ///< host:port. None: from `listen` and `port`.
-  std::string data;                      ///< The data directory; made if it is missing.
-  std::optional<Duration> promise;       ///< Of a cluster that this node founds. None: 1 s.
-  bool witness = false;                  ///< Votes and never leads; kept from the first start.
-  /// The machine, rack or site that the node fails with. None: the host of its address.
+  std::optional<std::string> cluster;  ///< The name of the cluster, if one was given.
+  /// The host:port at which others are to reach this node. None: the address follows from `listen`
+  /// and `port`.
+  std::optional<std::string> advertise;
+  std::string data;  ///< The data directory, which is made if it is missing.
+  /// The promise of a cluster that this node founds. None: 1 s.
+  std::optional<Duration> promise;
+  /// True if the node votes and never leads. Only the value at the node's first start counts.
+  bool witness = false;
+  /// The machine, rack or site that the node shares with others, which may fail together with it.
+  /// None: the host of its address.
   std::optional<std::string> host;
-  int priority = membership::priority_default;  ///< 1 to 255. The highest one leads first.
-  bool observer = false;                        ///< Wants no vote, and never leads.
+  /// A number from 1 to 255. The node with the highest priority is preferred as the goose.
+  int priority = membership::priority_default;
+  bool observer = false;  ///< True if the node wants no vote, and never leads.
+  /// Further host names by which clients may ask this node (DUCK_ALLOWED_HOSTS).
   std::vector<std::string> allowed_hosts;
-  /// Called for each of os::for_services, which then has no other effect. None: they end the node.
+  /// The handler for the signals in os::for_services, which then have no other effect. Empty: these
+  /// signals end the node.
   std::function<void(int signal)> ignore;
   std::optional<int> keeper;  ///< The node's end of a socketpair to its keeper; none: no keeper.
-  os::SharedLiveness liveness{};  ///< Shared with the keeper.
+  os::SharedLiveness liveness{};  ///< Memory in which the node shows its keeper that it lives.
+  /// The command, the hooks and the addresses of the goose. None: the node runs nothing.
   std::optional<supervise::JobSettings> job;
-  std::optional<int> on_change;  ///< The line of os::start_change_hook(); none: there is no hook.
-  bool leave_on_stop = false;    ///< A stop removes it from its cluster.
-  std::optional<std::string> secret_file;  ///< Read again whenever it changes.
-  /// Others may take part without a secret, also from other machines.
+  /// The descriptor that os::start_change_hook() has returned. None: there is no on-change hook.
+  std::optional<int> on_change;
+  bool leave_on_stop = false;  ///< True if the node leaves its cluster when it stops.
+  /// The path of the secret file, which is read again whenever it changes. None: there is no
+  /// secret.
+  std::optional<std::string> secret_file;
+  /// True if others may take part without a secret, also from other machines.
   bool insecure = false;
   LogSettings log;
-  std::vector<SettingSource> sources;
-  StepWatcher* watcher = nullptr;  ///< Only in the simulator. It outlives the node.
+  std::vector<SettingSource> sources;  ///< The settings that the log lists at the start.
+  /// The simulator's checker of each step, which has to outlive the node. Null outside the
+  /// simulator.
+  StepWatcher* watcher = nullptr;
 };
 
 }  // namespace duckduckgoose::node

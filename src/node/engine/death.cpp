@@ -1,17 +1,15 @@
 #include "node/engine/death.hpp"
 
-#include <utility>
-#include <vector>
-
-#include "net/address.hpp"
-#include "wire/address.hpp"
-
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 #include <variant>
+#include <vector>
 
+#include "net/address.hpp"
 #include "trust/digest.hpp"
+#include "wire/address.hpp"
 
 namespace duckduckgoose::node {
 
@@ -24,26 +22,6 @@ bool is_false(const Release& release) {
   return !release.proof || nonce_of(*release.proof) != release.incarnation.nonce ||
          release.successor;
 }
-
-}  // namespace
-
-Nonce nonce_of(const DeathProof& proof) {
-  const trust::Digest digest = trust::sha256(proof);
-  Nonce nonce{};
-  std::ranges::copy_n(digest.begin(), nonce.size(), nonce.begin());
-  return nonce;
-}
-
-std::string death_request(const Incarnation& who, const DeathProof& proof) {
-  const std::string body =
-      wire::to_json(wire::DeathRequest{.id = who.id, .starts = who.starts, .proof = proof});
-  return fmt::format(
-      "POST /death HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
-      "Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{}",
-      body.size(), body);
-}
-
-namespace {
 
 /// The numeric addresses at which a voter may listen, the likeliest first. None of them needs a
 /// lookup. The voter may only speak from those in `met_at`. So they come first only if `address`
@@ -64,6 +42,22 @@ std::vector<std::string> places_of(const wire::Address& address,
 
 }  // namespace
 
+Nonce nonce_of(const DeathProof& proof) {
+  const trust::Digest digest = trust::sha256(proof);
+  Nonce nonce{};
+  std::ranges::copy_n(digest.begin(), nonce.size(), nonce.begin());
+  return nonce;
+}
+
+std::string death_request(const Incarnation& who, const DeathProof& proof) {
+  const std::string body =
+      wire::to_json(wire::DeathRequest{.id = who.id, .starts = who.starts, .proof = proof});
+  return fmt::format(
+      "POST /death HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+      "Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{}",
+      body.size(), body);
+}
+
 keeper::Proof proof_for_keeper(const Configuration& config,
                                const membership::AddressBook& address_book, const Incarnation& mine,
                                const DeathProof& proof) {
@@ -79,9 +73,7 @@ keeper::Proof proof_for_keeper(const Configuration& config,
 
 Release release_by(const wire::DeathRequest& request) {
   return {.incarnation = {request.id, request.starts, nonce_of(request.proof)},
-          .term = {},
           .reason = ReleaseReason::dead,
-          .successor = {},
           .proof = request.proof};
 }
 

@@ -13,22 +13,23 @@
 /// knew. All other nodes have only heard the hash of these bytes. See docs/safety.md.
 namespace duckduckgoose::node {
 
+/// The hash of the proof, which the node sends to all others as a part of its incarnation.
 [[nodiscard]] Nonce nonce_of(const DeathProof& proof);
 
 /// The complete HTTP request by which the keeper of `who` proves to a voter that `who` is dead.
 [[nodiscard]] std::string death_request(const Incarnation& who, const DeathProof& proof);
 
-/// The answer of a voter that has read this request begins with these bytes.
+/// The answer of a voter that has read a death_request() begins with these bytes.
 inline constexpr std::string_view death_was_heard = "HTTP/1.1 204 ";
 
-/// Tells a keeper how to prove the death of the incarnation `mine`, and to which voters: all
-/// others, at their addresses and where they were met.
+/// Makes the message that tells a keeper how to prove the death of the incarnation `mine`, and to
+/// which voters: all others, at their addresses and where they were met.
 [[nodiscard]] keeper::Proof proof_for_keeper(const Configuration& config,
                                              const membership::AddressBook& address_book,
                                              const Incarnation& mine, const DeathProof& proof);
 
-/// The Release that the request stands for. It is not checked here, because only the core knows the
-/// right nonce.
+/// The Release that the request stands for. The proof is not checked here, because only the core
+/// knows the right nonce.
 [[nodiscard]] Release release_by(const wire::DeathRequest& request);
 
 /// When n2 tells n3 that n1 is dead, n3 needs the proof too. If `message` carries a Release of a

@@ -21,7 +21,7 @@
 /// The core of this node, on its disk and with the time of its loop.
 namespace duckduckgoose::node {
 
-/// What the engine needs of the rest of the node.
+/// The callbacks by which the engine has the rest of the node carry out the effects of the core.
 class EngineOwner {
  public:
   virtual ~EngineOwner() = default;
@@ -55,10 +55,10 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
-  /// What the core says to an event at once.
-  struct Said {
-    std::optional<RefusedNode> refused{};
-    std::optional<Instant> held{};
+  /// The immediate result of an event.
+  struct StepResult {
+    std::optional<RefusedNode> refused{};  ///< The node whose link or message the core has refused.
+    std::optional<Instant> held{};         ///< The end of the hold that the core has given.
 
     /// Why the core has refused this node. None: it has not.
     [[nodiscard]] std::optional<Refusal> refusal_of(NodeId id) const {
@@ -66,32 +66,43 @@ class Engine {
     }
   };
   /// Gives the core an event. If EngineOwner calls this during a step, the event waits until the
-  /// step is done, and nothing is said.
-  Said step(Event event);
+  /// step is done, and the result is empty.
+  StepResult step(Event event);
 
   /// Gives a hold: until the returned time neither this node nor its keeper sends a release. None
   /// if no hold is given.
   [[nodiscard]] std::optional<Instant> hold(Duration wanted);
 
+  /// Gets the core's answer to confirm(), change() or drain(), perhaps before the call returns.
   using OnAnswer = std::move_only_function<void(const Answer&)>;
+  /// Has a majority of the voters confirm that this node is still the goose.
   void confirm(OnAnswer on_answer);
+  /// Changes the configuration.
   void change(const Edit& edit, OnAnswer on_answer);
+  /// Ends the tenure of this node by a handover: to `successor`, or to a voter that the core
+  /// chooses.
   void drain(
       ReleaseReason reason, std::optional<NodeId> successor = {},
       OnAnswer on_answer = [](const Answer& /*answer*/) {});
 
-  /// Notes that an operator wants this node to be removed. Upkeep removes it as soon as that is
-  /// possible. The note is forgotten when the tenure ends. False: too many nodes are noted already.
+  /// Notes that an operator wants the node `id` to be removed. The engine removes the node as soon
+  /// as that is possible. The note is forgotten when the tenure ends. False: too many nodes are
+  /// noted already.
   bool remove(NodeId id);
   void forget_removal(NodeId id);
   [[nodiscard]] bool is_to_be_removed(NodeId id) const;
 
-  /// Takes what a linked node or this node itself has announced. It counts from the next step on.
+  /// Notes the profile that a linked node or this node itself has announced. The profile counts
+  /// from the next step on.
   void meet(NodeId id, membership::Profile profile);
-  /// What the nodes of the cluster have announced, as far as this node has met them.
+  /// The profiles of the nodes that this node has met: their hosts, priorities and work.
   [[nodiscard]] const membership::Profiles& profiles() const { return profiles_; }
+  /// The profile of one node. Null: this node has not met that node since its own start.
+  [[nodiscard]] const membership::Profile* profile_of(NodeId node) const;
 
   [[nodiscard]] const Raft& raft() const { return raft_; }
+  [[nodiscard]] const Record& record() const { return raft_.record(); }
+  [[nodiscard]] Leadership leadership() const { return raft_.leadership(); }
   [[nodiscard]] const Configuration& config() const { return raft_.record().config; }
   [[nodiscard]] NodeId id() const { return raft_.self().id; }
   /// The other nodes and the goose itself, as the goose sees them. None while this node is not the
@@ -99,16 +110,18 @@ class Engine {
   [[nodiscard]] std::optional<membership::LeaderView> leader_view() const {
     return leader_view(membership::Observers::all);
   }
-  /// The record could not be saved, so the engine has stopped.
+  /// True if the record could not be saved, so the engine has stopped.
   [[nodiscard]] bool has_failed() const { return failed_; }
-  /// The promise that counts for all that the goose runs. Elsewhere that of the cluster.
+  /// The promise from which the goose counts its lease, and so the deadlines of its command. On any
+  /// other node: the promise of the configuration.
   [[nodiscard]] Duration lease_promise() const {
     return raft_.lease_promise().value_or(config().promise);
   }
   /// How often the record was written for certain. The core has counted a save that failed, too. If
-  /// the others heard of that number, the next start could show no greater one, and they would
-  /// refuse it for good as an old copy of the data.
+  /// the others heard of the core's number, the next start could show no greater one, and they
+  /// would refuse it for good as an old copy of the data.
   [[nodiscard]] std::uint64_t saves_on_disk() const { return context_.directory.saves(); }
+  /// How long the saves of the record have taken.
   [[nodiscard]] const wire::Histogram& record_writes() const { return record_writes_; }
   /// Tells the keeper how to prove the death of this node, and to which voters. Without that they
   /// would wait for the end of their promises after a crash: a second, and not some milliseconds.
@@ -117,20 +130,21 @@ class Engine {
   /// The message that tells a node why it was refused.
   [[nodiscard]] Message rejection(NodeId to, Refusal why) const;
 
-  /// This node is the goose at this instant, by its clock.
+  /// True if this node is the goose at `now`: it leads, and its lease has not ended.
   [[nodiscard]] bool leads(Instant now) const;
 
-  static constexpr std::size_t removals_max = 64;
-  /// Events that may wait at one time. More would be a bug.
+  static constexpr std::size_t removals_max = 64;  ///< The most removals that may be noted.
+  /// The most events that may wait at one time. More would be a bug.
   static constexpr std::size_t events_max = 4096;
-  /// Changes by upkeep, before the loop handles other events.
+  /// The most changes of the configuration that the engine makes by itself in one call of step().
+  /// Then the loop has to handle other events.
   static constexpr int changes_in_step_max = 16;
-  /// With up to so many links, the engine looks at all nodes as soon as one comes or goes. With
-  /// more it looks at most once a heartbeat. Otherwise a thousand nodes that come at the same time
-  /// would keep the loop busy for longer than the goose may be silent.
+  /// With up to so many links, the engine compares the profiles of all nodes as soon as one comes
+  /// or goes. With more links it does so at most once a heartbeat. Otherwise a thousand nodes that
+  /// come at the same time would keep the loop busy for longer than the goose may be silent.
   static constexpr std::size_t few_links_max = 64;
 
-  // For perform().
+  // The interface through which perform() carries out the effects of the core.
   using Error = store::StoreError;
   void withdraw(const Tenure& tenure) {
     watcher_.withdrawn(tenure);
@@ -144,8 +158,8 @@ class Engine {
   void announce(const Effects& effects);
 
  private:
-  Said process_events();
-  Said apply(const Event& event);
+  StepResult process_events();
+  StepResult apply(const Event& event);
   using Written = std::expected<void, store::StoreError>;
   [[nodiscard]] Written write(const std::function<Written()>& write_it);
   void profiles_changed(bool at_once);
@@ -175,32 +189,38 @@ class Engine {
   StepWatcher& watcher_;
   DeathProof proof_;  ///< Proves the death of this incarnation. Only its keeper may ever see it.
   Raft raft_;
-  std::deque<Event> events_;
-  std::map<Ticket, OnAnswer> asked_;
+  std::deque<Event> events_;          ///< The events that wait for the end of the present step.
+  std::map<Ticket, OnAnswer> asked_;  ///< The callers that wait for an answer of the core.
   Ticket last_ticket_;
-  std::vector<NodeId> removals_;
+  std::vector<NodeId> removals_;  ///< The nodes that operators want to be removed.
   membership::Profiles profiles_;
-  std::vector<std::string> work_;  ///< All that any of these nodes does while it leads.
-  /// Nodes, votes or the goose have changed, so choose_preferred() has to look at them at this
-  /// time.
+  std::vector<std::string> work_;  ///< All work that any node of `profiles_` does while it leads.
+  /// When choose_preferred() has to compare the profiles again, because nodes, votes or the goose
+  /// have changed. None: nothing has changed.
   std::optional<Instant> profiles_due_at_ = Instant::min();
-  Instant profiles_seen_at_ = Instant::min();  ///< When it did so last.
-  std::vector<NodeId> preferred_;              ///< The core was told to prefer these nodes.
-  bool only_watches_;                          ///< This node wants no vote.
-  /// This node has a vote that it does not want, so the core was told never to lead.
+  Instant profiles_seen_at_ = Instant::min();  ///< When choose_preferred() compared them last.
+  /// The nodes that the core was told to prefer as the next goose.
+  std::vector<NodeId> preferred_;
+  bool only_watches_;  ///< True if this node runs with --observer, so it wants no vote.
+  /// True while the core is told never to lead, because this node runs with --observer.
   bool stands_aside_ = false;
-  Instant aside_until_;  ///< Until then the rest of the node wants to stand aside.
-  /// The last change by upkeep, if the core has refused it. The owner hears of it only once.
+  /// The time of the last StandAside event from the rest of the node. That time counts again when
+  /// `stands_aside_` ends.
+  Instant aside_until_;
+  /// The last change that the engine wanted by itself, if the core has refused it. The engine tries
+  /// again after each step, but logs the change only once.
   std::optional<membership::Reconciliation> refused_change_;
   net::Timer timer_;
-  std::optional<Instant> wake_at_;
-  Duration save_time_{0};  ///< How long a save may take, as far as this node knows.
-  Instant refresh_at_;     ///< When refresh_record() looks at the record next.
-  /// What refresh_record() saw last. If nothing has changed since, it saves nothing.
+  std::optional<Instant> wake_at_;  ///< When the core wants its next Tick. None: it wants none.
+  Duration save_time_{0};           ///< How long a save may take, as far as this node knows.
+  Instant refresh_at_;              ///< When refresh_record() checks the record next.
+  /// The record at the last run of refresh_record(). If nothing has changed since, nothing is
+  /// saved.
   std::optional<Record> hot_;
   wire::Histogram record_writes_;
-  bool is_processing_ = false;
-  bool reconcile_is_due_ = false;  ///< Something has happened that upkeep should look at.
+  bool is_processing_ = false;  ///< A step is under way, so further events have to wait.
+  /// Something has happened after which the voters may have to change.
+  bool reconcile_is_due_ = false;
   bool failed_ = false;
 };
 

@@ -4,8 +4,8 @@
 
 namespace duckduckgoose::node {
 
-/// Hears of each step of the core, and of the effects as perform() carries them out. The simulator
-/// checks them. A node of a user has this one, which does nothing.
+/// Gets each step of the core, and the effects as perform() carries them out. The simulator derives
+/// a checker from this class. A real node uses the class itself, which does nothing.
 class StepWatcher {
  public:
   StepWatcher() = default;

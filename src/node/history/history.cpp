@@ -19,10 +19,6 @@ wire::WallTime wall_time_of(Instant at) {
          std::chrono::floor<milliseconds>(net::Loop::now() - at);
 }
 
-std::uint64_t count_of(Duration length) {
-  return static_cast<std::uint64_t>(std::max(length, Duration{0}) / milliseconds{1});
-}
-
 }  // namespace
 
 History::History(net::Loop& loop, Log& log, std::string folder)
@@ -40,18 +36,18 @@ void History::load() {
     return;
   }
   cluster_ = kept->cluster_id;
-  for (wire::PastTenure& it : kept->tenures) seen_.push_back({.told = std::move(it)});
+  for (wire::PastTenure& it : kept->tenures) seen_.push_back({.tenure = std::move(it)});
   if (kept->names) names_.load(*std::move(kept->names));
   if (!has_goose()) return;
   // began() takes this back if that goose still leads
-  wire::PastTenure& last = seen_.front().told;
+  wire::PastTenure& last = seen_.front().tenure;
   last.until = file_.time().value_or(last.from + milliseconds{last.lasted_ms.value_or(0)});
   last.mark_guess("until");
   if (last.lasted_ms) last.mark_guess("lasted_ms");
 }
 
 bool History::has_goose() const {
-  return !seen_.empty() && !seen_.front().ended && !seen_.front().told.until;
+  return !seen_.empty() && !seen_.front().ended && !seen_.front().tenure.until;
 }
 
 /// Forgets the tenures of another cluster, unless this one continues it.
@@ -68,24 +64,24 @@ void History::enter(ClusterId cluster) {
   names_ = {};
 }
 
-bool History::began(ClusterId cluster, wire::PastTenure tenure, bool is_there) {
+bool History::began(ClusterId cluster, wire::PastTenure tenure, bool took_part) {
   enter(cluster);
-  if (!seen_.empty() && seen_.front().told.token == tenure.token) {
+  if (!seen_.empty() && seen_.front().tenure.token == tenure.token) {
     Seen& last = seen_.front();
     const bool had_ended = !has_goose();
     last.ended.reset();
-    last.told.until.reset();
-    last.told.mark_guess("until", false);
+    last.tenure.until.reset();
+    last.tenure.mark_guess("until", false);
     if (had_ended) save_later();
     return false;
   }
   if (has_goose()) ended(net::Loop::now(), false);
   tenure.from = wall_time_of(net::Loop::now());
   tenure.because = std::exchange(because_, std::nullopt);
-  note_gap(tenure, is_there);
+  note_gap(tenure, took_part);
   // This node has voted for the next goose, so it knows that the last one was gone.
-  if (is_there && !seen_.empty()) seen_.front().is_over = true;
-  seen_.insert(seen_.begin(), {.told = std::move(tenure), .began = net::Loop::now()});
+  if (took_part && !seen_.empty()) seen_.front().is_over = true;
+  seen_.insert(seen_.begin(), {.tenure = std::move(tenure), .began = net::Loop::now()});
   if (seen_.size() > tenures_max) seen_.resize(tenures_max);
   save_later();
   return true;
@@ -94,23 +90,23 @@ bool History::began(ClusterId cluster, wire::PastTenure tenure, bool is_there) {
 /// The time without a goose before `next`. It may have been shorter than this node can know, but
 /// not longer: the last goose may have led after the last contact, and the next one before the
 /// first.
-void History::note_gap(wire::PastTenure& next, bool is_there) const {
+void History::note_gap(wire::PastTenure& next, bool took_part) const {
   const Instant now = net::Loop::now();
   if (seen_.empty()) {
-    if (!is_there) next.mark_guess("from");
+    if (!took_part) next.mark_guess("from");
     return;
   }
   const Seen& last = seen_.front();
   if (last.ended) {
     const Duration gap = now - *last.ended;
-    next.gap_ms = count_of(gap);
-    if (is_there || gap <= soon) return;
+    next.gap_ms = ms_of(gap);
+    if (took_part || gap <= soon) return;
     next.mark_guess("from");
   } else {
     // This node was off meanwhile, so only the wall clock can tell. It may have been set.
-    if (!is_there) next.mark_guess("from");
-    if (!last.told.until || *last.told.until > next.from) return;
-    next.gap_ms = count_of(next.from - *last.told.until);
+    if (!took_part) next.mark_guess("from");
+    if (!last.tenure.until || *last.tenure.until > next.from) return;
+    next.gap_ms = ms_of(next.from - *last.tenure.until);
   }
   next.mark_guess("gap_ms");
 }
@@ -123,41 +119,42 @@ void History::ended(Instant at, bool is_over) {
   save_later();
 }
 
-void History::learn(const wire::PastTenure& told) {
-  if (seen_.empty() || seen_.front().told.token != told.token) return;
-  wire::PastTenure& mine = seen_.front().told;
-  mine.cause = told.cause;
-  mine.cause_code = told.cause_code;
+void History::learn(const wire::PastTenure& theirs) {
+  if (seen_.empty() || seen_.front().tenure.token != theirs.token) return;
+  wire::PastTenure& mine = seen_.front().tenure;
+  mine.cause = theirs.cause;
+  mine.cause_code = theirs.cause_code;
   // Each guess is the longest time that is possible.
   const auto rank = [](const wire::PastTenure& it) {
     return std::tuple{!it.gap_ms, it.is_guess("gap_ms"), it.gap_ms};
   };
-  if (rank(told) < rank(mine)) {
-    mine.gap_ms = told.gap_ms;
-    mine.mark_guess("gap_ms", told.is_guess("gap_ms"));
+  if (rank(theirs) < rank(mine)) {
+    mine.gap_ms = theirs.gap_ms;
+    mine.mark_guess("gap_ms", theirs.is_guess("gap_ms"));
   }
   save_later();
 }
 
 std::optional<Token> History::away_after(Duration time) const {
   if (seen_.size() < 2) return std::nullopt;
-  const wire::PastTenure& newest = seen_.front().told;
-  const bool was_away = newest.is_guess("gap_ms") && newest.gap_ms >= count_of(time);
-  return was_away ? std::optional{seen_[1].told.token} : std::nullopt;
+  const wire::PastTenure& newest = seen_.front().tenure;
+  const bool was_away = newest.is_guess("gap_ms") && newest.gap_ms >= ms_of(time);
+  return was_away ? std::optional{seen_[1].tenure.token} : std::nullopt;
 }
 
-void History::catch_up(const std::vector<wire::PastTenure>& told) {
-  if (seen_.size() < 2 || told.empty() || told.front().token != seen_.front().told.token) return;
-  learn(told.front());
+void History::catch_up(const std::vector<wire::PastTenure>& theirs) {
+  if (seen_.size() < 2 || theirs.empty() || theirs.front().token != seen_.front().tenure.token)
+    return;
+  learn(theirs.front());
   Seen& newest = seen_.front();
-  if (newest.told.is_guess("from") && newest.began && told.front().from < newest.told.from) {
-    *newest.began -= newest.told.from - told.front().from;
-    newest.told.from = told.front().from;
-    newest.told.mark_guess("from", told.front().is_guess("from"));
+  if (newest.tenure.is_guess("from") && newest.began && theirs.front().from < newest.tenure.from) {
+    *newest.began -= newest.tenure.from - theirs.front().from;
+    newest.tenure.from = theirs.front().from;
+    newest.tenure.mark_guess("from", theirs.front().is_guess("from"));
   }
-  for (const wire::PastTenure& it : told | std::views::drop(1) | std::views::reverse) {
-    const bool was_missed = seen_[1].told.token < it.token && it.token < seen_[0].told.token;
-    if (was_missed) seen_.insert(seen_.begin() + 1, {.told = it});
+  for (const wire::PastTenure& it : theirs | std::views::drop(1) | std::views::reverse) {
+    const bool was_missed = seen_[1].tenure.token < it.token && it.token < seen_[0].tenure.token;
+    if (was_missed) seen_.insert(seen_.begin() + 1, {.tenure = it});
   }
   if (seen_.size() > tenures_max) seen_.resize(tenures_max);
 }
@@ -165,26 +162,26 @@ void History::catch_up(const std::vector<wire::PastTenure>& told) {
 std::optional<NameHistory::LastGoose> History::last_goose() const {
   if (seen_.size() < 2) return std::nullopt;
   const Seen& newest = seen_.front();
-  if (!newest.began || !newest.told.gap_ms) return std::nullopt;
+  if (!newest.began || !newest.tenure.gap_ms) return std::nullopt;
   return NameHistory::LastGoose{
-      .id = seen_[1].told.goose.id,
-      .until = wall_time_of(*newest.began) - milliseconds{*newest.told.gap_ms},
-      .is_guess = newest.told.is_guess("gap_ms")};
+      .id = seen_[1].tenure.goose.id,
+      .until = wall_time_of(*newest.began) - milliseconds{*newest.tenure.gap_ms},
+      .is_guess = newest.tenure.is_guess("gap_ms")};
 }
 
 wire::PastTenure History::shown(const Seen& seen) const {
-  wire::PastTenure tenure = seen.told;
+  wire::PastTenure tenure = seen.tenure;
   const bool goes_on = &seen == &seen_.front() && has_goose();
   if (!seen.began && !seen.ended && !goes_on) return tenure;
   const Instant end = seen.ended.value_or(net::Loop::now());
   if (!seen.began) {
     // It began before this run, so only the wall clock can tell.
-    tenure.lasted_ms = count_of(wall_time_of(end) - tenure.from);
+    tenure.lasted_ms = ms_of(wall_time_of(end) - tenure.from);
     tenure.mark_guess("lasted_ms");
   } else {
     const wire::WallTime from = wall_time_of(*seen.began);
     if (from - tenure.from >= jump_min || tenure.from - from >= jump_min) tenure.from = from;
-    tenure.lasted_ms = count_of(end - *seen.began);
+    tenure.lasted_ms = ms_of(end - *seen.began);
     tenure.mark_guess("lasted_ms", tenure.is_guess("from") || !seen.is_over);
   }
   if (goes_on) return tenure;
@@ -193,19 +190,11 @@ wire::PastTenure History::shown(const Seen& seen) const {
   return tenure;
 }
 
-std::vector<wire::PastTenure> History::newest(std::size_t limit) const {
-  std::vector<wire::PastTenure> tenures;
-  for (const Seen& it : seen_) {
-    if (tenures.size() == limit) break;
-    tenures.push_back(shown(it));
-  }
-  return tenures;
-}
-
 wire::History History::of(ClusterId cluster, std::size_t limit) const {
-  wire::History shown{.cluster_id = cluster};
-  if (cluster_ == cluster || continues_) shown.tenures = newest(limit);
-  return shown;
+  wire::History history{.cluster_id = cluster};
+  if (cluster_ != cluster && !continues_) return history;
+  for (const Seen& it : seen_ | std::views::take(limit)) history.tenures.push_back(shown(it));
+  return history;
 }
 
 void History::save_later() {
@@ -219,7 +208,7 @@ void History::save() {
     log_.repeat(LogLevel::warn, "history", "history",
                 "the history cannot be written to " + file_.path() + ": " + trouble.message());
   }
-  wire::History all{.cluster_id = cluster_, .tenures = newest(tenures_max)};
+  wire::History all = of(cluster_, tenures_max);
   if (auto names = names_.all(); !names.empty()) all.names = std::move(names);
   std::string text = wire::to_json(all);
   // The next start reads no longer file. The tenures of the geese matter more than the names.

@@ -30,48 +30,49 @@ class History {
   /// Reads what the earlier runs have seen.
   void load();
 
-  /// This node has heard of a goose. `tenure` has no times yet: they come from here. `is_there`:
+  /// This node has heard of a goose. `tenure` has no times yet: they come from here. `took_part`:
   /// this node is that goose, or has voted for it, so the tenure begins now. Otherwise it may have
   /// begun long ago. False if this node knew the tenure already.
-  bool began(ClusterId cluster, wire::PastTenure tenure, bool is_there);
+  bool began(ClusterId cluster, wire::PastTenure tenure, bool took_part);
   /// This node knows no goose any more. `at`: when it was sure of the last one for the last time.
   /// `is_over`: that goose has ended its tenure, or is dead. Otherwise this node may only have lost
   /// its contact.
   void ended(Instant at, bool is_over);
-  /// Another node knows more of the newest tenure than this one, which had just started when that
-  /// tenure began.
-  void learn(const wire::PastTenure& told);
+  /// Takes the cause and the gap of the newest tenure from another node. That node knows more,
+  /// because this one had just started when the tenure began.
+  void learn(const wire::PastTenure& theirs);
   /// The token of the last tenure that this node has seen before it was off or cut off for at least
   /// `time`. None: it was not away before the newest tenure.
   [[nodiscard]] std::optional<Token> away_after(Duration time) const;
   /// Takes the tenures that this node has missed from the goose, and the true beginning of the
-  /// newest one. The times of `told` are by the clock of this node.
-  void catch_up(const std::vector<wire::PastTenure>& told);
-  /// The reason that an operator has given for the next tenure. None: no reason was given.
+  /// newest one. The times of `theirs` are by the clock of this node.
+  void catch_up(const std::vector<wire::PastTenure>& theirs);
+  /// Notes the reason for the next tenure, such as the words of an operator. None: no reason was
+  /// given.
   void explain(std::optional<std::string> because) { because_ = std::move(because); }
 
   /// The cluster of this node is lost, and the next one takes its place: an operator has recovered
   /// it, or this node joins the one that has come after it. So the tenures of both belong together.
   void continue_in_next_cluster() { continues_ = true; }
 
-  /// Where the names of the cluster were. Call names_changed() if there is something new.
+  /// The history of the names. After a change call names_changed(), so that the file is written.
   [[nodiscard]] NameHistory& names() { return names_; }
   void names_changed() { save_later(); }
-  /// The one before the newest, and until when it led. None: that is not known.
+  /// The goose before the present one, and until when it led. None: this node does not know.
   [[nodiscard]] std::optional<NameHistory::LastGoose> last_goose() const;
 
-  /// The newest tenures of this cluster, at most so many.
+  /// The newest `limit` tenures of this cluster, the newest first.
   [[nodiscard]] wire::History of(ClusterId cluster, std::size_t limit) const;
 
-  /// Why the file could not be written last. None: it was, or that is not known yet.
+  /// Why the file could not be written last. No error: the write has succeeded, or is not over yet.
   [[nodiscard]] std::error_code trouble() const { return file_.trouble(); }
 
   /// To be called when the node ends. Writes at once what is not on the disk yet.
   void finish();
 
-  static constexpr std::size_t tenures_max = 100;
-  /// How long the history waits after a change. In this time the disk is free for the election of
-  /// the next goose.
+  static constexpr std::size_t tenures_max = 100;  ///< Older tenures are forgotten.
+  /// How long the history waits after a change before it is written. In this time the disk is free
+  /// for the election of the next goose.
   static constexpr Duration quiet_time = std::chrono::seconds{2};
   /// How often the file is written again although nothing has changed. If this node dies together
   /// with the goose, its next run can say when that was, to within this time. And this is how the
@@ -84,19 +85,19 @@ class History {
   static constexpr Duration jump_min = std::chrono::seconds{1};
 
  private:
-  /// One tenure. If an earlier run has seen it, `told` is all that is known.
+  /// One tenure. If an earlier run has seen it, `tenure` is all that is known.
   struct Seen {
-    wire::PastTenure told;  ///< Without the times that follow from the next members.
+    wire::PastTenure tenure;  ///< The tenure, without the times that follow from the next members.
+    /// When the tenure began. None: in an earlier run of the node.
     std::optional<Instant> began{};
-    std::optional<Instant> ended{};
-    bool is_over = true;  ///< False: the tenure may have gone on after `ended`.
+    std::optional<Instant> ended{};  ///< When the tenure ended. None: this run has seen no end.
+    bool is_over = true;             ///< False if the tenure may have gone on after `ended`.
   };
 
   void enter(ClusterId cluster);
   [[nodiscard]] bool has_goose() const;
-  void note_gap(wire::PastTenure& next, bool is_there) const;
+  void note_gap(wire::PastTenure& next, bool took_part) const;
   [[nodiscard]] wire::PastTenure shown(const Seen& seen) const;
-  [[nodiscard]] std::vector<wire::PastTenure> newest(std::size_t limit) const;
   void save_later();
   void save();
   void confirm();
@@ -104,13 +105,13 @@ class History {
   net::Loop& loop_;
   Log& log_;
   HistoryFile file_;
-  ClusterId cluster_;
-  std::vector<Seen> seen_;  ///< The newest first.
-  bool continues_ = false;
+  ClusterId cluster_;       ///< The cluster to which the tenures belong.
+  std::vector<Seen> seen_;  ///< The tenures, the newest first.
+  bool continues_ = false;  ///< True if the next cluster is to keep these tenures.
   NameHistory names_;
-  std::optional<std::string> because_;
-  net::Timer timer_;  ///< Until the next write. Not set: all is written.
-  net::Timer confirm_timer_;
+  std::optional<std::string> because_;  ///< The reason for the next tenure: see explain().
+  net::Timer timer_;                    ///< Begins the next write. Not set: all is written.
+  net::Timer confirm_timer_;            ///< Fires every `confirm_every`.
 };
 
 }  // namespace duckduckgoose::node

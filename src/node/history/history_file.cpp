@@ -88,10 +88,6 @@ store::Result<std::optional<std::string>> HistoryFile::read() const {
 void HistoryFile::write(std::string text) {
   std::unique_lock lock{shared_->mutex};
   shared_->due = std::move(text);
-  begin_to_write(std::move(lock));
-}
-
-void HistoryFile::begin_to_write(std::unique_lock<std::mutex> lock) {
   if (std::exchange(shared_->has_thread, true)) return;
   // In the simulator there are no threads: run_beside() writes at once, and needs the lock itself.
   lock.unlock();

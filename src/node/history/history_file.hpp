@@ -1,7 +1,6 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -25,23 +24,22 @@ class HistoryFile {
 
   [[nodiscard]] std::string path() const;
 
-  /// None: there is no such file yet. Waits for the disk.
+  /// The text of the file. None: there is no such file yet. Waits for the disk.
   [[nodiscard]] store::Result<std::optional<std::string>> read() const;
 
-  /// When it was written last. None: there is no such file. Waits for the disk.
+  /// When the file was written last. None: there is no such file. Waits for the disk.
   [[nodiscard]] std::optional<wire::WallTime> time() const;
 
-  /// Replaces the file soon, all or nothing. Of the texts that wait only the last is written.
+  /// Replaces the file soon, all or nothing. If several texts wait, only the last one is written.
   void write(std::string text);
 
-  /// Why the last text could not be written. None: it was, or that is not known yet.
+  /// Why the last text could not be written. No error: the write has succeeded, or is not over yet.
   [[nodiscard]] std::error_code trouble() const;
 
   static constexpr Duration final_write_time = std::chrono::seconds{1};
 
  private:
   struct Shared;
-  void begin_to_write(std::unique_lock<std::mutex> lock);
   std::shared_ptr<Shared> shared_;  ///< Shared with the thread, which may outlive this object.
 };
 

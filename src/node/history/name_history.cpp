@@ -1,6 +1,5 @@
 #include "node/history/name_history.hpp"
 
-#include <algorithm>
 #include <chrono>
 
 #include "wire/ids.hpp"
@@ -10,11 +9,6 @@ namespace duckduckgoose::node {
 namespace {
 
 using std::chrono::milliseconds;
-
-std::uint64_t length_of(wire::WallTime from, wire::WallTime until) {
-  const auto length = (until - from) / milliseconds{1};
-  return length > 0 ? static_cast<std::uint64_t>(length) : 0;
-}
 
 }  // namespace
 
@@ -39,15 +33,14 @@ bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, 
     if (token) begin(it, last, term, now);
   }
   // A name that nobody has or wants any more is not in the list.
+  const auto is_listed = [&names](const std::string& name) {
+    return std::ranges::binary_search(names, name, {}, &wire::SharedName::name);
+  };
   for (auto& [name, last] : last_) {
-    if (!last.token || std::ranges::binary_search(names, name, {}, &wire::SharedName::name)) {
-      continue;
-    }
-    end(name, last, now);
+    if (last.token && !is_listed(name)) end(name, last, now);
   }
   std::erase_if(last_, [&](const auto& it) {
-    return !it.second.token && !turns_.contains(it.first) &&
-           !std::ranges::binary_search(names, it.first, {}, &wire::SharedName::name);
+    return !it.second.token && !turns_.contains(it.first) && !is_listed(it.first);
   });
   return !news_.empty();
 }
@@ -83,7 +76,7 @@ void NameHistory::make_room() {
                      it.second.empty() ? wire::WallTime{} : it.second.front().from};
   };
   const auto oldest = std::ranges::min_element(turns_, {}, age);
-  admin_.erase(oldest->first);
+  changes_.erase(oldest->first);
   news_.erase(oldest->first);
   turns_.erase(oldest);
 }
@@ -121,9 +114,9 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
     turn.mark_guess("from");
   } else {
     const bool has_gap = last.ended && turn.from - *last.ended >= poll_interval;
-    if (has_gap) turn.gap_ms = length_of(*last.ended, turn.from);
+    if (has_gap) turn.gap_ms = ms_of(turn.from - *last.ended);
     turn.mark_guess("gap_ms", has_gap && last.is_guess);
-    ++admin_[name.name][last.why.first];
+    ++changes_[name.name][last.why.first];
   }
   turns.insert(turns.begin(), std::move(turn));
   if (turns.size() > turns_max) turns.resize(turns_max);
@@ -164,7 +157,7 @@ void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
   if (wire::PastTenure* const turn = noted(name, last)) {
     turn->until = ended;
     turn->mark_guess("until", false);
-    turn->lasted_ms = length_of(turn->from, ended);
+    turn->lasted_ms = ms_of(ended - turn->from);
     turn->mark_guess("lasted_ms", turn->is_guess("from"));
   }
   last.token.reset();

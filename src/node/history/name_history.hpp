@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -15,6 +16,11 @@
 
 namespace duckduckgoose::node {
 
+/// Whole milliseconds, as the JSON of the history and the status has them. A negative time gives 0.
+[[nodiscard]] inline std::uint64_t ms_of(Duration duration) {
+  return static_cast<std::uint64_t>(std::max(duration, Duration{0}) / std::chrono::milliseconds{1});
+}
+
 /// Notes which machines have had which names, and why the names moved. Only the goose sees all
 /// names, and tells the voters the last turn of each. So if its machine dies, the next goose knows
 /// which names were there. `history --name` joins what all nodes know. No decision depends on this.
@@ -23,57 +29,64 @@ class NameHistory {
   /// Takes over the notes of an earlier run.
   void load(std::vector<wire::NamedHistory> kept);
 
-  /// The goose before this one, when it is over for this node.
+  /// The goose before the present one. The turns of names may have ended together with its tenure.
   struct LastGoose {
     NodeId id{};
-    wire::WallTime until{};
-    bool is_guess = false;  ///< It may have led for longer.
-    /// It did not know yet that a machine had fallen silent, if that was less time before its end.
+    wire::WallTime until{};  ///< The end of its tenure, as far as this node knows.
+    bool is_guess = false;   ///< True if that goose may have led after `until`.
+    /// How long a goose takes to notice that a machine is silent. So a machine may have fallen
+    /// silent this long before `until`, and that goose has not reported it.
     Duration unnoticed{0};
   };
-  /// All names, as this goose knows them now. To be called at each change, and every
-  /// `poll_interval`. True: there is something new.
+  /// Notes the changes in `names`, which are all names as this goose knows them now. To be called
+  /// at each change, and every `poll_interval`. Returns true if there is something new.
   [[nodiscard]] bool update(const std::vector<wire::SharedName>& names, Term term,
                             wire::WallTime now, const std::optional<LastGoose>& last_goose = {});
-  /// An operator moves a name away from its machine.
+  /// Notes that an operator moves a name away from its machine, as the cause of the next turn.
   void moves(const std::string& name, std::optional<std::string> because);
-  /// This node is not the goose any more.
-  void rest() {
+  /// Forgets which machines have names now, because this node is not the goose. The past turns
+  /// stay.
+  void forget_present() {
     last_.clear();
     news_.clear();
   }
 
-  /// The last turns of the names that are new since the last call, or of all names.
+  /// The last turn of each name that has changed since the last call.
   [[nodiscard]] std::vector<wire::NamedHistory> news();
+  /// The last turn of each name.
   [[nodiscard]] std::vector<wire::NamedHistory> last_turns() const;
-  /// The goose has told this node its news.
+  /// Merges the turns that the goose has sent into the history of this node.
   void learn(std::vector<wire::NamedHistory> news);
 
-  /// The newest first.
+  /// The turns of one name, the newest first.
   [[nodiscard]] std::vector<wire::PastTenure> of(const std::string& name) const;
   [[nodiscard]] std::vector<wire::NamedHistory> all() const;
 
   /// How often a machine got a name since the start of this node, by name and cause.
   using MoveCounts = std::map<std::string, wire::Tally>;
-  [[nodiscard]] const MoveCounts& changes() const { return admin_; }
+  [[nodiscard]] const MoveCounts& changes() const { return changes_; }
 
-  /// How often to see whether a machine is silent. A shorter time without a machine is not noted.
+  /// How often the goose checks whether a machine is silent. A shorter time without a machine is
+  /// not noted.
   static constexpr Duration poll_interval = std::chrono::milliseconds{100};
-  static constexpr std::size_t turns_max = 20;  ///< For each name.
-  /// Of more names only the newest are kept: a job may have a name with its date.
+  static constexpr std::size_t turns_max = 20;  ///< The most turns that are kept for each name.
+  /// The most names that are kept; the oldest are forgotten. There may be a new name each day, if a
+  /// job has its date in its name.
   static constexpr std::size_t names_max = 256;
 
  private:
   /// The turn that a name has now, or its last one.
   struct Last {
-    std::optional<Token> token{};  ///< None: the name is on no machine.
-    std::string machine{};
-    bool is_silent = false;
-    wire::WallTime heard{};  ///< When its machine said last that it has the name.
-    bool is_moving = false;
-    std::optional<std::string> because{};  ///< The reason of the operator.
-    std::optional<wire::WallTime> ended{};
-    bool is_guess = false;  ///< It may have ended later.
+    std::optional<Token> token{};  ///< The token of the turn. None: no machine has the name.
+    std::string machine{};   ///< The address of the machine, or else the short id of its node.
+    bool is_silent = false;  ///< The machine has stopped renewing the name.
+    wire::WallTime heard{};  ///< When the machine said last that it has the name.
+    bool is_moving = false;  ///< An operator has asked to move the name.
+    std::optional<std::string> because{};   ///< The reason that the operator has given, if any.
+    std::optional<wire::WallTime> ended{};  ///< When the last turn ended. None: that is not known.
+    bool is_guess = false;                  ///< True if the turn may have ended later than `ended`.
+    /// Why the last turn has ended, as a code and a sentence. These become the cause of the next
+    /// turn.
     std::pair<std::string_view, std::string> why{"free", "no machine had it"};
   };
   void begin(const wire::SharedName& name, Last& last, Term term, wire::WallTime now);
@@ -84,11 +97,12 @@ class NameHistory {
   [[nodiscard]] std::vector<wire::PastTenure>& turns_of(const std::string& name);
   void make_room();
 
-  std::map<std::string, Last> last_;  ///< Only what this tenure has seen.
+  std::map<std::string, Last> last_;  ///< The state of each name in this tenure of the node.
   std::optional<LastGoose> last_goose_;
-  std::set<std::string> news_;
+  std::set<std::string> news_;  ///< The names that news() returns next.
+  /// The turns of each name, the newest first.
   std::map<std::string, std::vector<wire::PastTenure>> turns_;
-  MoveCounts admin_;
+  MoveCounts changes_;
 };
 
 }  // namespace duckduckgoose::node

@@ -21,7 +21,7 @@ namespace duckduckgoose::node {
 /// the whole state as soon as it reads again.
 class EventStream {
  public:
-  /// An error: nobody can say now where the name is.
+  /// Gets a status, or the error that says why nobody can say now where the name is.
   using OnStatus =
       std::move_only_function<void(const std::expected<wire::NameStatus, Result>& status)>;
   /// Finds the status of a name, or that of the cluster if `name` is empty.
@@ -30,49 +30,56 @@ class EventStream {
   EventStream(const EventStream&) = delete;
   EventStream& operator=(const EventStream&) = delete;
 
-  /// The head of the answer. HEAD gets only this.
+  /// The status and the headers of a stream. A HEAD request gets only these.
   [[nodiscard]] static net::Response head();
-  /// `in_full`: the reader wants the whole state after each change, and once a second. The page of
-  /// this node reads like this.
+  /// Adds a reader for the events of a name, or of the cluster if `name` is empty. `in_full`: the
+  /// reader wants the whole state after each change, and once a second. The page of this node reads
+  /// like this.
   void add(const std::string& name, net::Responder responder, bool in_full = false);
 
   /// To be called when there is another goose, or none, or when the voters have changed.
   void publish_changes();
 
-  /// Of the cluster, and as many of names.
+  /// The most readers of the cluster's events. The events of all names together may have as many
+  /// again.
   static constexpr std::size_t readers_max = 32;
-  /// The rest of the places is for programs, however many people have the page open.
+  /// The most readers with `in_full`. The other places stay free for programs, however many people
+  /// have the page open.
   static constexpr std::size_t full_readers_max = 16;
   /// How often the states are compared even if publish_changes() was not called. So the readers
   /// also hear of a node that does not answer any more. A duck asks the goose for names this often,
   /// for all their readers at once. Without readers it asks nothing.
   static constexpr Duration poll_interval = std::chrono::milliseconds{200};
-  /// Less than a second by half a look.
+  /// A reader with `in_full` gets the state at the first poll after this time. This is half a
+  /// `poll_interval` less than a second, so the state comes once a second.
   static constexpr Duration full_every = std::chrono::milliseconds{900};
+  /// A reader that has got nothing for so long gets a comment line, so that its connection is not
+  /// idle.
   static constexpr Duration comment_every = std::chrono::seconds{10};
 
  private:
+  /// One client with an open stream.
   struct Reader {
     net::Feed feed;
-    std::string name;
-    bool in_full = false;    ///< It gets states instead of changes.
-    Instant told{};          ///< When it was sent something last.
-    bool is_behind = false;  ///< It has missed an event.
-    bool is_gone = false;
-    void tell(std::string_view text);
+    std::string name;      ///< The name whose events the reader gets. Empty: those of the cluster.
+    bool in_full = false;  ///< True if the reader gets whole states instead of changes.
+    Instant last_sent{};   ///< When something was sent to the reader last.
+    bool is_behind = false;  ///< The reader has missed an event, and gets the whole state next.
+    bool is_gone = false;    ///< The connection has ended, so the next poll removes the reader.
+    void send(std::string_view text);
   };
-  [[nodiscard]] bool has_room(const std::string& name, bool in_full) const;
+
   void find(const std::string& name);
-  void tell_changes(const std::string& name, const wire::NameStatus& now);
-  void resume();
+  void send_changes(const std::string& name, const wire::NameStatus& now);
+  void poll();
 
   net::Loop& loop_;
   const History& history_;
   Find find_;
   std::list<Reader> readers_;
   /// The states that all readers know, except those that are behind, by name.
-  std::map<std::string, wire::NameStatus> told_;
-  std::set<std::string> asked_;  ///< For these names the answer is still to come.
+  std::map<std::string, wire::NameStatus> states_;
+  std::set<std::string> asked_;  ///< The names for which `find_` has not answered yet.
   net::Timer timer_;
 };
 

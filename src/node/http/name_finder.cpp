@@ -4,9 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "node/names/name_exchange.hpp"
-#include "node/status/names_view.hpp"
-
 namespace duckduckgoose::node {
 
 namespace {
@@ -21,14 +18,22 @@ std::expected<wire::NamesPage, Result> page_in(Result result) {
 
 }  // namespace
 
-NameFinder::NameFinder(GetStatusInputs facts, LeaderForwarder& forwarder)
-    : facts_{std::move(facts)}, forwarder_{forwarder} {}
+void NameFinder::list_all(OnNames on_names) {
+  ask_goose([this, on_names = std::move(on_names)](Names names) mutable {
+    if (!names) return on_names(names);
+    for (const auto& [name, entry] : facts_.name_exchange.agent().entries()) {
+      const auto at = std::ranges::lower_bound(*names, name, {}, &wire::SharedName::name);
+      if (at != names->end() && at->name == name) continue;
+      if (auto here = not_taken_here(facts_, name)) names->insert(at, *std::move(here));
+    }
+    on_names(names);
+  });
+}
 
 void NameFinder::ask_goose(OnNames on_names) {
-  const StatusInputs facts = facts_();
-  if (!facts.engine.raft().leadership().leader) {
+  if (!facts_.engine.leadership().leader) {
     return on_names(
-        std::unexpected{unavailable("no_goose", why_of(facts, net::Loop::now()).message + ".")});
+        std::unexpected{unavailable("no_goose", why_of(facts_, net::Loop::now()).message + ".")});
   }
   if (waiting_.size() >= waiting_max) {
     return on_names(
@@ -40,11 +45,10 @@ void NameFinder::ask_goose(OnNames on_names) {
 
 void NameFinder::ask_when_due() {
   if (waiting_.empty() || !asking_.empty() || next_.was_set()) return;
-  const StatusInputs facts = facts_();
   const Instant now = net::Loop::now();
-  const bool costs_a_message = !facts.engine.raft().leadership().mine;
+  const bool costs_a_message = !facts_.engine.leadership().mine;
   const Instant due = costs_a_message ? std::max(now, asked_at_ + ask_every) : now;
-  next_ = facts.context.loop.timer_at(due, [this] { ask(); });
+  next_ = facts_.context.loop.timer_at(due, [this] { ask(); });
 }
 
 void NameFinder::ask() {
@@ -59,19 +63,17 @@ void NameFinder::ask() {
 void NameFinder::read_page() {
   std::string target{wire::names_path};
   if (so_far_.next) target += "?after=" + *so_far_.next;
-  forwarder_.run({.method = "GET", .target = std::move(target), .body = {}}, [this](Result result) {
+  forwarder_.run({"GET", std::move(target)}, [this](Result result) {
     const auto problem = problem_in(result);
     const bool is_older = problem && problem->type == "older_goose";
-    why_none_ = is_older ? why_no_names(facts_()) : "";
-    if (is_older) {
-      return answered(names_here(facts_(), why_none_, net::Loop::now()));
-    }
+    why_none_ = is_older ? why_no_names(facts_) : "";
+    if (is_older) return answered(names_here(facts_, why_none_, net::Loop::now()));
     auto page = page_in(std::move(result));
     if (!page) return answered(std::unexpected{std::move(page.error())});
-    const bool goes_on = page->next && page->next > so_far_.next;
+    const bool has_more = page->next && page->next > so_far_.next;
     std::ranges::move(page->names, std::back_inserter(so_far_.names));
     so_far_.next = page->next;
-    if (goes_on) return read_page();
+    if (has_more) return read_page();
     answered(std::exchange(so_far_.names, {}));
   });
 }
@@ -82,52 +84,48 @@ void NameFinder::answered(const Names& names) {
 }
 
 void NameFinder::find(const std::string& name, EventStream::OnStatus on_status) {
-  if (name.empty()) return on_status(wire::NameStatus{status_of(facts_(), net::Loop::now())});
-  if (auto here = status_here(facts_(), name, net::Loop::now())) return on_status(*std::move(here));
+  if (name.empty()) return on_status(wire::NameStatus{status_of(facts_, net::Loop::now())});
+  if (auto here = status_here(facts_, name, net::Loop::now())) return on_status(*std::move(here));
   ask_goose([this, name, on_status = std::move(on_status)](const Names& names) mutable {
-    const StatusInputs facts = facts_();
     const Instant now = net::Loop::now();
     // This machine may have got the name meanwhile.
-    if (auto here = status_here(facts, name, now)) return on_status(*std::move(here));
+    if (auto here = status_here(facts_, name, now)) return on_status(*std::move(here));
     if (!names) return on_status(std::unexpected{names.error()});
-    const auto told = std::ranges::find(*names, name, &wire::SharedName::name);
-    if (told == names->end() && !why_none_.empty()) {
+    const auto listed = std::ranges::find(*names, name, &wire::SharedName::name);
+    if (listed != names->end()) return on_status(status_elsewhere(facts_, *listed, now));
+    if (!why_none_.empty()) {
       return on_status(std::unexpected{
           unavailable("older_goose", name + " is on no machine: " + why_none_ + ".")});
     }
-    if (told == names->end()) {
-      const auto here = not_taken_here(facts, name);
-      if (here) return on_status(status_elsewhere(facts, *here, now));
-      return on_status(std::unexpected{unknown_name(name)});
-    }
-    on_status(status_elsewhere(facts, *told, now));
+    const auto here = not_taken_here(facts_, name);
+    if (!here) return on_status(std::unexpected{unknown_name(name)});
+    on_status(status_elsewhere(facts_, *here, now));
   });
 }
 
-void NameFinder::find_or_say_why_not(const std::string& name, EventStream::OnStatus on_status) {
+void NameFinder::find_or_explain(const std::string& name, EventStream::OnStatus on_status) {
   find(name, [this, name, on_status = std::move(on_status)](
                  const std::expected<wire::NameStatus, Result>& status) mutable {
     const auto problem = status ? std::nullopt : problem_in(status.error());
     if (!problem || problem->type == "too_many") return on_status(status);
     std::string why = problem->detail;
     if (why.ends_with('.')) why.pop_back();
-    on_status(
-        status_elsewhere(facts_(), {.name = name, .cause = std::move(why)}, net::Loop::now()));
+    on_status(status_elsewhere(facts_, {.name = name, .cause = std::move(why)}, net::Loop::now()));
   });
 }
 
-void NameFinder::tell_place(const std::string& name,
-                            std::function<void(names::RunnerResponse)> on_found) {
-  find_or_say_why_not(name, [name, on_found = std::move(on_found)](
-                                const std::expected<wire::NameStatus, Result>& status) {
+void NameFinder::describe_holder(const std::string& name,
+                                 std::function<void(names::RunnerResponse)> on_found) {
+  find_or_explain(name, [name, on_found = std::move(on_found)](
+                            const std::expected<wire::NameStatus, Result>& status) {
     if (!status) return;
-    names::RunnerResponse told{.why = status->cause};
+    names::RunnerResponse response{.why = status->cause};
     if (status->goose) {
-      told.goose = status->goose->address.value_or("another machine");
-      told.why = told.goose + " has had " + name + " for " +
-                 wire::format_duration(std::chrono::milliseconds{status->since_ms.value_or(0)});
+      response.goose = status->goose->address.value_or("another machine");
+      response.why = response.goose + " has had " + name + " for " +
+                     wire::format_duration(std::chrono::milliseconds{status->since_ms.value_or(0)});
     }
-    on_found(std::move(told));
+    on_found(std::move(response));
   });
 }
 

@@ -8,7 +8,6 @@
 #include "names/runner_protocol.hpp"
 #include "node/admin/leader_forwarder.hpp"
 #include "node/http/event_stream.hpp"
-#include "node/status/status_view.hpp"
 
 namespace duckduckgoose::node {
 
@@ -16,43 +15,46 @@ namespace duckduckgoose::node {
 /// it needs no goose. All others ask the goose of the cluster.
 class NameFinder {
  public:
-  using GetStatusInputs = std::function<StatusInputs()>;
-  NameFinder(GetStatusInputs facts, LeaderForwarder& forwarder);
+  NameFinder(const StatusInputs& facts, LeaderForwarder& forwarder)
+      : facts_{facts}, forwarder_{forwarder} {}
 
   using Names = std::expected<std::vector<wire::SharedName>, Result>;
   using OnNames = std::move_only_function<void(const Names& names)>;
-  /// Calls `on_names` with all names, as the goose knows them at some moment after this call.
-  void ask_goose(OnNames on_names);
+  /// Calls `on_names` with all names, as the goose knows them at some moment after this call, and
+  /// with the names that this machine has a runner for but does not take.
+  void list_all(OnNames on_names);
 
-  /// Finds the status of a name, or that of the cluster if `name` is empty.
+  /// Finds the status of a name, or the status of the cluster if `name` is empty.
   void find(const std::string& name, EventStream::OnStatus on_status);
-  /// The same for the readers of events. While there is no goose, they hear that nobody knows where
-  /// the name is.
-  void find_or_say_why_not(const std::string& name, EventStream::OnStatus on_status);
-  /// The same in words, for a program that waits for the name. Not called if too many others ask.
-  void tell_place(const std::string& name, std::function<void(names::RunnerResponse)> on_found);
+  /// Works like find(), for the readers of events. An error, such as "no goose", becomes a status
+  /// whose `cause` says why nobody knows where the name is. Only "too many ask" stays an error.
+  void find_or_explain(const std::string& name, EventStream::OnStatus on_status);
+  /// Finds out where a name is, in words for a program that waits for the name. `on_found` is not
+  /// called if too many others ask.
+  void describe_holder(const std::string& name,
+                       std::function<void(names::RunnerResponse)> on_found);
 
  private:
+  void ask_goose(OnNames on_names);
   void ask_when_due();
   void ask();
   void read_page();
   void answered(const Names& names);
 
-  GetStatusInputs facts_;
+  const StatusInputs& facts_;
   LeaderForwarder& forwarder_;
-  std::vector<OnNames> asking_;   ///< For these callers the goose is being asked.
-  std::vector<OnNames> waiting_;  ///< They came after that question, so the next one is for them.
-  wire::NamesPage so_far_;        ///< The pages that the goose has sent.
-  /// Why the goose gives no names: it is of an older release. Empty: it gives them.
+  std::vector<OnNames> asking_;   ///< The callers for which a request to the goose is under way.
+  std::vector<OnNames> waiting_;  ///< The callers that came later, and wait for the next request.
+  wire::NamesPage so_far_;        ///< The names on the pages that the goose has sent so far.
+  /// The sentence that says that the goose is too old to give names. Empty: the goose gives names.
   std::string why_none_;
-  Instant asked_at_;
-  net::Timer next_;  ///< Until the next question.
+  Instant asked_at_;  ///< When the last request to the goose began.
+  net::Timer next_;   ///< Begins the next request to the goose.
 
-  /// Everybody may ask where names are, and each question costs the goose a look at all names. So
-  /// one question is for all callers that come in the same turn of the loop, and a duck does not
-  /// ask more often than this.
+  /// The shortest time between two requests of a duck. Everybody may ask where names are, and for
+  /// each request the goose reads all names. So one request serves all callers that wait.
   static constexpr Duration ask_every = std::chrono::milliseconds{50};
-  static constexpr std::size_t waiting_max = 256;
+  static constexpr std::size_t waiting_max = 256;  ///< One more caller is refused with 503.
 };
 
 }  // namespace duckduckgoose::node

@@ -14,13 +14,16 @@ namespace duckduckgoose::node {
 /// the first others_asked_max other nodes answers, and goes there.
 [[nodiscard]] net::Response page_for(const wire::Status& status);
 
-/// For programs, and people with curl: a text with all paths. `has_names`: also those for names.
+/// The answer to GET / for programs, and for people with curl: a text with all paths. With
+/// `has_names` it also lists the paths for names.
 [[nodiscard]] std::string list_of_paths(bool has_names);
 
-/// With the 200 nodes of a big cluster the header would be too long for some proxies. page/watch.js
+/// The most other nodes that the page may ask. The header Content-Security-Policy lists them, and
+/// with the 200 nodes of a big cluster the header would be too long for some proxies. page/watch.js
 /// has the same number.
 inline constexpr std::size_t others_asked_max = 32;
 
+/// The HTML of the page, with its style and scripts inside. CMake generates the definition.
 [[nodiscard]] std::string_view page_text();
 
 }  // namespace duckduckgoose::node

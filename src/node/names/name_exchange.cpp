@@ -23,47 +23,47 @@ names::NameAgent::Options options_of(const Record& record) {
 
 }  // namespace
 
-NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers, Others others)
+NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers, Listener listener)
     : context_{context},
       engine_{engine},
       peers_{peers},
-      others_{std::move(others)},
-      agent_{options_of(engine.raft().record()), net::Loop::now()},
+      listener_{std::move(listener)},
+      agent_{options_of(engine.record()), net::Loop::now()},
       runners_{context,
                engine.id(),
-               {.on_come = [this](names::RunnerId who,
-                                  const names::RunnerHello& hello) -> std::optional<std::string> {
+               {.on_attach = [this](names::RunnerId who,
+                                    const names::RunnerHello& hello) -> std::optional<std::string> {
                   is_busy_ = true;
                   if (agent_.come(net::Loop::now(), who, hello.name, hello.priority)) return {};
                   return "this node has " + std::to_string(names::names_max) + " names already";
                 },
-                .on_ask = [this](names::RunnerId who,
-                                 const names::RunnerRequest& ask) { answer(who, ask); },
+                .on_request = std::bind_front(&NameExchange::answer, this),
                 .on_leave =
                     [this](names::RunnerId who) {
                       agent_.leave(net::Loop::now(), who);
                       update_soon();
                     }}},
-      turns_{context.log} {
-  runners_.set_cluster(engine.raft().record().cluster.name);
+      name_log_{context.log} {
+  runners_.set_cluster(engine.record().cluster.name);
 }
 
 /// The answer that counts is sent at once. To say where the name is, this node may have to ask the
 /// goose first.
-void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& ask) {
-  runners_.send(runner, agent_.ask(net::Loop::now(), runner, ask));
+void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& request) {
+  runners_.answer(runner, agent_.ask(net::Loop::now(), runner, request));
   update_soon();
-  if (ask.is != names::ClaimState::waits) return;
+  if (request.is != names::ClaimState::waits) return;
   const std::string name = runners_.name_of(runner);
-  others_.find(name, [this, runner, name, number = ask.number](names::RunnerResponse told) {
-    const auto entry = agent_.entries().find(name);
-    if (entry == agent_.entries().end() || entry->second.runners.empty()) return;
-    if (entry->second.runners.front().id != runner) {
-      told.why += ", and another program of this machine comes first";
-    }
-    told.number = number;
-    runners_.tell(runner, told);
-  });
+  listener_.find(name,
+                 [this, runner, name, number = request.number](names::RunnerResponse response) {
+                   const auto entry = agent_.entries().find(name);
+                   if (entry == agent_.entries().end() || entry->second.runners.empty()) return;
+                   if (entry->second.runners.front().id != runner) {
+                     response.why += ", and another program of this machine comes first";
+                   }
+                   response.number = number;
+                   runners_.send(runner, response);
+                 });
 }
 
 std::optional<std::vector<names::NameAllocator::View>> NameExchange::view(Instant now) const {
@@ -94,12 +94,12 @@ std::optional<names::NameAllocator::Moved> NameExchange::move(const std::string&
 
 std::optional<Duration> NameExchange::next_promise(Duration wanted) {
   if (!allocator_) return wanted;  // the core refuses the change
-  update();                        // the ledger has to know the present promise
+  update();                        // the allocator has to know the present promise
   return allocator_->next_promise(net::Loop::now(), wanted);
 }
 
 void NameExchange::joined() {
-  const Record& record = engine_.raft().record();
+  const Record& record = engine_.record();
   agent_.join(record.cluster.id);
   runners_.set_cluster(record.cluster.name);
 }
@@ -113,7 +113,7 @@ void NameExchange::goose_changed(const Leadership& leadership) {
   allocator_.emplace(*tenure_, engine_.config().promise, net::Loop::now(), is_first);
 }
 
-NameExchange::Surroundings NameExchange::surroundings() const {
+NameExchange::NodeState NameExchange::node_state() const {
   const Raft& core = engine_.raft();
   const Leadership known = core.leadership();
   return {.goose = known.leader,
@@ -126,7 +126,7 @@ NameExchange::Surroundings NameExchange::surroundings() const {
 
 /// The core makes many steps a second, and most of them change nothing here.
 void NameExchange::stepped() {
-  if (is_of_use() && surroundings() != seen_) update();
+  if (is_active() && node_state() != seen_) update();
 }
 
 /// Many runners may speak in one turn of the loop. The goose hears of all of them in one frame.
@@ -141,9 +141,9 @@ void NameExchange::update_soon() {
 /// Each part may give the other one something to do, if this node is the goose itself. A few rounds
 /// are enough for all of it. If they were not, the next step would go on.
 void NameExchange::update() {
-  if (!is_of_use() || engine_.has_failed()) return;
+  if (!is_active() || engine_.has_failed()) return;
   constexpr int rounds_max = 8;
-  seen_ = surroundings();
+  seen_ = node_state();
   agent_.cordon(seen_.is_cordoned);
   std::optional<Instant> wake_at;
   bool is_done = false;
@@ -153,16 +153,16 @@ void NameExchange::update() {
     const bool is_agent_done = update_agent(now, wake_at);
     is_done = update_allocator(now, wake_at) && is_agent_done;
   }
-  turns_.update(agent_, engine_.config().promise, net::Loop::now());
+  name_log_.update(agent_, engine_.config().promise, net::Loop::now());
   const std::uint64_t changes = allocator_ ? allocator_->changes() : 0;
-  if (std::exchange(changes_seen_, changes) != changes) others_.on_turn();
+  if (std::exchange(changes_seen_, changes) != changes) listener_.on_turn();
   timer_.cancel();
   if (wake_at) timer_ = context_.loop.timer_at(*wake_at, [this] { update(); });
 }
 
 /// False: this node has asked itself.
 bool NameExchange::update_agent(Instant now, std::optional<Instant>& wake_at) {
-  const Leadership known = engine_.raft().leadership();
+  const Leadership known = engine_.leadership();
   const auto term = known.leader ? std::optional{known.term} : std::nullopt;
   const names::NameAgent::Effects effects = agent_.effects(now, term);
   for (const names::RunnerId runner : effects.call) runners_.send(runner, names::RunnerWakeup{});
@@ -176,8 +176,8 @@ bool NameExchange::update_agent(Instant now, std::optional<Instant>& wake_at) {
     return false;
   }
   // If there is no link, or the goose is of an older release, the question waits for a heartbeat.
-  const bool can_hear = peers_.has(known.leader->id) && deaf_ != known.leader;
-  if (!can_hear) return true;
+  const bool can_ask = peers_.has(known.leader->id) && old_goose_ != known.leader;
+  if (!can_ask) return true;
   if (auto question = agent_.question(now, *term, names::Transport::own_frame)) {
     peers_.send(known.leader->id, wire::encode(*question));
   }
@@ -212,7 +212,7 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
 }
 
 /// The tokens of this version are used up (N7). The loop does this later, because the core may be
-/// at work. If the core refuses, the ledger asks again after the next step.
+/// at work. If the core refuses, the allocator asks again after the next step.
 void NameExchange::renew_version() {
   if (std::exchange(is_renewing_, true)) return;
   renewal_ = context_.loop.timer_at(net::Loop::now(), [this] {
@@ -226,8 +226,8 @@ void NameExchange::renew_version() {
 /// process stood still here: the holder counts from its question (N2), which is older than this
 /// answer. And the next goose waits for two promises after the end of the lease that is checked
 /// here (N3).
-wire::AboutNames NameExchange::rider_of(const Message& message) {
-  if (!is_of_use()) return {};
+wire::AboutNames NameExchange::piggyback_for(const Message& message) {
+  if (!is_active()) return {};
   const Instant now = net::Loop::now();
   const Raft& core = engine_.raft();
   if (std::holds_alternative<Heartbeat>(message.body)) {
@@ -250,12 +250,12 @@ wire::AboutNames NameExchange::rider_of(const Message& message) {
 /// goose that it is for. An answer names its question, whose number no other start of this node has
 /// used. So late messages do not count (N6).
 void NameExchange::received(const Incarnation& from, const wire::AboutNames& about_names,
-                            names::Transport way) {
+                            names::Transport transport) {
   const Instant now = net::Loop::now();
   if (const auto* const answer = std::get_if<names::RenewResponse>(&about_names)) {
     agent_.read(now, *answer);
   } else if (const auto* const question = std::get_if<names::RenewRequest>(&about_names)) {
-    if (allocator_) allocator_->on_request(now, from, *question, way);
+    if (allocator_) allocator_->on_request(now, from, *question, transport);
   } else {
     return;
   }
@@ -263,9 +263,9 @@ void NameExchange::received(const Incarnation& from, const wire::AboutNames& abo
 }
 
 void NameExchange::not_understood(NodeId who, const std::string& type) {
-  const auto leader = engine_.raft().leadership().leader;
+  const auto leader = engine_.leadership().leader;
   if (type != question_type || !leader || leader->id != who) return;
-  deaf_ = leader;
+  old_goose_ = leader;
   context_.log.warn(
       "names",
       "the goose is of an older release that gives no names, so the commands of names "

@@ -22,16 +22,17 @@ namespace duckduckgoose::node {
 /// In a cluster without names this does nothing, sends nothing and sets no timer.
 class NameExchange {
  public:
-  /// The parts of this node that are made later.
-  struct Others {
-    /// This node is the goose, and a machine has got a name or given it back.
+  /// The callbacks into the parts of this node that show names to people.
+  struct Listener {
+    /// Called on the goose when a machine has got a name or given it back.
     std::function<void()> on_turn;
-    /// Finds out where a name is, for a runner that waits for it: `goose` and `why` of a Told.
+    /// Finds out where a name is, for a runner that waits for it: `on_found` gets a response in
+    /// which only `goose` and `why` are set.
     std::function<void(const std::string& name,
                        std::function<void(names::RunnerResponse)> on_found)>
         find;
   };
-  NameExchange(const Context& context, Engine& engine, Peers& peers, Others others);
+  NameExchange(const Context& context, Engine& engine, Peers& peers, Listener listener);
   NameExchange(const NameExchange&) = delete;
   NameExchange& operator=(const NameExchange&) = delete;
 
@@ -43,8 +44,8 @@ class NameExchange {
   [[nodiscard]] const names::NameAgent& agent() const { return agent_; }
   /// The last report of the runner of a name on this machine. Empty: there is no runner.
   [[nodiscard]] names::Report report_on(const std::string& name) const;
-  /// Until the returned time no other machine gets the name, and this one does not lose it. None:
-  /// this machine does not have it.
+  /// Gives a hold on a name. Until the returned time no other machine gets the name, and this one
+  /// does not lose it. None: this machine does not have it.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
   /// Moves a name to `heir`, or else to the best of the others that wait. None: this node is not
   /// the goose.
@@ -53,7 +54,8 @@ class NameExchange {
   /// The promise that the configuration may get now, on the way to `wanted` (N8). None: not yet, so
   /// ask again soon. If the change fails, ask for the present promise.
   [[nodiscard]] std::optional<Duration> next_promise(Duration wanted);
-  /// A node of this cluster has wanted a name since this node became the goose.
+  /// True if this node is the goose, and a node of this cluster has wanted a name since this node
+  /// became the goose.
   [[nodiscard]] bool has_names() const { return allocator_ && allocator_->has_names(); }
 
   // ---- The rest of the node.
@@ -66,50 +68,56 @@ class NameExchange {
   /// To be called after each step of the core.
   void stepped();
 
-  /// The part about names of this message, which is written now.
-  [[nodiscard]] wire::AboutNames rider_of(const Message& message);
-  void received(const Incarnation& from, const wire::AboutNames& about_names, names::Transport way);
-  /// That node knows no frames of this type.
+  /// The request or response about names that is to travel in the same frame as this heartbeat or
+  /// acknowledgement, if any. To be called just before the message is written.
+  [[nodiscard]] wire::AboutNames piggyback_for(const Message& message);
+  /// A request or a response about names has come from another node.
+  void received(const Incarnation& from, const wire::AboutNames& about_names,
+                names::Transport transport);
+  /// The node `who` has answered that it knows no frames of this type.
   void not_understood(NodeId who, const std::string& type);
 
  private:
   /// The state of the rest of this node on which names depend.
-  struct Surroundings {
+  struct NodeState {
     std::optional<Incarnation> goose{};
-    bool is_linked = false;  ///< To the goose.
+    bool is_linked = false;  ///< This node has a link to the goose.
     Term term{};
     ConfigVersion config{};
     bool may_answer = false;  ///< This node is the goose, and has a lease.
     bool is_cordoned = false;
-    bool operator==(const Surroundings&) const = default;
+    bool operator==(const NodeState&) const = default;
   };
-  [[nodiscard]] Surroundings surroundings() const;
+  [[nodiscard]] NodeState node_state() const;
   void update();
   void update_soon();
-  [[nodiscard]] bool is_of_use() const { return is_busy_ || has_names(); }
+  [[nodiscard]] bool is_active() const { return is_busy_ || has_names(); }
   [[nodiscard]] bool update_agent(Instant now, std::optional<Instant>& wake_at);
   [[nodiscard]] bool update_allocator(Instant now, std::optional<Instant>& wake_at);
   void renew_version();
-  void answer(names::RunnerId runner, const names::RunnerRequest& ask);
+  void answer(names::RunnerId runner, const names::RunnerRequest& request);
 
   const Context& context_;
   Engine& engine_;
   Peers& peers_;
-  Others others_;
+  Listener listener_;
   names::NameAgent agent_;
-  std::optional<names::NameAllocator> allocator_;  ///< Only while this node is the goose.
-  std::optional<Tenure> tenure_;                   ///< That of the last ledger.
+  std::optional<names::NameAllocator> allocator_;  ///< Gives the names out. Only on the goose.
+  std::optional<Tenure> tenure_;                   ///< The tenure for which `allocator_` was made.
   RunnerServer runners_;
-  NameLog turns_;
-  Surroundings seen_;               ///< As update() has seen them last.
-  std::uint64_t changes_seen_ = 0;  ///< Of the ledger.
-  /// Runners have come, and the goose may still have to hear of them.
+  NameLog name_log_;
+  NodeState seen_;                  ///< The state at the last update().
+  std::uint64_t changes_seen_ = 0;  ///< NameAllocator::changes() at the last update().
+  /// True while runners are attached, or the goose may still have to hear that they have gone.
   bool is_busy_ = false;
-  std::optional<Incarnation> deaf_;  ///< The last node that has not understood a question.
-  bool is_renewing_ = false;         ///< The version of the configuration.
-  net::Timer soon_;
-  net::Timer renewal_;
-  net::Timer timer_;
+  /// The last goose that has not understood a request about names, because it is of an older
+  /// release. That goose gets no more such frames.
+  std::optional<Incarnation> old_goose_;
+  /// A new version of the configuration was asked for, to get new tokens.
+  bool is_renewing_ = false;
+  net::Timer soon_;     ///< Calls update() for update_soon().
+  net::Timer renewal_;  ///< Asks the core for the new version.
+  net::Timer timer_;    ///< Calls update() when the agent or the allocator wants to be woken.
 };
 
 }  // namespace duckduckgoose::node

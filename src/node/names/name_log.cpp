@@ -3,13 +3,13 @@
 namespace duckduckgoose::node {
 
 void NameLog::update(const names::NameAgent& agent, Duration promise, Instant now) {
-  using Is = names::NameAgent::TurnState;
+  using State = names::NameAgent::TurnState;
   std::map<std::string, Turn> here;
   for (const auto& [name, entry] : agent.entries()) {
-    if (entry.turn != Is::runs && entry.turn != Is::alone) continue;
+    if (entry.turn != State::runs && entry.turn != State::alone) continue;
     here[name] = {.token = entry.token,
                   .must_end = entry.must_end,
-                  .is_alone = entry.turn == Is::alone,
+                  .is_alone = entry.turn == State::alone,
                   .until = entry.until};
   }
   for (const auto& [name, turn] : here_) {
@@ -17,12 +17,13 @@ void NameLog::update(const names::NameAgent& agent, Duration promise, Instant no
     // A runner ends its command a little before its time is over. As long as the goose answers,
     // there is always more than a promise left.
     const bool was_late = turn.until - now < promise / 2;
-    if (still == here.end() || still->second.token != turn.token) went(name, turn, was_late, now);
+    if (still == here.end() || still->second.token != turn.token)
+      log_departure(name, turn, was_late, now);
   }
   for (const auto& [name, turn] : here) {
     const auto before = here_.find(name);
     const bool is_new = before == here_.end() || before->second.token != turn.token;
-    if (is_new) came(name, agent.entries().at(name), now);
+    if (is_new) log_arrival(name, agent.entries().at(name), now);
     if (!is_new && turn.is_alone && !before->second.is_alone) {
       log_.repeat(LogLevel::warn, "name_alone", "name " + name,
                   "the runner of " + name + " has gone without saying that its command has ended",
@@ -32,7 +33,8 @@ void NameLog::update(const names::NameAgent& agent, Duration promise, Instant no
   here_ = std::move(here);
 }
 
-void NameLog::came(const std::string& name, const names::NameAgent::Entry& entry, Instant now) {
+void NameLog::log_arrival(const std::string& name, const names::NameAgent::Entry& entry,
+                          Instant now) {
   const bool went_on = entry.offered == Instant{};  // no goose has given it to this start
   std::string what = " is on this machine now";
   if (entry.late) what += ", because no other machine claims it";
@@ -40,7 +42,7 @@ void NameLog::came(const std::string& name, const names::NameAgent::Entry& entry
   log_.repeat(LogLevel::info, "name_came", "name " + name, name + what, now);
 }
 
-void NameLog::went(const std::string& name, const Turn& turn, bool was_late, Instant now) {
+void NameLog::log_departure(const std::string& name, const Turn& turn, bool was_late, Instant now) {
   std::string why = "its command has ended";
   if (turn.must_end) why = "another machine gets it";
   if (was_late)

@@ -10,16 +10,16 @@
 #include <string_view>
 
 #include "names/name_agent.hpp"
-#include "names/runner_protocol.hpp"
 #include "net/local.hpp"
 #include "node/context/context.hpp"
 #include "os/process/orphan_reaper.hpp"
+#include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::node {
 
-/// The lines to the runners of this machine, over a local socket. docs/protocol.md says what
-/// travels on them. Any user of the machine can connect, so each runner is checked, and there is a
-/// limit for everything.
+/// Serves the runners of this machine, over a local socket. docs/protocol.md says what
+/// travels on the connections. Any user of the machine can connect, so each runner is checked, and
+/// there is a limit for everything.
 ///
 /// If a runner dies while it has a name, its command may still run. Mostly the keeper of the runner
 /// kills all that is left, and says so. If the keeper has died as well, this node kills it, as far
@@ -27,13 +27,14 @@ namespace duckduckgoose::node {
 /// other machine gets it.
 class RunnerServer {
  public:
-  /// The owner may call send() from inside of them.
+  /// The callbacks of the owner, which may call answer() and send() from inside of them.
   struct Listener {
-    /// A runner wants a name, and is allowed to. Returns why this node does not speak for it; none:
-    /// it does.
-    std::function<std::optional<std::string>(names::RunnerId, const names::RunnerHello&)> on_come;
-    std::function<void(names::RunnerId, const names::RunnerRequest&)> on_ask;
-    std::function<void(names::RunnerId)> on_leave;  ///< Only after on_come has returned none.
+    /// A runner wants a name, and has the right to it. Returns why this node refuses the runner, or
+    /// none if it accepts it.
+    std::function<std::optional<std::string>(names::RunnerId, const names::RunnerHello&)> on_attach;
+    std::function<void(names::RunnerId, const names::RunnerRequest&)> on_request;
+    /// A runner that on_attach has accepted is gone.
+    std::function<void(names::RunnerId)> on_leave;
   };
 
   /// `me`: this node. If no path can be listened at, runners find no node, and the log says why.
@@ -41,59 +42,71 @@ class RunnerServer {
   RunnerServer(const RunnerServer&) = delete;
   RunnerServer& operator=(const RunnerServer&) = delete;
 
-  /// The name of this node's cluster, for the runners that come from now on.
+  /// Sets the name of this node's cluster, for the runners that come from now on.
   void set_cluster(const std::string& name) { cluster_ = name; }
-  /// To be called with each answer to a runner.
-  void send(names::RunnerId to, const names::RunnerResponse& told);
-  void send(names::RunnerId to, const names::RunnerWakeup& call);
-  /// Sends an answer that only tells where the name is.
-  void tell(names::RunnerId to, const names::RunnerResponse& told);
+  /// Sends a runner its answer. The server notes the token, to know whether a command may run if
+  /// the runner dies.
+  void answer(names::RunnerId to, const names::RunnerResponse& response);
+  /// Sends any other message, if the runner is still connected.
+  void send(names::RunnerId to, const auto& message) {
+    const auto it = connections_.find(to);
+    if (it == connections_.end() || !it->second.socket) return;
+    it->second.socket->send(wire::encode_line(message));
+  }
 
-  /// The name that this runner wants. Empty: it has gone.
+  /// The name that this runner wants. Empty: the runner has gone.
   [[nodiscard]] std::string name_of(names::RunnerId runner) const;
 
-  /// The last report of this runner. Empty: it has said nothing.
+  /// The last report of this runner. Empty: the runner has sent none.
   [[nodiscard]] names::Report report_of(names::RunnerId runner) const;
 
-  /// Runners with a name or without. One more is refused.
+  /// The most runners, whether they have their names or wait. One more is refused.
   static constexpr std::size_t runners_max = 2 * names::names_max;
-  /// Connections that have not said hello yet. If there is one more, the oldest one is cut.
-  static constexpr std::size_t strangers_max = 32;
+  /// The most connections that have sent no hello yet. If there is one more, the oldest one is cut.
+  static constexpr std::size_t ungreeted_max = 32;
+  /// A connection that has sent no hello within this time is closed.
   static constexpr Duration hello_time = std::chrono::seconds{5};
-  /// After a runner with an on-duck hook has died, the next one has to come within this time, and
-  /// to run the hook within the second one. Until then no other machine gets the name.
+  /// After a runner with an on-duck hook has died, the next one has to come within `return_time`,
+  /// and to run the hook within `hook_time`. Until then no other machine gets the name.
   static constexpr Duration return_time = std::chrono::seconds{5};
   static constexpr Duration hook_time = std::chrono::minutes{5};
-  /// The version of the line that this release speaks.
+  /// The versions of the runner protocol that this release speaks.
   static constexpr names::RunnerProtocolRange versions{};
 
  private:
+  /// One connection from a runner. If the runner ends during its turn, this object stays until the
+  /// name is safe to give away.
   struct Connection {
-    std::unique_ptr<net::LocalConnection> line;
-    bool is_runner = false;  ///< It has said hello, and on_come has taken it.
-    net::Timer timer{};      ///< Ends it if it says no hello.
-    names::Report report{};  ///< The last one.
-    std::string name{};
-    os::RunMarker run{};                     ///< Without ids if this node cannot see its process.
-    std::optional<Token> token{};            ///< Of the turn that it may have begun.
-    std::optional<os::OrphanReaper> rest{};  ///< Set when it has died in its turn.
-    bool has_hook = false;                   ///< See names::RunnerHello::hook.
-    Descriptor process{};   ///< Only if all work of the runner ends with its process.
-    bool is_clean = false;  ///< It waits for the name, so nothing of an earlier run is left.
-    Instant ended{};        ///< When it has ended in its turn. Then `line` is not set any more.
+    std::unique_ptr<net::LocalConnection> socket;  ///< Null after the runner has ended in its turn.
+    bool is_runner = false;  ///< A hello has come, and on_attach has accepted the runner.
+    net::Timer timer{};  ///< The deadline for the hello, or the next poll after the runner's end.
+    names::Report report{};  ///< The last report of the runner.
+    std::string name{};      ///< The name that the runner wants.
+    /// The marker by which the runner's processes are found. The marker has no process ids if this
+    /// node cannot see the runner's process.
+    os::RunMarker run{};
+    std::optional<Token> token{};  ///< The token of the turn that the runner may have begun.
+    /// Kills what the runner has left behind. Set only after the runner has died in its turn.
+    std::optional<os::OrphanReaper> reaper{};
+    bool has_hook = false;  ///< The runner has an on-duck hook, which must run after its turn.
+    /// A descriptor of the runner's process. Open only if all its work ends with that process.
+    Descriptor process{};
+    /// The runner waits for the name, so nothing of an earlier run is left.
+    bool is_clean = false;
+    Instant ended{};  ///< When the connection ended during the runner's turn.
   };
 
   void listen();
-  void accept(std::unique_ptr<net::LocalConnection> line);
+  void accept(std::unique_ptr<net::LocalConnection> socket);
   void read(names::RunnerId from, std::string_view text);
   void greet(names::RunnerId who, const names::RunnerHello& hello);
-  void say_hello(names::RunnerId to, const std::optional<std::string>& refused);
-  [[nodiscard]] std::optional<std::string> why_not(const net::LocalConnection& line,
+  void send_hello(names::RunnerId to, const std::optional<std::string>& refused);
+  [[nodiscard]] std::optional<std::string> why_not(const net::LocalConnection& socket,
                                                    const std::string& name) const;
-  void write(names::RunnerId to, const std::string& text);
+
   void end(names::RunnerId which);
-  void poll_remaining(names::RunnerId which, Duration delay);
-  void poll_process(names::RunnerId which, Duration delay);
+  void poll_remaining(names::RunnerId which, Duration backoff);
+  void poll_process(names::RunnerId which, Duration backoff);
   [[nodiscard]] bool owes_hook(const Connection& dead) const;
   void forget(names::RunnerId which);
 
@@ -102,11 +115,11 @@ class RunnerServer {
   Listener listener_;
   std::string cluster_;
   std::unique_ptr<net::LocalServer> server_;
-  std::string path_;   ///< Where it listens. Empty: nowhere.
-  net::Timer better_;  ///< For the next try to listen at a better path.
+  std::string path_;         ///< The path of the socket. Empty: no path could be used.
+  net::Timer listen_timer_;  ///< Begins the next attempt to listen at a better path.
   std::map<names::RunnerId, Connection> connections_;
-  std::uint64_t last_ = 0;
-  std::size_t runners_ = 0;
+  std::uint64_t last_ = 0;   ///< The newest RunnerId.
+  std::size_t runners_ = 0;  ///< The number of connections with `is_runner`.
 };
 
 }  // namespace duckduckgoose::node

@@ -1,6 +1,5 @@
 #include "node/peers/frame_link.hpp"
 
-#include <utility>
 #include <variant>
 
 namespace duckduckgoose::node {
@@ -27,7 +26,7 @@ void FrameLink::on_text(std::string_view text) {
     ++counts_.malformed_frames;
     return close(Close::bad_frame, frame.error().reason);
   }
-  if (!theirs_) return take_hello(*frame);
+  if (!theirs_) return on_first_frame(*frame);
   if (std::holds_alternative<wire::Hello>(*frame)) {
     return close(Close::protocol_error, "a second hello");
   }
@@ -39,7 +38,7 @@ void FrameLink::on_text(std::string_view text) {
   listener_.on_frame(std::move(*frame));
 }
 
-void FrameLink::take_hello(const wire::Frame& frame) {
+void FrameLink::on_first_frame(const wire::Frame& frame) {
   const auto* hello = std::get_if<wire::Hello>(&frame);
   if (hello == nullptr) {
     ++counts_.malformed_frames;

@@ -21,22 +21,23 @@ enum class Close : std::uint16_t {
   going_away = 1001,      ///< The node stops.
   protocol_error = 1002,  ///< No common version, or a frame where it must not be.
   bad_frame = 1007,       ///< The other node sent something that is no frame.
-  refused = 1008,         ///< Another cluster, another node, an old incarnation.
-  try_later = 1013,       ///< Too many links.
+  refused = 1008,         ///< The other side is of another cluster, or not the right node.
+  try_later = 1013,       ///< The node has too many links.
   replaced = 4000,        ///< The two nodes use another link.
 };
 
 /// Counts over all links: what was wrong with the frames that came, and which messages were sent
 /// and received.
 struct Counts {
+  /// Frames that could not be decoded, or came before a hello.
   std::uint64_t malformed_frames = 0;
-  std::uint64_t unknown_frames = 0;
-  std::uint64_t refused_links = 0;
-  /// Messages of the core. A message to many nodes counts once.
+  std::uint64_t unknown_frames = 0;  ///< Frames of a type that this release does not know.
+  std::uint64_t refused_links = 0;   ///< Links that this node has refused or cut.
+  /// Messages of the core that were encoded. A message to many nodes counts once.
   std::uint64_t encoded_messages = 0;
-  /// Messages of the core, by type. A message to many nodes counts once for each.
+  /// Messages of the core that were sent, by type. A message to many nodes counts once for each.
   wire::Tally sent{};
-  wire::Tally received{};
+  wire::Tally received{};  ///< Messages of the core that have come, by type.
 };
 
 /// A link that carries frames. It sends a hello at once, expects a hello as the first frame of the
@@ -46,9 +47,9 @@ class FrameLink {
  public:
   struct Listener {
     std::function<void(const wire::Hello&)> on_hello;
-    std::function<void(wire::Frame)> on_frame;  ///< Neither a Hello nor an Unknown.
-    /// Called once, as the last one. The text is one sentence without the name of the other side:
-    /// "it does not read: ...".
+    std::function<void(wire::Frame)> on_frame;  ///< Gets all known frames after the hello.
+    /// Called once when the link has ended, as the last callback. The text is one sentence without
+    /// the name of the other side: "it does not read: ...".
     std::function<void(net::LinkEnd, std::string_view)> on_end;
   };
 
@@ -59,27 +60,30 @@ class FrameLink {
   FrameLink(const FrameLink&) = delete;
   FrameLink& operator=(const FrameLink&) = delete;
 
+  /// Queues a frame. Returns false if the link does not take it.
   bool send(std::string frame) { return link_.send(std::move(frame)); }
   bool send(net::Text frame) { return link_.send(std::move(frame)); }
   void ping() { link_.ping(); }
   void limit_acknowledgement(Duration time) { link_.limit_acknowledgement(time); }
   void close(Close why, std::string_view reason);
 
+  /// The hello of the other side. None: it has not come yet.
   [[nodiscard]] const std::optional<wire::Hello>& theirs() const { return theirs_; }
   [[nodiscard]] Instant heard() const { return link_.heard(); }
   [[nodiscard]] bool dialled() const { return link_.dialled(); }
   [[nodiscard]] const std::string& remote() const { return link_.remote(); }
   [[nodiscard]] std::string local() const { return link_.local(); }
   [[nodiscard]] bool open() const { return link_.open(); }
-  /// One of the two sides has closed the link with this code.
+  /// True if one of the two sides has closed the link with this code.
   [[nodiscard]] bool was_closed_with(Close code) const;
   [[nodiscard]] trust::Caller caller() const { return link_.caller(); }
 
-  static constexpr Duration hello_time = std::chrono::seconds{5};  ///< For the other side's hello.
+  /// The link is closed if the other side has sent no hello within this time.
+  static constexpr Duration hello_time = std::chrono::seconds{5};
 
  private:
   void on_text(std::string_view text);
-  void take_hello(const wire::Frame& frame);
+  void on_first_frame(const wire::Frame& frame);
   void end(net::LinkEnd why, std::string_view text);
 
   net::Loop& loop_;

@@ -4,7 +4,7 @@
 #include <string>
 #include <variant>
 
-#include "node/context/hosts.hpp"
+#include "node/context/context.hpp"
 #include "node/peers/frame_link.hpp"
 #include "wire/frame.hpp"
 
@@ -24,18 +24,19 @@ struct SelfDial {};
 /// one.
 struct RefusePeer {
   Close code = Close::refused;
-  std::string to_peer;             ///< For the log of the other side.
-  std::string here;                ///< For this side's log.
-  bool is_foreign = false;         ///< Another cluster of the same name.
-  bool is_other_protocol = false;  ///< No version in common.
-  /// A host has come back with a new node, and others still look for the old one. That ends when
-  /// the goose has replaced it.
+  std::string to_peer;             ///< The reason in the close frame, which the other node logs.
+  std::string here;                ///< The reason for the log of this node.
+  bool is_foreign = false;         ///< The other node is in another cluster of the same name.
+  bool is_other_protocol = false;  ///< The two nodes have no protocol version in common.
+  /// True if the refusal is harmless and ends by itself: a host has come back with a new node, and
+  /// others still look for the old one until the goose has replaced it.
   bool is_passing = false;
 };
 using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, RefusePeer>;
 
-/// `is_apart`: the other side is on another machine. Then neither may join the other's cluster
-/// under a loopback address, which would lead each machine to itself.
+/// Decides by the two hellos what a link is used for. `is_apart`: the other side is on another
+/// machine. Then neither may join the other's cluster under a loopback address, which would lead
+/// each machine to itself.
 [[nodiscard]] Greeting greet(const wire::Hello& mine, const wire::Hello& theirs,
                              bool is_apart = false);
 
@@ -48,7 +49,7 @@ struct LinkOrigin {
   std::uint64_t mine = 0;  ///< `link` of this node's hello.
   /// `link` of the other node's hello. 0: that node does not count its links.
   std::uint64_t theirs = 0;
-  bool dialled = false;  ///< By this node.
+  bool dialled = false;  ///< True if this node has dialled the link.
 };
 
 /// True if `link` is to be used rather than `other`, of two links between the same nodes. Both

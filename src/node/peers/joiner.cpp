@@ -96,41 +96,36 @@ void Joiner::ask_all() {
 
 void Joiner::ask(const std::string& target) {
   const auto answer = std::make_shared<TargetAnswer>();
-  temporary_links_.emplace_back(
-      loop_, target, keyring_.dial_options(), hello_, counts_, answer_time,
-      TemporaryLink::Listener{
-          .on_hello =
-              [this, target, answer](TemporaryLink& link, const wire::Hello& theirs) {
-                *answer = answer_of(target, theirs);
-                const Greeting greeting = greet(hello_, theirs, link.is_apart());
-                if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
-                  link.finish();
-                  return on_answer(TargetSilent{target, refused->here, refused->is_other_protocol});
-                }
-                if (link.is_apart() && !unreachable_.empty()) {
-                  link.finish();
-                  return on_answer(TargetSilent{target, "it cannot reach this node"});
-                }
-                const bool tells =
-                    std::holds_alternative<AwaitWelcome>(greeting) && theirs.cluster_id;
-                if (tells) return;  // the other node sends its welcome next
-                link.finish();
-                on_answer(*answer);
-              },
-          .on_frame =
-              [this, answer](TemporaryLink& link, wire::Frame frame) {
-                const auto* welcome = std::get_if<wire::Welcome>(&frame);
-                if (welcome == nullptr) return;
-                if (!welcome->enrolment)
-                  return link.fail("it is in a cluster, but does not say which");
-                answer->cluster = {.name = welcome->cluster, .id = welcome->enrolment->cluster_id};
-                answer->config = welcome->enrolment->config;
-                answer->knows_leader = welcome->goose.has_value();
-                link.finish();
-                on_answer(*answer);
-              },
-          .on_failed = [this,
-                        target](const std::string& why) { on_answer(TargetSilent{target, why}); }});
+  const auto on_hello = [this, target, answer](TemporaryLink& link, const wire::Hello& theirs) {
+    *answer = answer_of(target, theirs);
+    const Greeting greeting = greet(hello_, theirs, link.is_apart());
+    const bool is_cut_off = link.is_apart() && !unreachable_.empty();
+    const bool welcome_follows =
+        std::holds_alternative<AwaitWelcome>(greeting) && theirs.cluster_id;
+    if (welcome_follows && !is_cut_off) return;
+    link.finish();
+    if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
+      return on_answer(TargetSilent{target, refused->here, refused->is_other_protocol});
+    }
+    if (is_cut_off) return on_answer(TargetSilent{target, "it cannot reach this node"});
+    on_answer(*answer);
+  };
+  const auto on_frame = [this, answer](TemporaryLink& link, wire::Frame frame) {
+    const auto* welcome = std::get_if<wire::Welcome>(&frame);
+    if (welcome == nullptr) return;
+    if (!welcome->enrolment) return link.fail("it is in a cluster, but does not say which");
+    answer->cluster = {.name = welcome->cluster, .id = welcome->enrolment->cluster_id};
+    answer->config = welcome->enrolment->config;
+    answer->knows_leader = welcome->goose.has_value();
+    link.finish();
+    on_answer(*answer);
+  };
+  const auto on_failed = [this, target](const std::string& why) {
+    on_answer(TargetSilent{target, why});
+  };
+  temporary_links_.emplace_back(loop_, target, keyring_.dial_options(), hello_, counts_,
+                                answer_time,
+                                TemporaryLink::Listener{on_hello, on_frame, on_failed});
 }
 
 void Joiner::on_answer(membership::Heard heard) {

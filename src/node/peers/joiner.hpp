@@ -8,19 +8,19 @@
 #include "membership/discovery.hpp"
 #include "node/peers/keyring.hpp"
 #include "node/peers/temporary_link.hpp"
-#include "wire/cause.hpp"
 
 namespace duckduckgoose::node {
 
-/// A fresh node asks its targets, round after round, until one of them is in the cluster that it
-/// wants, or all of them found one with it.
+/// Finds a cluster for a fresh node. The node asks its targets, the addresses of --join, round
+/// after round, until one of them is in the cluster that it wants, or all of them found one with
+/// it.
 class Joiner {
  public:
   struct Listener {
-    std::function<void(membership::Join)> on_join;  ///< The search is over.
-    /// Called after each round that was in vain.
+    std::function<void(membership::Join)> on_join;  ///< A cluster was found or founded.
+    /// Called after each round that has found no cluster. `message` is waits_for().
     std::function<void(const std::string& message)> on_wait;
-    /// The search is over, and the node must end.
+    /// Called if the node cannot join the cluster that it has found, and must end.
     std::function<void(membership::Refuse)> on_refuse;
   };
 
@@ -32,6 +32,7 @@ class Joiner {
   Joiner(const Joiner&) = delete;
   Joiner& operator=(const Joiner&) = delete;
 
+  /// Asks no target before this time.
   void wait_until(Instant when);
   /// Adds a target, and asks all targets soon.
   void invite(const std::string& target);
@@ -49,8 +50,10 @@ class Joiner {
   /// reason. Empty before the first round is over.
   [[nodiscard]] const std::string& waits_for() const { return waits_for_; }
 
-  static constexpr Duration answer_time = std::chrono::seconds{2};      ///< For each target.
-  static constexpr Duration delay_min = std::chrono::milliseconds{10};  ///< Between two rounds.
+  /// How long each target has to answer.
+  static constexpr Duration answer_time = std::chrono::seconds{2};
+  /// The wait before the next round, if something has happened that may make it succeed.
+  static constexpr Duration delay_min = std::chrono::milliseconds{10};
 
  private:
   void hurry();
@@ -66,17 +69,17 @@ class Joiner {
   membership::Discovery search_;
   wire::Hello hello_;
   Counts& counts_;
-  std::string unreachable_;
+  std::string unreachable_;  ///< Why other machines cannot reach this node. Empty: they can.
   Listener listener_;
-  std::list<TemporaryLink> temporary_links_;
+  std::list<TemporaryLink> temporary_links_;  ///< One link for each target of this round.
   std::string waits_for_;
-  std::vector<NodeId> known_;  ///< The nodes that answered in the last round.
-  unsigned rounds_ = 0;        ///< Rounds in vain since hurry() was called.
-  Instant begins_{};           ///< No target is asked before.
-  bool is_asking_ = false;
+  std::vector<NodeId> known_;   ///< The nodes that answered in the last round.
+  unsigned rounds_ = 0;         ///< Failed rounds since hurry(). The backoff grows with them.
+  Instant begins_{};            ///< No target is asked before this time.
+  bool is_asking_ = false;      ///< A round is under way.
   bool must_ask_soon_ = false;  ///< hurry() was called since this round began.
   net::Timer timer_;
-  bool over_ = false;
+  bool over_ = false;  ///< on_join or on_refuse was called.
 };
 
 }  // namespace duckduckgoose::node

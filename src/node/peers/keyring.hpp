@@ -1,14 +1,16 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/types.hpp"
+#include "log/log.hpp"
 #include "net/dialer.hpp"
 #include "net/http.hpp"
 #include "trust/access.hpp"
-#include "trust/secret.hpp"
+#include "trust/secret_watch.hpp"
 #include "trust/tls.hpp"
 #include "wire/status.hpp"
 
@@ -25,23 +27,23 @@ class Keyring {
 
   [[nodiscard]] bool has_secret() const { return secrets_.has_value(); }
   [[nodiscard]] const std::optional<trust::Secrets>& secrets() const { return secrets_; }
-  /// The certificate of this node has to be made anew after this.
+  /// Replaces the secrets. The caller then has to make the certificate anew, by certify().
   void replace(trust::Secrets secrets) { secrets_ = std::move(secrets); }
 
   /// Makes the certificate of this node. `names`: hosts at which callers reach it.
   void certify(NodeId id, const std::vector<std::string>& names);
-  /// None: this node has no secret.
+  /// The certificate of this node, with its key. None: this node has no secret.
   [[nodiscard]] const std::optional<trust::Credentials>& credentials() const {
     return credentials_;
   }
-  /// The secret from which that certificate is made. 0: none.
+  /// The name of the secret from which this node's certificate is made. 0: there is no secret.
   [[nodiscard]] trust::KeyName shown() const;
   [[nodiscard]] net::DialOptions dial_options() const;
 
-  /// True if the caller may do this, by the secrets that are trusted now. A connection may be older
-  /// than the removal of the secret behind its certificate, so each request is checked.
+  /// True if the caller may do `action`, by the secrets that are trusted now. A connection may be
+  /// older than the removal of the secret behind its certificate, so each request is checked.
   [[nodiscard]] bool may(const trust::Caller& caller, bool from_here, trust::Action action) const;
-  /// The answer if the caller may not do this, else none.
+  /// The 403 response if the caller may not do `action`, else none.
   [[nodiscard]] std::optional<net::Response> refusal_of(const net::Request& request,
                                                         trust::Action action) const;
   /// An attacker in the network can lead a request to another node than the caller meant. So a
@@ -57,6 +59,33 @@ class Keyring {
   std::optional<trust::Secrets> secrets_;
   bool is_lab_ = false;
   std::optional<trust::Credentials> credentials_;
+};
+
+/// Gives the keyring the secrets of the secret file whenever that changes. A file that is empty,
+/// half written or gone changes nothing.
+class SecretReader {
+ public:
+  struct Listener {
+    std::function<void()> on_change;  ///< The keyring has other secrets.
+    std::function<void()> on_poll;    ///< The file was polled: five times a second.
+  };
+
+  /// `read`: the file as it was at the start.
+  SecretReader(net::Loop& loop, Log& log, Keyring& keyring, const std::string& path,
+               const trust::SecretFile& read, Listener listener);
+  SecretReader(const SecretReader&) = delete;
+  SecretReader& operator=(const SecretReader&) = delete;
+
+ private:
+  void poll();
+  void apply(std::expected<trust::Secrets, std::string> news);
+
+  net::Loop& loop_;
+  Log& log_;
+  Keyring& keyring_;
+  trust::SecretWatch watch_;
+  Listener listener_;
+  net::Timer timer_;
 };
 
 }  // namespace duckduckgoose::node

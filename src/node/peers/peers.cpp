@@ -46,7 +46,7 @@ Peers::Peers(net::Loop& loop, Log& log, const Keyring& keyring, ThisNode& me, Pe
       keyring_{keyring},
       me_{me},
       owner_{owner},
-      links_{links},
+      linked_max_{links},
       routes_{loop, keyring, seed,
               [this](net::Link link, const DialTarget& goal) { open(std::move(link), goal); }} {}
 
@@ -61,8 +61,8 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
     if (goal) routes_.failed(*goal, std::string{certificate_is_void});
     return link.close(std::to_underlying(Close::refused), certificate_is_void);
   }
-  if (!goal && strangers() >= strangers_max) cut_oldest_stranger();
-  if (connections_.size() >= lines_max) {
+  if (!goal && unbound_count() >= unbound_max) cut_oldest_unbound();
+  if (connections_.size() >= connections_max) {
     ++counts_.refused_links;
     warn(goal ? goal->address : "a stranger",
          "this node has too many links already, so it refused one more");
@@ -79,17 +79,14 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
   connection.was_fresh = !mine.cluster_id;
   connection.goal = std::move(goal);
   connection.shown = keyring_.shown();
-  connection.edition = edition_;
-  connection.link = std::make_unique<FrameLink>(
-      loop_, std::move(link), mine, counts_,
-      FrameLink::Listener{
-          .on_hello = [this,
-                       &connection](const wire::Hello& theirs) { greeted(connection, theirs); },
-          .on_frame = [this,
-                       &connection](wire::Frame frame) { on_frame(connection, std::move(frame)); },
-          .on_end = [this, &connection](net::LinkEnd why,
-                                        std::string_view text) { ended(connection, why, text); }});
-  end_after(connection, stranger_time, Close::normal,
+  connection.hello_version = hello_version_;
+  const auto bind_to = [&](auto method) {
+    return std::bind_front(method, this, std::ref(connection));
+  };
+  const FrameLink::Listener listener{bind_to(&Peers::on_hello), bind_to(&Peers::on_frame),
+                                     bind_to(&Peers::ended)};
+  connection.link = std::make_unique<FrameLink>(loop_, std::move(link), mine, counts_, listener);
+  end_after(connection, unbound_timeout, Close::normal,
             connection.goal ? "it has not joined this cluster yet" : "no part of this cluster");
 }
 
@@ -101,9 +98,9 @@ void Peers::joined() {
 }
 
 /// Cuts the link without a close frame. A silent node would not answer that frame, and its link
-/// would take up a place until then. If the newest stranger were refused instead, a few hundred
+/// would take up a place until then. If the newest link were refused instead, a few hundred
 /// silent links would keep new voters out.
-void Peers::cut_oldest_stranger() {
+void Peers::cut_oldest_unbound() {
   const auto oldest = std::ranges::find_if(
       connections_, [](const auto& it) { return !it.second->bound && !it.second->goal; });
   if (oldest == connections_.end()) return;
@@ -113,7 +110,7 @@ void Peers::cut_oldest_stranger() {
   connections_.erase(oldest);
 }
 
-void Peers::greeted(Connection& connection, const wire::Hello& theirs) {
+void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
   if (connection.goal && connection.goal->id) owner_.answered(*connection.goal->id, theirs);
   const bool is_apart = !is_loopback_address(connection.link->remote());
   const wire::Hello mine = me_.hello();
@@ -129,11 +126,11 @@ void Peers::greeted(Connection& connection, const wire::Hello& theirs) {
   if (std::holds_alternative<BindLink>(greeting)) {
     const NodeId there = theirs.incarnation.id;
     const bool is_goal = !connection.goal || !connection.goal->id || *connection.goal->id == there;
-    return is_goal ? bind(connection, is_apart ? without_loopback(theirs) : theirs)
-                   : refuse(connection,
-                            {.to_peer = "it looked for another node at this address",
-                             .here = "another node is at this address now: " + wire::to_text(there),
-                             .is_passing = true});
+    if (is_goal) return bind(connection, is_apart ? without_loopback(theirs) : theirs);
+    return refuse(connection,
+                  {.to_peer = "it looked for another node at this address",
+                   .here = "another node is at this address now: " + wire::to_text(there),
+                   .is_passing = true});
   }
   if (std::holds_alternative<WelcomePeer>(greeting)) {
     if (owner_.is_old_copy(theirs)) return refuse(connection, old_copy());
@@ -170,8 +167,7 @@ void Peers::refused(Incarnation who, Refusal why) {
   const auto known = peers_.find(who.id);
   const bool is_linked = known != peers_.end() && known->second.hello.incarnation == who;
   if (!is_for_good || !is_linked) return;
-  const std::vector<Connection*> lines = known->second.lines;
-  for (Connection* const it : lines) reject(*it, why);
+  for (Connection* const it : std::vector<Connection*>(known->second.links)) reject(*it, why);
 }
 
 void Peers::reject(Connection& connection, Refusal why) {
@@ -207,7 +203,8 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
   // This comes before linked(), because a goose sends the new node a message at once.
   auto before = peers_.extract(id);
   peers_.emplace(
-      id, Known{.hello = theirs, .since = net::Loop::now(), .lines = {&connection}, .asked = {}});
+      id,
+      LinkedNode{.hello = theirs, .since = net::Loop::now(), .links = {&connection}, .asked = {}});
   if (const auto why = owner_.linked(theirs, false)) {
     peers_.erase(id);
     if (before) peers_.insert(std::move(before));
@@ -216,17 +213,13 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
   bound(connection, id);
   owner_.met_at(id, hosts_of(*connection.link, theirs));
   if (before) {  // the node has restarted, so its older links are dead
-    for (Connection* const old : before.mapped().lines) {
+    for (Connection* const old : before.mapped().links) {
       old->bound.reset();
       old->link->close(Close::normal, "a newer start of this node is linked");
     }
     end_calls([id](const PendingCall& it) { return it.to == id; });
   }
   redial();
-}
-
-bool Peers::has_room_for(NodeId id) const {
-  return peers_.size() < links_ || has(id) || is_voter(id);
 }
 
 void Peers::bound(Connection& connection, NodeId id) {
@@ -236,12 +229,8 @@ void Peers::bound(Connection& connection, NodeId id) {
   if (is_voter(id)) connection.link->limit_acknowledgement(need_.acknowledgement_time);
 }
 
-bool Peers::is_voter(NodeId id) const {
-  return std::ranges::any_of(goals_, [id](const DialTarget& goal) { return goal.id == id; });
-}
-
 void Peers::on_frame(Connection& connection, wire::Frame frame) {
-  if (connection.bound) return take_bound(connection, std::move(frame));
+  if (connection.bound) return on_bound_frame(connection, std::move(frame));
   if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
     Joiner* const joining = owner_.joining();
     if (joining == nullptr) return;
@@ -257,7 +246,7 @@ void Peers::on_frame(Connection& connection, wire::Frame frame) {
   }
 }
 
-void Peers::take_bound(Connection& connection, wire::Frame frame) {
+void Peers::on_bound_frame(Connection& connection, wire::Frame frame) {
   const NodeId from = *connection.bound;
   if (auto* unbound = std::get_if<wire::Unbound>(&frame)) {
     const wire::Hello& theirs = *connection.link->theirs();
@@ -303,27 +292,24 @@ void Peers::ended(Connection& connection, net::LinkEnd why, std::string_view tex
   }
   if (connection.goal) routes_.failed(*connection.goal, loss.why);
   unbind(connection, loss);
-  take_out(connection);
-  if (closing_) {
-    if (connections_.empty()) finish_closing();
-    return;
-  }
+  dispose(connection);
+  if (closing_ && connections_.empty()) finish_closing();
   redial();
 }
 
 void Peers::unbind(Connection& connection, const LinkLoss& loss) {
   if (!connection.bound) return;
   const NodeId id = *std::exchange(connection.bound, std::nullopt);
-  Known& known = peers_.at(id);
-  const bool was_used = known.lines.back() == &connection;
-  std::erase(known.lines, &connection);
-  if (known.lines.empty()) {
+  LinkedNode& known = peers_.at(id);
+  const bool was_used = known.links.back() == &connection;
+  std::erase(known.links, &connection);
+  if (known.links.empty()) {
     const LinkLoss reason =
         connection.link->was_closed_with(Close::replaced) ? known.newer_lost : loss;
     lost(id, connection.link->heard(), reason);
   } else {
     if (was_used) known.newer_lost = loss;
-    Connection& next = *known.lines.back();
+    Connection& next = known.current();
     next.timer.cancel();
     // Before a link is replaced, all that was asked on it is answered. On a dead one nothing is.
     if (!connection.link->was_closed_with(Close::replaced)) {
@@ -357,7 +343,7 @@ void Peers::end_after(Connection& connection, Duration time, Close why, std::str
       [&connection, why, reason = std::move(reason)] { connection.link->close(why, reason); });
 }
 
-void Peers::take_out(Connection& connection) {
+void Peers::dispose(Connection& connection) {
   connection.timer.cancel();
   const auto place = connections_.find(connection.serial);
   ended_.push_back(std::move(place->second));
@@ -400,12 +386,12 @@ void Peers::send(NodeId to, const Message& message, const wire::AboutNames& abou
   const auto known = peers_.find(to);
   if (known == peers_.end()) return;
   ++counts_.sent[wire::type_of(message.body)];
-  known->second.lines.back()->link->send(encoded(message, about_names));
+  known->second.current().link->send(encoded(message, about_names));
 }
 
 void Peers::send(NodeId to, std::string frame) {
   const auto known = peers_.find(to);
-  if (known != peers_.end()) known->second.lines.back()->link->send(std::move(frame));
+  if (known != peers_.end()) known->second.current().link->send(std::move(frame));
 }
 
 void Peers::send_to_others(const Message& notice, const std::vector<NodeId>& except) {
@@ -414,7 +400,7 @@ void Peers::send_to_others(const Message& notice, const std::vector<NodeId>& exc
     if (std::ranges::find(except, id) != except.end()) continue;
     if (!text) text = encoded(notice);
     ++counts_.sent[wire::type_of(notice.body)];
-    known.lines.back()->link->send(text);
+    known.current().link->send(text);
   }
 }
 
@@ -428,7 +414,7 @@ std::optional<Peers::CallId> Peers::call(NodeId to, std::string method, std::str
   const auto known = peers_.find(to);
   if (known == peers_.end() || calls_.size() >= calls_max) return std::nullopt;
   const CallId id = ++last_call_;
-  const Connection& connection = *known->second.lines.back();
+  const Connection& connection = known->second.current();
   calls_.emplace(id, PendingCall{to, connection.serial, std::move(on_reply)});
   connection.link->send(
       wire::encode(wire::Call{id, std::move(method), std::move(target), std::move(body)}));
@@ -449,26 +435,13 @@ void Peers::finish_closing() {
   if (auto done = std::exchange(on_closed_, {})) done();
 }
 
-std::vector<NodeId> Peers::ids() const {
-  std::vector<NodeId> found;
-  found.reserve(peers_.size());
-  for (const auto& [id, known] : peers_) found.push_back(id);
-  return found;
-}
-
-std::string Peers::who(const Connection& connection) const {
-  if (connection.link && connection.link->theirs()) {
-    const std::string& address = connection.link->theirs()->address;
+/// The address by which the log names the other side.
+std::string Peers::who(const Connection& connection) {
+  if (const auto& theirs = connection.link->theirs(); theirs && !theirs->address.empty()) {
     const bool is_apart = !is_loopback_address(connection.link->remote());
-    if (!address.empty() && !(is_apart && is_loopback_address(address))) return address;
+    if (!is_apart || !is_loopback_address(theirs->address)) return theirs->address;
   }
-  if (connection.goal) return connection.goal->address;
-  return connection.link ? connection.link->remote() : std::string{"a stranger"};
-}
-
-std::size_t Peers::strangers() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(connections_, [](const auto& it) { return !it.second->bound; }));
+  return connection.goal ? connection.goal->address : connection.link->remote();
 }
 
 }  // namespace duckduckgoose::node

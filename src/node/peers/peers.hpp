@@ -21,19 +21,21 @@ class Joiner;
 
 /// The end of the last link to a node.
 struct LostLink {
-  Duration lasted{0};
-  Instant heard{};  ///< When the node said something last.
-  std::string why{};
+  Duration lasted{0};                ///< How long the node was linked without a break.
+  Instant heard{};                   ///< When the last bytes came from the node.
+  std::string why{};                 ///< The reason, in words for the log.
   std::optional<Refuser> refused{};  ///< Set if one of the two nodes has refused the other.
 };
 
-/// What links say of this node itself, and what they find out about it.
+/// The view that the links have of this node: it makes the frames in which this node introduces
+/// itself, and is told at which addresses the links end. Identity implements it.
 class ThisNode {
  public:
   virtual ~ThisNode() = default;
 
   [[nodiscard]] virtual NodeId id() const = 0;
   [[nodiscard]] virtual wire::Hello hello() const = 0;
+  /// The frame that gives a fresh node what it needs to join this cluster.
   [[nodiscard]] virtual wire::Welcome welcome() const = 0;
   /// The message that tells a node why it was refused.
   [[nodiscard]] virtual Message rejection(NodeId to, Refusal why) const = 0;
@@ -51,37 +53,43 @@ class ThisNode {
   }
 };
 
-/// Begins the name in `features` by which a node says at which numeric address alone it listens.
+/// A node that listens on only one numeric address has this prefix and that address in the
+/// `features` of its hello: "listens=10.0.0.2".
 inline constexpr std::string_view listens_feature = "listens=";
 
-/// What links need of the rest of the node.
+/// The callbacks by which Peers tells the rest of the node what happens on the links.
 class PeersOwner {
  public:
   virtual ~PeersOwner() = default;
 
-  /// A node wants to join, but was in this cluster before: it has lost what it knew since then.
+  /// True if a node that wants to join was in this cluster before, and runs on an old copy of its
+  /// data.
   [[nodiscard]] virtual bool is_old_copy(const wire::Hello& joiner) = 0;
   /// A node of this cluster is linked, and messages can be sent to it. Returns why the core refuses
-  /// the node (rule 9), or none. `is_anew`: it was linked already, and a newer link is used now. It
-  /// may have lost the older one some time ago, and with it the messages that this node has sent.
+  /// the node (rule 9), or none. `is_anew`: the node was linked already, and a newer link is used
+  /// now. The node may have lost the older one some time ago, and with it the messages that this
+  /// node has sent.
   [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) = 0;
+  /// The last link to the node `who` has ended.
   virtual void lost(NodeId who, const LostLink& link) = 0;
-  /// `about_names` came with it.
+  /// A message for the core has come. `about_names` is the request or response about names that
+  /// came in the same frame, if any.
   virtual void received(Message message, const wire::AboutNames& about_names) = 0;
-  /// A question or an answer about names, in a frame of its own.
+  /// A request or a response about names has come in a frame of its own.
   virtual void received(const Incarnation& from, const wire::AboutNames& about_names) = 0;
   /// A node has answered that it knows no frames of this type.
   virtual void not_understood(NodeId who, const std::string& type) = 0;
-  /// A duck passes on a request; the answer goes out by Peers::reply().
+  /// Another node has sent a request. The answer goes out by Peers::reply().
   virtual void called(NodeId who, const wire::Call& call) = 0;
 
-  /// The numeric hosts of a linked node, the likeliest first. If this node has dialled it, or the
-  /// other node has said so, it listens there. Else it may only speak from there. As long as there
-  /// is a link, a host from which a node only speaks never replaces one at which it listens.
+  /// Reports the numeric hosts of a linked node, the likeliest first. If this node has dialled it,
+  /// or the other node has said so, it listens there. Else it may only speak from there. As long as
+  /// there is a link, a host from which a node only speaks never replaces one at which it listens.
   virtual void met_at(NodeId who, const std::vector<std::string>& hosts) = 0;
   /// A node of this cluster names the address of another one.
   virtual void introduced(const std::string& address) = 0;
-  /// A node has answered at the address of `looked_for`. It may be another one.
+  /// A node has answered at the address of `looked_for`. `theirs` may be the hello of another node
+  /// than `looked_for`.
   virtual void answered(NodeId looked_for, const wire::Hello& theirs) = 0;
   /// The node at the address `who` is in another cluster of the same name.
   virtual void met_foreign(const std::string& who, const wire::Hello& theirs) = 0;
@@ -105,9 +113,11 @@ class Peers {
   Peers(const Peers&) = delete;
   Peers& operator=(const Peers&) = delete;
 
+  /// Takes a link that another node has dialled.
   void accept(net::Link link);
 
-  /// The nodes to dial. Links from all others are taken as well. Goals with an id are voters.
+  /// Sets the nodes to dial. Links from all other nodes are accepted as well. Goals with an id are
+  /// voters.
   void set_goals(std::vector<DialTarget> goals, const Need& need);
 
   /// Asks each linked voter that was silent for at least `silence` for a sign of life. An observer
@@ -116,14 +126,16 @@ class Peers {
   /// When a linked voter was heard last. None if no voter is linked.
   [[nodiscard]] std::optional<Instant> voters_heard() const;
 
+  /// Sends a message of the core. The message is dropped if the node is not linked.
   void send(NodeId to, const Message& message, const wire::AboutNames& about_names = {});
   /// Sends a frame that is no message of the core.
   void send(NodeId to, std::string frame);
+  /// Sends a notice to all linked nodes but those in `except`.
   void send_to_others(const Message& notice, const std::vector<NodeId>& except);
 
   /// The core has refused a linked node. If that is for good, the node is told why, and its links
-  /// are closed. As long as there was one, the node would seem to be present. (If two processes run
-  /// on copies of one data directory, no node can tell which of them is the right one.)
+  /// are closed. As long as there was a link, the node would seem to be present. (If two processes
+  /// run on copies of one data directory, no node can tell which of them is the right one.)
   void refused(Incarnation who, Refusal why);
 
   /// Tells a linked node where another one of the cluster is.
@@ -131,13 +143,14 @@ class Peers {
     send(to, wire::encode(wire::Invite{address}));
   }
 
-  /// Passes a request on to a linked node. `on_reply` is called once: with the answer, or with none
-  /// if the link ends before the answer has come. Returns none if the request cannot be sent; then
-  /// `on_reply` is not called.
   using OnReply = std::move_only_function<void(std::optional<wire::Reply>)>;
   using CallId = std::uint64_t;
+  /// Sends a request to a linked node. `on_reply` is called once: with the answer, or with none
+  /// if the link ends before the answer has come. Returns none if the request cannot be sent; then
+  /// `on_reply` is not called.
   [[nodiscard]] std::optional<CallId> call(NodeId to, std::string method, std::string target,
                                            std::string body, OnReply on_reply);
+  /// Gives a call up: its `on_reply` is never called.
   void forget_call(CallId id) { calls_.erase(id); }
   void reply(NodeId to, const wire::Reply& reply) { send(to, wire::encode(reply)); }
 
@@ -152,32 +165,34 @@ class Peers {
   /// The keyring has other secrets. Ends the links to nodes whose certificates are void now, and
   /// warns if one of them is a voter.
   void secrets_changed(const Names& names);
-  /// Replaces one link that began with a certificate of an old secret: dials its node again. It is
-  /// only one link, because otherwise all links would be new at the same time. To be called again
-  /// and again.
+  /// Replaces one link that began with a certificate of an old secret: dials its node again. Only
+  /// one link is replaced, because otherwise all links would be new at the same time. To be called
+  /// again and again.
   void renew_a_link();
-  /// This node says more in its hello now. Each voter that has heard an older hello is dialled
-  /// anew.
+  /// To be called when the hello of this node has changed. A hello is sent only once on each link,
+  /// so each voter that has an older hello is dialled anew.
   void greet_anew();
 
+  /// The state of one linked node.
   struct Peer {
     wire::Hello hello;
-    Instant heard;
-    Instant since;
-    /// When it was asked for a sign of life, if none has come since.
+    Instant heard;  ///< When the last bytes came from the node.
+    Instant since;  ///< Since when this incarnation of the node has been linked without a break.
+    /// When the node was pinged. None: no ping is unanswered.
     std::optional<Instant> asked;
-    trust::Caller caller;  ///< The node, by its certificate.
+    trust::Caller caller;  ///< The role and the secret that the node's certificate shows.
 
-    /// False: it has given no sign of life for half a promise after it was asked.
+    /// False if a ping to the node has been unanswered for half a promise.
     [[nodiscard]] bool answers(Duration promise, Instant now) const {
       return !asked || now - *asked < promise / 2;
     }
   };
+  /// Returns none if the node is not linked.
   [[nodiscard]] std::optional<Peer> find(NodeId id) const;
   [[nodiscard]] bool has(NodeId id) const { return peers_.contains(id); }
-  /// The node is linked, and the link does not seem to be dead.
+  /// True if the node is linked, and the link does not seem to be dead.
   [[nodiscard]] bool reaches(NodeId id) const;
-  [[nodiscard]] std::vector<NodeId> ids() const;  ///< Of all linked nodes, ascending.
+  [[nodiscard]] std::vector<NodeId> ids() const;  ///< The ids of all linked nodes, ascending.
   [[nodiscard]] std::size_t size() const { return peers_.size(); }
 
   /// Why there is no link to the node: "refused", "no answer". Empty: not known yet.
@@ -188,63 +203,73 @@ class Peers {
   [[nodiscard]] const Counts& counts() const { return counts_; }
   [[nodiscard]] Counts& counts() { return counts_; }
 
-  static constexpr std::size_t links_max = 4096;  ///< One for each peer.
-  /// Links to nodes that are fresh or have not said hello yet. If there is one more, the oldest one
-  /// is cut.
-  static constexpr std::size_t strangers_max = 256;
-  static constexpr std::size_t lines_max = links_max + strangers_max;
-  /// How long such a link may last.
-  static constexpr Duration stranger_time = std::chrono::seconds{20};
+  static constexpr std::size_t links_max = 4096;  ///< The most nodes that may be linked.
+  /// The most connections that are not bound, because their nodes are fresh or have sent no hello
+  /// yet. If there is one more, the oldest one is cut.
+  static constexpr std::size_t unbound_max = 256;
+  static constexpr std::size_t connections_max = links_max + unbound_max;
+  /// A connection that is not bound after this time is closed.
+  static constexpr Duration unbound_timeout = std::chrono::seconds{20};
+  /// How long a link that is not used any more is still read before it is closed.
   static constexpr Duration retire_time = std::chrono::seconds{2};
+  /// The least age at which a voter replaces a link whose other side shows an old secret.
   static constexpr Duration renew_after = std::chrono::seconds{5};
-  static constexpr std::size_t calls_max = 1024;
+  static constexpr std::size_t calls_max = 1024;  ///< The most calls that may wait for replies.
 
  private:
   static constexpr std::string_view certificate_is_void =
       "its certificate was made from a secret that is not trusted any more";
 
-  using Serial = std::uint64_t;
-  /// One connection. It is bound as soon as this node knows which node of the cluster is at the
-  /// other end.
+  using Serial = std::uint64_t;  ///< Numbers the connections of this node, from 1.
+  /// One WebSocket connection to another node. The connection is bound as soon as this node knows
+  /// which node of the cluster is at the other end.
   struct Connection {
     Serial serial = 0;
-    std::optional<DialTarget> goal;  ///< None: the other node has dialled.
+    /// The target that this node has dialled. None: the other node has dialled.
+    std::optional<DialTarget> goal;
     std::unique_ptr<FrameLink> link;
+    /// The node at the other end. None: not bound yet, or not any more.
     std::optional<NodeId> bound;
-    trust::KeyName shown;       ///< The secret behind our certificate.
-    std::uint64_t edition = 0;  ///< Of the hello that this node has said.
+    trust::KeyName shown;  ///< The secret behind the certificate that this node has shown.
+    std::uint64_t hello_version = 0;  ///< `hello_version_` when this node sent its hello.
     Instant since = net::Loop::now();
     /// This node has said on this link that it is fresh.
     bool was_fresh = false;
-    net::Timer timer;  ///< Ends the link to a stranger, or a link that is not used any more.
+    net::Timer timer;  ///< Closes the connection if it stays unbound, or is not used any more.
   };
-  struct Known {
+  /// A node of the cluster to which there is at least one bound connection.
+  struct LinkedNode {
     wire::Hello hello;
-    Instant since;
-    std::vector<Connection*> lines;  ///< Messages are sent on the last one.
-    /// When it was first asked for a sign of life since it was heard last.
+    Instant since;                   ///< Since when the node has been linked without a break.
+    std::vector<Connection*> links;  ///< The bound connections. The last one is used to send.
+    /// When the node was pinged. Further pings do not change this time until the node has answered.
+    /// None: the node was never pinged.
     std::optional<Instant> asked;
     /// How the newer one of two links ended, if it ended first. The other node may close the older
     /// link only because it believes in the newer one. Then this is the real reason.
     LinkLoss newer_lost{.why = "a newer link to it has failed"};
+    [[nodiscard]] Connection& current() const { return *links.back(); }
+    /// When the last bytes came on any of the links.
     [[nodiscard]] Instant heard() const;
-    [[nodiscard]] std::optional<Instant> asked_in_vain() const;
+    /// The time of the ping that the node has not answered yet. None: there is no such ping.
+    [[nodiscard]] std::optional<Instant> unanswered_ping() const;
   };
+  /// A call whose reply has not come yet.
   struct PendingCall {
     NodeId to;
-    Serial connection;  ///< On which it was sent.
+    Serial connection;  ///< The connection on which the call was sent.
     OnReply on_reply;
   };
 
   void open(net::Link link, std::optional<DialTarget> goal);
-  void cut_oldest_stranger();
-  void greeted(Connection& connection, const wire::Hello& theirs);
+  void cut_oldest_unbound();
+  void on_hello(Connection& connection, const wire::Hello& theirs);
   void bind(Connection& connection, const wire::Hello& theirs);
   void bound(Connection& connection, NodeId id);
-  [[nodiscard]] bool add(Known& known, Connection& connection);
+  [[nodiscard]] bool add(LinkedNode& known, Connection& connection);
   void limit_acknowledgements(Duration time);
   void on_frame(Connection& connection, wire::Frame frame);
-  void take_bound(Connection& connection, wire::Frame frame);
+  void on_bound_frame(Connection& connection, wire::Frame frame);
   void ended(Connection& connection, net::LinkEnd why, std::string_view text);
   void unbind(Connection& connection, const LinkLoss& loss);
   void lost(NodeId id, Instant heard, const LinkLoss& loss);
@@ -252,12 +277,12 @@ class Peers {
   void refuse(Connection& connection, const RefusePeer& why);
   void reject(Connection& connection, Refusal why);
   void end_after(Connection& connection, Duration time, Close why, std::string reason);
-  void take_out(Connection& connection);
+  void dispose(Connection& connection);
   void redial();
   void drop_links_of_search();
   void finish_closing();
   [[nodiscard]] net::Text encoded(const Message& message, const wire::AboutNames& about_names = {});
-  [[nodiscard]] std::string who(const Connection& connection) const;
+  [[nodiscard]] static std::string who(const Connection& connection);
   void warn(const std::string& who, const std::string& what, LogLevel level = LogLevel::warn);
   [[nodiscard]] bool has_room_for(NodeId id) const;
   [[nodiscard]] bool is_trusted(const trust::Caller& caller) const;
@@ -266,30 +291,31 @@ class Peers {
   void renew_greetings();
   [[nodiscard]] static LinkOrigin origin_of(const Connection& connection);
   [[nodiscard]] bool is_voter(NodeId id) const;
-  [[nodiscard]] std::size_t strangers() const;
+  [[nodiscard]] std::size_t unbound_count() const;
 
   net::Loop& loop_;
   Log& log_;
   const Keyring& keyring_;
   ThisNode& me_;
   PeersOwner& owner_;
-  std::size_t links_;
+  std::size_t linked_max_;  ///< With so many linked nodes, only voters are accepted.
   Counts counts_;
   std::map<Serial, std::unique_ptr<Connection>> connections_;
-  /// Lines that have ended. One of their callbacks may still run, so the loop destroys them later.
+  /// Connections that have ended. One of their callbacks may still run, so the loop destroys them
+  /// later.
   std::vector<std::unique_ptr<Connection>> ended_;
-  std::map<NodeId, Known> peers_;
+  std::map<NodeId, LinkedNode> peers_;
   std::map<CallId, PendingCall> calls_;
   Redialer routes_;
   std::vector<DialTarget> goals_;
   Need need_;
   Serial last_serial_ = 0;
-  std::uint64_t edition_ = 0;  ///< Of this node's hello: how often it has changed.
+  std::uint64_t hello_version_ = 0;  ///< How often the hello of this node has changed.
   CallId last_call_ = 0;
   net::Timer closing_timer_;
   std::function<void()> on_closed_;
-  bool closing_ = false;
-  net::Timer ended_timer_;
+  bool closing_ = false;    ///< close_all() was called, so no link is dialled or accepted any more.
+  net::Timer ended_timer_;  ///< Destroys `ended_`.
 };
 
 }  // namespace duckduckgoose::node

@@ -14,11 +14,11 @@ LinkOrigin Peers::origin_of(const Connection& connection) {
 }
 
 /// Adds a second link to a node. True if the new link is used from now on.
-bool Peers::add(Known& known, Connection& connection) {
-  Connection* const used = known.lines.back();
+bool Peers::add(LinkedNode& known, Connection& connection) {
+  Connection* const used = known.links.back();
   const bool is_successor =
       is_preferred(origin_of(connection), origin_of(*used), me_.id() < *connection.bound);
-  known.lines.insert(is_successor ? known.lines.end() : known.lines.begin(), &connection);
+  known.links.insert(is_successor ? known.links.end() : known.links.begin(), &connection);
   end_after(is_successor ? *used : connection, retire_time, Close::replaced,
             "another link between us is used");
   return is_successor;
@@ -30,7 +30,7 @@ void Peers::limit_acknowledgements(Duration time) {
   for (const DialTarget& goal : goals_) {
     const auto known = goal.id ? peers_.find(*goal.id) : peers_.end();
     if (known == peers_.end()) continue;
-    for (Connection* const connection : known->second.lines)
+    for (Connection* const connection : known->second.links)
       connection->link->limit_acknowledgement(time);
   }
 }
@@ -41,13 +41,13 @@ void Peers::ask_silent_voters(Duration silence) {
   const bool asks_all = need_.dead_after > Duration{0};
   for (auto& [id, it] : peers_) {
     if ((!asks_all && !is_voter(id)) || now - it.heard() < silence) continue;
-    if (!it.asked_in_vain()) it.asked = now;
-    it.lines.back()->link->ping();
+    if (!it.unanswered_ping()) it.asked = now;
+    it.current().link->ping();
   }
 }
 
 bool Peers::seems_dead(NodeId id) const {
-  const auto asked = peers_.at(id).asked_in_vain();
+  const auto asked = peers_.at(id).unanswered_ping();
   const bool is_in_doubt = need_.dead_after > Duration{0};
   return is_in_doubt && asked && net::Loop::now() - *asked >= need_.dead_after;
 }
@@ -66,22 +66,22 @@ std::optional<Instant> Peers::voters_heard() const {
 std::optional<Peers::Peer> Peers::find(NodeId id) const {
   const auto known = peers_.find(id);
   if (known == peers_.end()) return std::nullopt;
-  const Known& it = known->second;
+  const LinkedNode& it = known->second;
   return Peer{.hello = it.hello,
               .heard = it.heard(),
               .since = it.since,
-              .asked = it.asked_in_vain(),
-              .caller = it.lines.back()->link->caller()};
+              .asked = it.unanswered_ping(),
+              .caller = it.current().link->caller()};
 }
 
-Instant Peers::Known::heard() const {
+Instant Peers::LinkedNode::heard() const {
   Instant latest{};
-  for (const Connection* const connection : lines)
+  for (const Connection* const connection : links)
     latest = std::max(latest, connection->link->heard());
   return latest;
 }
 
-std::optional<Instant> Peers::Known::asked_in_vain() const {
+std::optional<Instant> Peers::LinkedNode::unanswered_ping() const {
   return asked > heard() ? asked : std::nullopt;
 }
 
@@ -99,7 +99,7 @@ bool Peers::is_trusted(const trust::Caller& caller) const {
 void Peers::secrets_changed(const Names& names) {
   std::vector<std::string> cut;
   for (const auto& [id, known] : peers_) {
-    if (is_voter(id) && !is_trusted(known.lines.back()->link->caller())) {
+    if (is_voter(id) && !is_trusted(known.current().link->caller())) {
       cut.push_back(names.name_of(id));
     }
   }
@@ -121,7 +121,7 @@ void Peers::secrets_changed(const Names& names) {
 void Peers::renew_a_link() {
   if (closing_) return;
   for (const auto& [id, known] : peers_) {
-    const Connection& connection = *known.lines.back();
+    const Connection& connection = known.current();
     if ((!connection.goal && !need_.is_of_observer()) || !is_outdated(connection)) continue;
     const auto goal = std::ranges::find(goals_, std::optional{id}, &DialTarget::id);
     if (goal != goals_.end() && routes_.renew(*goal)) return;
@@ -129,7 +129,7 @@ void Peers::renew_a_link() {
 }
 
 void Peers::greet_anew() {
-  ++edition_;
+  ++hello_version_;
   renew_greetings();
 }
 
@@ -138,7 +138,8 @@ void Peers::renew_greetings() {
   if (closing_) return;
   for (const DialTarget& goal : goals_) {
     const auto known = goal.id ? peers_.find(*goal.id) : peers_.end();
-    const bool is_old = known != peers_.end() && known->second.lines.back()->edition != edition_;
+    const bool is_old =
+        known != peers_.end() && known->second.current().hello_version != hello_version_;
     if (is_old) static_cast<void>(routes_.renew(goal));
   }
 }
@@ -153,6 +154,26 @@ bool Peers::is_outdated(const Connection& connection) const {
   const Duration wait = need_.is_of_observer() ? std::chrono::minutes{1} : renew_after;
   const auto theirs = keyring_.standing_of(connection.link->caller());
   return theirs == wire::KeyStanding::old && net::Loop::now() - connection.since > wait;
+}
+
+std::vector<NodeId> Peers::ids() const {
+  std::vector<NodeId> found;
+  found.reserve(peers_.size());
+  for (const auto& [id, known] : peers_) found.push_back(id);
+  return found;
+}
+
+std::size_t Peers::unbound_count() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(connections_, [](const auto& it) { return !it.second->bound; }));
+}
+
+bool Peers::has_room_for(NodeId id) const {
+  return peers_.size() < linked_max_ || has(id) || is_voter(id);
+}
+
+bool Peers::is_voter(NodeId id) const {
+  return std::ranges::any_of(goals_, [id](const DialTarget& goal) { return goal.id == id; });
 }
 
 }  // namespace duckduckgoose::node

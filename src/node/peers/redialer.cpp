@@ -33,11 +33,11 @@ void Redialer::set(const std::vector<DialTarget>& goals,
     if (std::ranges::any_of(goals, is_its)) return false;
     // The address is no goal now, because its node is linked. But that node may refuse the link a
     // moment later. Then the address is a goal again, and must not be dialled as often as a new
-    // one. So the route is kept, with its growing waits.
+    // one. So the route is kept, with its backoff.
     const bool leads_to_linked = !route.goal.id && route.leads_to && is_linked(*route.leads_to);
     const bool is_kept = leads_to_linked && kept < wire::addresses_max;
     if (is_kept) ++kept;
-    rest(route, is_kept ? Phase::linked : Phase::idle);
+    set_phase(route, is_kept ? Phase::linked : Phase::idle);
     return !is_kept;
   });
   for (const DialTarget& goal : goals) {
@@ -46,31 +46,31 @@ void Redialer::set(const std::vector<DialTarget>& goals,
       routes_.push_back(
           Route{goal, net::DialBackoff{seeds_.next()}, Phase::idle, {}, {}, {}, false, {}, false});
       route = &routes_.back();
-      if (!goal.id && need.is_of_observer()) wait_with_timeout(*route);
+      if (!goal.id && need.is_of_observer()) wait_as_observer(*route);
     }
     route->goal.is_of_voter = goal.is_of_voter;
     const bool has_moved = route->goal.address != goal.address;
     if (has_moved) {  // dial the new address at once
       route->goal = goal;
       if (route->phase == Phase::dialling || route->phase == Phase::waiting) {
-        rest(*route, Phase::idle);
+        set_phase(*route, Phase::idle);
       }
     }
     const bool is_slow = route->phase == Phase::dialling || route->phase == Phase::waiting;
     const bool begins_to_hurry = !was_urgent && is_urgent(*route);
-    if (is_slow && begins_to_hurry && !route->is_refused) rest(*route, Phase::idle);
+    if (is_slow && begins_to_hurry && !route->is_refused) set_phase(*route, Phase::idle);
     const auto id = goal.id ? goal.id : route->leads_to;
     if (id && is_linked(*id)) {
       // A dial that is still under way has no effect on the other node, so it can be given up.
-      if (route->phase != Phase::reached && !route->is_renewed) rest(*route, Phase::linked);
+      if (route->phase != Phase::reached && !route->is_renewed) set_phase(*route, Phase::linked);
       // The link to the old address may be dead. An observer sends so little on it that it would
       // notice that only after half a minute.
       if (has_moved && need.is_of_observer()) {
-        wait_with_timeout(*route);
+        wait_as_observer(*route);
         route->is_renewed = true;
       }
     } else if (is_spare(*route)) {
-      if (route->phase != Phase::reached) rest(*route, Phase::idle);
+      if (route->phase != Phase::reached) set_phase(*route, Phase::idle);
     } else if (route->phase == Phase::idle || route->phase == Phase::linked) {
       dial(*route);
     }
@@ -102,7 +102,7 @@ void Redialer::not_reached(Route& route, const std::string& why, Duration delay)
 }
 
 Duration Redialer::delay_after(Route& failed) const {
-  return std::max(failed.redial.next(), need_.delay_min);
+  return std::max(failed.backoff.next(), need_.backoff_min);
 }
 
 void Redialer::dial(Route& route) {
@@ -125,7 +125,7 @@ void Redialer::dial(Route& route) {
 }
 
 void Redialer::wait(Route& route, const std::string& why, Duration delay) {
-  rest(route, Phase::waiting);
+  set_phase(route, Phase::waiting);
   route.why = why;
   route.timer = loop_.timer_at(net::Loop::now() + delay, [this, &route] {
     route.timer.cancel();
@@ -134,12 +134,12 @@ void Redialer::wait(Route& route, const std::string& why, Duration delay) {
 }
 
 /// A thousand observers may have to dial at the same time, so each waits for a random time.
-void Redialer::wait_with_timeout(Route& route) {
-  route.redial.reset(need_.timeout);
-  wait(route, {}, route.redial.next());
+void Redialer::wait_as_observer(Route& route) {
+  route.backoff.reset(need_.timeout);
+  wait(route, {}, route.backoff.next());
 }
 
-void Redialer::rest(Route& route, Phase phase) {
+void Redialer::set_phase(Route& route, Phase phase) {
   route.is_renewed = false;
   route.timer.cancel();
   if (route.phase == Phase::dialling) route.dial = {};
@@ -153,7 +153,7 @@ void Redialer::bound(const DialTarget& goal, NodeId who) {
   route->leads_to = who;
   route->why.clear();
   route->has_other_secret = false;
-  rest(*route, Phase::linked);
+  set_phase(*route, Phase::linked);
 }
 
 bool Redialer::renew(const DialTarget& goal) {
@@ -187,12 +187,11 @@ void Redialer::lost(NodeId id, Duration lasted, const LinkLoss& loss) {
     route.why = loss.why;
     route.has_other_secret = false;
     const bool was_settled = lasted >= settled_after;
-    const bool has_long_timeout = need_.is_of_observer();
-    if (was_settled)
-      route.redial.reset(has_long_timeout ? need_.timeout : net::DialBackoff::wait_min);
+    const bool is_observer = need_.is_of_observer();
+    if (was_settled) route.backoff.reset(is_observer ? need_.timeout : net::DialBackoff::wait_min);
     if (route.phase != Phase::linked || is_spare(route)) continue;
     const bool is_outage = is_urgent(route) && !loss.was_closed;
-    if (was_settled && !has_long_timeout) {
+    if (was_settled && !is_observer) {
       wait(route, loss.why, election_takes);
     } else {
       wait(route, loss.why, is_outage ? hurry_every : delay_after(route));
@@ -201,7 +200,7 @@ void Redialer::lost(NodeId id, Duration lasted, const LinkLoss& loss) {
 }
 
 void Redialer::stop() {
-  for (Route& route : routes_) rest(route, Phase::idle);
+  for (Route& route : routes_) set_phase(route, Phase::idle);
   routes_.clear();
 }
 

@@ -18,22 +18,24 @@ namespace duckduckgoose::node {
 
 using membership::DialTarget;
 
-/// How urgently this node needs links to its goals.
+/// How urgently this node needs links to its goals, which are the addresses that it is to dial.
 struct Need {
-  /// For an observer: how long it waits before it dials again after it has lost a link.
+  /// How long an observer waits at most before it dials again after it has lost a link. 0: this
+  /// node is a voter.
   Duration timeout{0};
   [[nodiscard]] bool is_of_observer() const { return timeout > Duration{0}; }
-  /// For an observer without a goose: a link counts as dead if it has given no sign of life for so
-  /// long after it was asked for one. Then the other node is dialled again.
+  /// A link counts as dead if a ping on it has been unanswered for so long. Then the other node is
+  /// dialled again. Only an observer without a goose sets this time. 0: no link counts as dead.
   Duration dead_after{0};
-  /// For a voter without a goose or without a majority: it dials the other voters every
-  /// `hurry_every`.
+  /// True for a voter without a goose or without a majority. That voter dials the other voters
+  /// every `hurry_every`, without a backoff.
   bool is_urgent = false;
-  /// For links to voters: see Link::limit_acknowledgement().
+  /// A link to a voter ends if sent data are not acknowledged by TCP within this time: see
+  /// Link::limit_acknowledgement(). 0: the limit of the system applies.
   Duration acknowledgement_time{0};
-  /// For the only voter of a cluster, which only looks for other clusters of the same name: the
-  /// shortest wait after a failure.
-  Duration delay_min{0};
+  /// The shortest backoff after a failed dial. The only voter of a cluster sets it, because that
+  /// voter dials only to notice other clusters of the same name.
+  Duration backoff_min{0};
 };
 
 /// The node that has refused the other one.
@@ -41,12 +43,12 @@ enum class Refuser : std::uint8_t { this_node, other_node };
 
 /// How a link ended.
 struct LinkLoss {
-  std::string why;
-  bool was_closed = false;           ///< By one of the nodes, which may refuse the other.
-  std::optional<Refuser> refused{};  ///< Set if it was closed for that reason.
+  std::string why;          ///< The reason, in words for the log.
+  bool was_closed = false;  ///< True if a node has closed the link, false if the link broke.
+  std::optional<Refuser> refused{};  ///< Set if one node has closed the link to refuse the other.
 };
 
-/// Dials the goals, again and again with growing waits, until they are linked.
+/// Dials the goals, again and again with a backoff, until they are linked.
 class Redialer {
  public:
   /// `reached` is called from the loop with each link that was dialled.
@@ -57,8 +59,8 @@ class Redialer {
   Redialer& operator=(const Redialer&) = delete;
 
   /// Dials all goals that are not linked, and gives up all other dials. It does not matter which of
-  /// the two nodes has dialled a link. A new goal without an id waits first, for the patience of
-  /// `need` less a random part of up to a half.
+  /// the two nodes has dialled a link. A new goal without an id waits first, for `need.timeout`
+  /// less a random part of up to a half.
   void set(const std::vector<DialTarget>& goals, const std::function<bool(NodeId)>& is_linked,
            const Need& need);
 
@@ -69,8 +71,8 @@ class Redialer {
 
   /// The link to this node has ended, after it had lasted for `lasted`. A short one counts as a
   /// failure, so the next dial waits. After a longer one the node is dialled after
-  /// `election_takes`, or, by an observer, after its patience less a random part of up to a half.
-  /// If links are urgent, a short link that the network has ended is no failure.
+  /// `election_takes`, or, by an observer, after `Need::timeout` less a random part of up to a
+  /// half. If links are urgent, a short link that the network has ended is no failure.
   void lost(NodeId id, Duration lasted, const LinkLoss& loss);
 
   /// Dials a goal again although it is linked, so that the new link replaces the old one. False:
@@ -79,7 +81,7 @@ class Redialer {
   /// Begins all dials that are under way anew, because this node has another certificate now.
   void dial_anew();
 
-  /// Gives up all dials, and forgets the growing waits.
+  /// Gives up all dials, and forgets the backoffs.
   void stop();
 
   /// Why this node is not reached: "refused", "no answer". Empty: not known yet.
@@ -87,17 +89,22 @@ class Redialer {
   /// True if the last dial to the node has failed because the two have different secrets.
   [[nodiscard]] bool has_other_secret(NodeId id) const;
 
+  /// A link that ends sooner than this counts as a failed dial.
   static constexpr Duration settled_after = std::chrono::seconds{2};
+  /// The time between two dials of a voter while links are urgent.
   static constexpr Duration hurry_every = std::chrono::milliseconds{100};
-  /// If the other node was the goose and has died, the voters elect the next one in less time than
-  /// this. Dials would delay that.
+  /// The wait before a lost node is dialled again. If that node was the goose and has died, the
+  /// voters elect the next one in less time, and dials would delay the election.
   static constexpr Duration election_takes = std::chrono::milliseconds{10};
 
  private:
+  /// The state of a route. `reached`: the dial has made a link, and bound() or failed() comes next.
+  /// `waiting`: the timer runs until the next dial. `idle`: no dial is under way or planned.
   enum class Phase { idle, dialling, reached, waiting, linked };
+  /// One goal, and the state of the dials to it.
   struct Route {
     DialTarget goal;
-    net::DialBackoff redial;
+    net::DialBackoff backoff;
     Phase phase = Phase::idle;
     net::Dial dial;
     net::Timer timer;
@@ -105,15 +112,15 @@ class Redialer {
     /// The node was reached at this address, and one of the two nodes has closed the link.
     bool is_refused = false;
     std::string why;
-    bool is_renewed = false;        ///< It is dialled although its node is linked.
-    bool has_other_secret = false;  ///< See Redialer::has_other_secret().
+    bool is_renewed = false;        ///< The goal is dialled although its node is linked.
+    bool has_other_secret = false;  ///< The last dial has failed over different secrets.
   };
 
   void dial(Route& route);
   void not_reached(Route& route, const std::string& why, Duration delay);
   void wait(Route& route, const std::string& why, Duration delay);
-  void wait_with_timeout(Route& route);
-  void rest(Route& route, Phase phase);
+  void wait_as_observer(Route& route);
+  void set_phase(Route& route, Phase phase);
   [[nodiscard]] Duration delay_after(Route& failed) const;
   [[nodiscard]] bool is_urgent(const Route& route) const;
   [[nodiscard]] bool is_spare(const Route& route) const;
@@ -122,7 +129,7 @@ class Redialer {
 
   net::Loop& loop_;
   const Keyring& keyring_;
-  Prng seeds_;
+  Prng seeds_;  ///< Gives the backoff of each route its own random numbers.
   Reached reached_;
   std::list<Route> routes_;
   Need need_;

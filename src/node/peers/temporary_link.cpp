@@ -43,18 +43,15 @@ TemporaryLink::TemporaryLink(net::Loop& loop, const std::string& address, net::D
 }
 
 void TemporaryLink::reached(net::Link link) {
-  link_ = std::make_unique<FrameLink>(
-      loop_, std::move(link), hello_, counts_,
-      FrameLink::Listener{
-          .on_hello =
-              [this](const wire::Hello& theirs) {
-                if (!over_) listener_.on_hello(*this, theirs);
-              },
-          .on_frame =
-              [this](wire::Frame frame) {
-                if (!over_) listener_.on_frame(*this, std::move(frame));
-              },
-          .on_end = [this](net::LinkEnd, std::string_view text) { fail(std::string{text}); }});
+  const auto on_hello = [this](const wire::Hello& theirs) {
+    if (!over_) listener_.on_hello(*this, theirs);
+  };
+  const auto on_frame = [this](wire::Frame frame) {
+    if (!over_) listener_.on_frame(*this, std::move(frame));
+  };
+  const auto on_end = [this](net::LinkEnd, std::string_view text) { fail(std::string{text}); };
+  link_ = std::make_unique<FrameLink>(loop_, std::move(link), hello_, counts_,
+                                      FrameLink::Listener{on_hello, on_frame, on_end});
 }
 
 void TemporaryLink::finish() {

@@ -21,8 +21,8 @@ class TemporaryLink {
   struct Listener {
     std::function<void(TemporaryLink&, const wire::Hello&)> on_hello;
     std::function<void(TemporaryLink&, wire::Frame)> on_frame;
-    /// Called once, as the last one, but not after finish(). `why` is "refused", "no answer", or a
-    /// sentence.
+    /// Called once when the link fails, as the last callback, but not after finish(). `why` is
+    /// "refused", "no answer", or a sentence.
     std::function<void(const std::string& why)> on_failed;
   };
 

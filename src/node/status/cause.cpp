@@ -32,8 +32,9 @@ class ShownNames final : public Names {
 
 /// Another cluster of this one's name, if it was met lately.
 std::optional<wire::NoGoose> foreigner(const StatusInputs& facts, Instant now) {
-  const bool is_there = facts.foreigner && now - facts.foreigner->met < ForeignPeer::kept;
-  return is_there ? std::optional<wire::NoGoose>{facts.foreigner->what} : std::nullopt;
+  const auto& other = facts.observed.foreigner;
+  if (!other || now - other->met >= ForeignPeer::kept) return std::nullopt;
+  return other->what;
 }
 
 /// A majority that is silent for so many times `shrink_after` may never come back: the cluster
@@ -43,8 +44,7 @@ constexpr int majority_timeout = 5;
 
 /// True if a voter may never come back. It cannot be reached, and was heard last at `heard`.
 bool may_be_lost(const StatusInputs& facts, NodeId voter, Instant heard, Instant now) {
-  const Duration timeout =
-      majority_timeout * facts.engine.raft().record().config.limits.shrink_after;
+  const Duration timeout = majority_timeout * facts.engine.config().limits.shrink_after;
   return now - heard >= timeout || facts.names.is_displaced(voter);
 }
 
@@ -77,7 +77,7 @@ std::optional<wire::NoGoose> too_few(const StatusInputs& facts, Instant now) {
 
 /// Why the last goose is gone; empty: this node has known none since its start.
 std::string why_gone(const StatusInputs& facts, Instant now) {
-  Cause cause = facts.engine.raft().leadership().cause;
+  Cause cause = facts.engine.leadership().cause;
   if (cause.code == CauseCode::none_yet) return {};
   if (cause.code == CauseCode::promise_ran_out) cause.quiet += now - facts.observed.since;
   const auto voter = voter_with_goose(facts, now);
@@ -158,6 +158,18 @@ std::string succession_text(const Member& old) {
       wire::short_text(old.id), old.address);
 }
 
+Why why_of(const wire::NoGoose& none) {
+  const std::string message = wire::message_of(none);
+  return {
+      message,
+      std::string{wire::code_of(none)},
+      {.summary = wire::summary_of(none), .own = wire::is_about_this_node(none) ? message : ""}};
+}
+
+Why own_trouble(const std::string& message, std::string code) {
+  return {message, std::move(code), {.summary = message, .own = message}};
+}
+
 }  // namespace
 
 /// Kubernetes stops the next pod as soon as this node is ready. If this node has come in place of a
@@ -192,7 +204,7 @@ std::optional<NodeId> voter_with_goose(const StatusInputs& facts, Instant now) {
 }
 
 std::string why_no_names(const StatusInputs& facts) {
-  const auto goose = facts.engine.raft().leadership().leader;
+  const auto goose = facts.engine.leadership().leader;
   const NodeId me = facts.engine.id();
   const Configuration& config = facts.engine.config();
   const bool can_lead = config.has(me) && config.may_lead(me);
@@ -211,22 +223,6 @@ std::string silent_voters_text(const StatusInputs& facts, Instant now) {
   const wire::NoMajority away = out_of_reach(facts, now);
   return away.unreachable.empty() ? "" : wire::message_of(away);
 }
-
-namespace {
-
-Why why_of(const wire::NoGoose& none) {
-  const std::string message = wire::message_of(none);
-  return {
-      message,
-      std::string{wire::code_of(none)},
-      {.summary = wire::summary_of(none), .own = wire::is_about_this_node(none) ? message : ""}};
-}
-
-Why own_trouble(const std::string& message, std::string code) {
-  return {message, std::move(code), {.summary = message, .own = message}};
-}
-
-}  // namespace
 
 Why why_of(const StatusInputs& facts, Instant now) {
   const Raft& raft = facts.engine.raft();

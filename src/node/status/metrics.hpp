@@ -12,23 +12,23 @@
 /// The counters of GET /metrics.
 namespace duckduckgoose::node {
 
-/// The least of the values that were seen within the last hour, kept by the minute.
+/// The minimum of the values of the last hour. The class keeps one minimum for each minute.
 class LeastInHour {
  public:
   void see(Duration value, Instant now);
-  /// None: no value was seen.
+  /// The minimum. None: there was no value in the last hour.
   [[nodiscard]] std::optional<Duration> get(Instant now) const;
 
  private:
   struct Minute {
-    std::int64_t number = std::numeric_limits<std::int64_t>::min();  ///< Since the machine started.
+    std::int64_t number = std::numeric_limits<std::int64_t>::min();  ///< Minutes since the boot.
     Duration least{0};
   };
   std::array<Minute, 60> minutes_{};
 };
 
-/// What GET /metrics shows of a node's past (docs/api.md). The links, HTTP, the loop and the
-/// goose's command have counters of their own.
+/// The numbers that GET /metrics shows of a node's past (docs/api.md). The links, HTTP, the loop
+/// and the goose's command have counters of their own.
 struct Metrics {
   /// A node that starts knows no goose yet.
   explicit Metrics(Instant now) : no_goose_since{now} {}
@@ -41,38 +41,46 @@ struct Metrics {
     return no_goose_before + (no_goose_since ? now - *no_goose_since : Duration{0});
   }
 
+  /// The elections that this node has started, by kind.
   wire::Tally elections{{"pre_vote", 0}, {"vote", 0}};
+  /// How often another goose came, by cause.
   wire::Tally goose_changes{{"handover", 0},       {"removed", 0},         {"newer_term", 0},
                             {"proof_of_death", 0}, {"promise_ran_out", 0}, {"lost_majority", 0},
                             {"lease_ran_low", 0},  {"unguarded", 0},       {"unhealthy", 0},
                             {"command_failed", 0}};
+  /// How often this node stopped being the goose, by cause.
   wire::Tally tenure_ends{{"handover", 0},      {"removed", 0},       {"newer_term", 0},
                           {"lost_majority", 0}, {"lease_ran_low", 0}, {"unguarded", 0},
                           {"unhealthy", 0},     {"command_failed", 0}};
+  /// The messages and links that the core has refused, by reason.
   wire::Tally refusals{{"other_cluster", 0}, {"other_node", 0}, {"old_incarnation", 0},
                        {"clone", 0},         {"old_copy", 0},   {"term_jump", 0}};
-  std::uint64_t keeper_releases = 0;
-  std::uint64_t foreign_clusters = 0;
+  std::uint64_t keeper_releases = 0;   ///< How often the death of another node was proven here.
+  std::uint64_t foreign_clusters = 0;  ///< How often another cluster of the same name was met.
 
-  wire::Histogram gaps;         ///< At each change: how long this node had known no goose.
-  wire::Histogram lease_slack;  ///< What was left of the lease at each renewal. 0: it had ended.
-  LeastInHour least_slack;
+  wire::Histogram gaps;  ///< How long this node had known no goose, at each new goose.
+  /// The time that was left of the lease at each renewal. 0: the lease had ended.
+  wire::Histogram lease_slack;
+  LeastInHour least_slack;  ///< The minimum of `lease_slack` in the last hour.
 
   /// How long a voter took to acknowledge the newest round.
   struct RoundTrip {
     NodeId voter{};
-    Instant sent{};                  ///< When that round was sent.
-    std::optional<Duration> took{};  ///< None: no round was acknowledged since the election.
+    Instant sent{};  ///< When that round was sent.
+    /// The time until the acknowledgement. None: the voter has acknowledged no round since the
+    /// election.
+    std::optional<Duration> took{};
   };
-  std::vector<RoundTrip> round_trips;  ///< Empty if this node is not the goose.
+  std::vector<RoundTrip> round_trips;  ///< One for each other voter. Empty on a duck.
 
-  // The next step is compared with these.
-  std::optional<Term> goose_term;  ///< Of the last goose that this node has known.
+  // The state after the last step, with which the next step is compared.
+  std::optional<Term> goose_term;  ///< The term of the last goose that this node has known.
+  /// Since when this node has known no goose. None: it knows one.
   std::optional<Instant> no_goose_since;
-  Duration no_goose_before{0};
-  std::optional<Instant> lease_end;
-  Duration lease_promise{0};  ///< When the lease was renewed last.
-  bool hears_proof = false;   ///< The message that comes next carries the proof of a death.
+  Duration no_goose_before{0};       ///< The sum of the times without a goose that are over.
+  std::optional<Instant> lease_end;  ///< The end of the lease. None: this node is not the goose.
+  Duration lease_promise{0};         ///< The promise at the last renewal of the lease.
+  bool hears_proof = false;          ///< The core's next message carries the proof of a death.
 
  private:
   void count(const Trace& trace, Instant now);
@@ -81,5 +89,17 @@ struct Metrics {
   void acknowledged(const Leader& leader, Instant now);
   void see_slack(Duration slack, Instant now);
 };
+
+/// The number of values in the histogram that are above the bound with the index `bound`.
+[[nodiscard]] std::uint64_t count_above(const wire::Histogram& all, std::size_t bound);
+
+/// Why a goose on this machine needs a longer promise, in a sentence. None: `promise` is long
+/// enough, as far as this node knows.
+///
+/// `delays`: how late the node was for its timers. The host of a virtual machine may take a core
+/// away for 100 ms, and the virtual machine cannot see that. Such a stall looks like a node that
+/// hangs, so the keeper kills the goose after a quarter of the promise.
+[[nodiscard]] std::optional<std::string> why_too_short(Duration promise,
+                                                       const wire::Histogram& delays);
 
 }  // namespace duckduckgoose::node

@@ -1,23 +1,16 @@
-#include "node/status/names_view.hpp"
-
 #include <chrono>
 
-#include "node/names/name_exchange.hpp"
+#include "node/status/status_view.hpp"
 #include "wire/duration.hpp"
 
+/// The names of the cluster, as a node shows them.
 namespace duckduckgoose::node {
 
 namespace {
 
-std::optional<std::string> address_of(const StatusInputs& facts, NodeId id) {
-  if (id == facts.engine.id()) return shown_address(facts);
-  std::string address = facts.names.address_of(id);
-  return address.empty() ? std::nullopt : std::optional{std::move(address)};
-}
-
 /// All that a status says of this node, whatever the name.
 wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name, Instant now) {
-  const Record& record = facts.engine.raft().record();
+  const Record& record = facts.engine.record();
   wire::NameStatus status{about_this_node(facts), name};
   status.cluster_id = record.cluster.id;
   status.promise_ms = ms_of(record.config.promise);
@@ -54,7 +47,7 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   wire::SharedName shown{.name = view.name, .runners = view.waiting.size()};
   for (const NodeId id : view.waiting) {
     if (shown.waiting.size() == wire::SharedName::waiting_shown_max) break;
-    shown.waiting.push_back({.id = id, .address = address_of(facts, id)});
+    shown.waiting.push_back({.id = id, .address = shown_address_of(facts, id)});
   }
   if (promise > names::promise_max_with_names) {
     const std::string most = wire::to_text(names::promise_max_with_names);
@@ -71,7 +64,7 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   if (is_silent) shown.free_in_ms = ms_of(left);
   if (!is_silent) ++shown.runners;
   shown.goose = wire::GooseStatus{.id = *view.holder,
-                                  .address = address_of(facts, *view.holder),
+                                  .address = shown_address_of(facts, *view.holder),
                                   .since = {},
                                   .heard_ms = ms_of(names::grant_of(promise) - left)};
   shown.token = view.token;
@@ -103,8 +96,8 @@ std::optional<wire::NameStatus> status_here(const StatusInputs& facts, const std
   status.lease_ms = ms_of(turn->until - now);
   status.goose =
       wire::GooseStatus{.id = status.id, .address = status.address, .since = {}, .heard_ms = 0};
-  // An earlier start of this node was given the name. So the turn is older than the line to its
-  // runner.
+  // An earlier start of this node was given the name. So the turn is older than the connection to
+  // its runner.
   const bool longer = turn->offered == Instant{};
   show_since(status, ms_of(now - (longer ? turn->runners.front().came : turn->offered)), longer);
   status.goose->since = status.since;
@@ -150,20 +143,20 @@ std::vector<wire::SharedName> names_here(const StatusInputs& facts, const std::s
   return names;
 }
 
-wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::SharedName& told,
+wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::SharedName& entry,
                                   Instant now) {
-  wire::NameStatus status = of_this_node(facts, told.name, now);
-  const std::string why_nowhere = wire::trouble_with(told);
+  wire::NameStatus status = of_this_node(facts, entry.name, now);
+  const std::string why_nowhere = wire::trouble_with(entry);
   if (!why_nowhere.empty()) status.cause = why_nowhere;
-  if (!told.goose || !why_nowhere.empty()) return status;
-  if (told.goose->id == status.id) {
+  if (!entry.goose || !why_nowhere.empty()) return status;
+  if (entry.goose->id == status.id) {
     status.cause = "its command on " + status.address + " has just ended, or has not begun";
     return status;
   }
-  status.token = told.token;
-  status.goose = told.goose;
-  if (told.since_ms) {
-    show_since(status, *told.since_ms, told.longer.value_or(false));
+  status.token = entry.token;
+  status.goose = entry.goose;
+  if (entry.since_ms) {
+    show_since(status, *entry.since_ms, entry.longer.value_or(false));
     status.goose->since = status.since;
   }
   return status;

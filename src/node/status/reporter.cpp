@@ -1,19 +1,11 @@
 #include "node/status/reporter.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <span>
 #include <utility>
 
-#include "node/names/name_exchange.hpp"
-#include "node/status/names_view.hpp"
-#include "wire/duration.hpp"
-#include "wire/ids.hpp"
-#include "wire/limits.hpp"
+#include "node/engine/death.hpp"
+#include "os/process/change_hook.hpp"
 
-/// The part of Reporter for the goose and the history. Nodes differ in what they know, because
-/// some were off or cut off. So they tell each other, and people see the words of a node that was
-/// there.
 namespace duckduckgoose::node {
 
 namespace {
@@ -23,114 +15,71 @@ bool is_ignorant(const Cause& cause) {
   return cause.code == CauseCode::promise_ran_out && !cause.previous;
 }
 
-/// shown_name() says that a machine with a name is silent if nothing was heard for so long.
-Duration silent_after(Duration promise) { return promise * 5 / 4; }
-
 }  // namespace
 
-Reporter::Reporter(const Context& context, const Engine& engine, Peers& peers,
-                   const membership::AddressBook& names, Listener listener)
-    : context_{context},
-      engine_{engine},
-      peers_{peers},
-      names_{names},
-      listener_{std::move(listener)} {
-  observed_.since = net::Loop::now();
-  observed_.since_at = wall_now();
+Reporter::Reporter(const StatusInputs& facts, Observed& observed, Metrics& metrics,
+                   HistorySync& history, std::function<void()> on_cause)
+    : facts_{facts},
+      observed_{observed},
+      metrics_{metrics},
+      history_{history},
+      on_cause_{std::move(on_cause)} {}
+
+void Reporter::stepped(const Effects& effects) {
+  context_.log.set_term(engine_.record().term);
+  metrics_.stepped(effects, engine_.raft(), net::Loop::now());
+  for (const Trace& trace : effects.trace) log_.trace(trace);
 }
 
-wire::Status Reporter::status() const { return status_of(listener_.facts(), net::Loop::now()); }
-
-std::string Reporter::why() const { return why_of(listener_.facts(), net::Loop::now()).message; }
-
 void Reporter::goose_changed(const Leadership& leadership) {
-  const bool had_no_goose = observed_.knew_goose && !observed_.leadership.leader;
   const Duration gap = net::Loop::now() - observed_.since;
-  long_gap_ = had_no_goose && gap >= gap_logged_min ? std::optional{gap} : std::nullopt;
+  const bool was_long = observed_.knew_goose && !observed_.leadership.leader && gap >= long_gap_min;
   note_previous_tenure(leadership);
   observed_.since = net::Loop::now();
   observed_.since_at = wall_now();
   observed_.leadership = leadership;
-  keep_history(leadership);
-  if (leadership.leader) {
-    observed_.knew_goose = true;
-    observed_.last_goose = leadership.leader->id;
-  } else {
-    tell_loss(leadership);
+  if (!leadership.leader) {
+    log_.goose_lost(leadership);
+    return report();
   }
+  note_new_tenure(leadership);
+  observed_.knew_goose = true;
+  observed_.last_goose = leadership.leader->id;
   report();
-  if (leadership.leader) tell_goose(leadership);
-}
-
-void Reporter::tell_loss(const Leadership& leadership) const {
-  const bool is_planned = leadership.cause.code == CauseCode::handover;
-  context_.log.write(is_planned ? LogLevel::info : LogLevel::warn, "no_goose",
-                     "no goose: " + cause_text(observed_, {}, names_),
-                     {{"cause", std::string{wire::code_of(leadership.cause)}}});
-}
-
-void Reporter::tell_goose(const Leadership& leadership) {
-  const NodeId goose = leadership.leader->id;
-  std::string who =
-      goose == id() ? "this node is the goose" : names_.name_of(goose) + " is the goose";
-  if (long_gap_) who += ", after " + wire::format_duration(*long_gap_) + " without one";
-  context_.log.info("goose", who + ": " + cause_text(observed_, goose, names_),
-                    {{"goose", wire::to_text(goose)},
-                     {"token", std::to_string(engine_.config().token(leadership.term).value)},
-                     {"cause", std::string{wire::code_of(leadership.cause)}}});
-  if (goose == id()) ask_electors();
-}
-
-void Reporter::update_names() {
-  const StatusInputs facts = listener_.facts();
-  const Instant now = net::Loop::now();
-  names_due_ = now + NameHistory::poll_interval;
-  const auto views = facts.name_exchange.view(now);
-  if (!views) return;
-  std::vector<wire::SharedName> names;
-  names.reserve(views->size());
-  for (const names::NameAllocator::View& it : *views) names.push_back(shown_name(facts, it, now));
-  const Term term = engine_.raft().record().term;
-  auto last_goose = context_.history.last_goose();
-  if (last_goose) last_goose->unnoticed = silent_after(engine_.config().promise);
-  NameHistory& turns = context_.history.names();
-  if (!turns.update(names, term, wall_now(), last_goose)) return;
-  context_.history.names_changed();
-  tell_turns(turns.news(), engine_.config().members);
-}
-
-/// Only the goose sees who has which name. If its machine dies, one of the voters has to know.
-void Reporter::tell_turns(const std::vector<wire::NamedHistory>& turns,
-                          const std::vector<Member>& voters) {
-  constexpr std::size_t names_in_call = 64;
-  for (std::size_t i = 0; i < turns.size(); i += names_in_call) {
-    const auto part = std::span{turns}.subspan(i, std::min(names_in_call, turns.size() - i));
-    const std::string text =
-        wire::to_json(wire::History{.cluster_id = engine_.raft().record().cluster.id,
-                                    .now = wall_now(),
-                                    .names = std::vector(part.begin(), part.end())});
-    for (const Member& it : voters) {
-      if (it.id == id()) continue;
-      static_cast<void>(
-          peers_.call(it.id, "POST", std::string{history_told}, text, [](const auto&) {}));
-    }
+  log_.new_goose(leadership, was_long ? std::optional{gap} : std::nullopt);
+  if (leadership.leader->id != engine_.id() || !is_ignorant(observed_.cause)) return;
+  // This node has just started and is the goose. The nodes that have voted for it know why the last
+  // goose is gone, and how long there was none.
+  for (const NodeId it : observed_.cause.electors) {
+    if (it != engine_.id())
+      history_.ask_for_newest_tenure(it, std::bind_front(&Reporter::learn_cause, this));
   }
 }
 
-void Reporter::learn_turns(std::string_view history) {
-  auto told = wire::parse_history(history);
-  if (!told || !told->names) return;
-  context_.history.names().learn(*wire::by_clock_of_reader(*std::move(told), wall_now()).names);
-  context_.history.names_changed();
+void Reporter::learn_cause(const wire::PastTenure& tenure) {
+  const auto& mine = observed_.leadership.mine;
+  if (!mine || observed_.told_cause || tenure.token != engine_.config().token(mine->term)) return;
+  if (tenure.cause == cause_text(observed_, engine_.id(), facts_.names)) return;
+  observed_.told_cause = tenure.cause;
+  context_.history.learn(tenure);
+  on_cause_();
+  report();
+  context_.log.info("goose", "why the last goose is gone: " + tenure.cause);
+}
+
+void Reporter::config_changed(const Configuration& before) {
+  const Configuration& config = engine_.config();
+  std::erase_if(observed_.heard, [&](const auto& it) { return !config.has(it.first); });
+  if (before.members != config.members) observed_.voters_since = net::Loop::now();
+  log_.voters(before);
+  std::vector<Member> newcomers = config.members;
+  std::erase_if(newcomers, [&](const Member& it) { return before.has(it.id); });
+  history_.send_last_turns(newcomers);
+  log_.config_warnings(before);
 }
 
 void Reporter::note_present() {
-  // A cluster without names has nothing to look at. Nobody says that a machine has fallen silent.
-  if (!listener_.facts().name_exchange.has_names()) {
-    context_.history.names().rest();
-  } else if (net::Loop::now() >= names_due_) {
-    update_names();
-  }
+  history_.poll_names();
   const Raft& raft = engine_.raft();
   if (const auto end = raft.lease_end()) {
     observed_.goose_until = *end;
@@ -138,30 +87,7 @@ void Reporter::note_present() {
     if (follower->leader) observed_.goose_until = follower->heard;
   }
   if (observed_.is_ready || !raft.leadership().leader) return;
-  observed_.is_ready = !why_not_ready(listener_.facts(), net::Loop::now());
-}
-
-void Reporter::config_changed(const Configuration& before) {
-  const Configuration& config = engine_.config();
-  std::erase_if(observed_.heard, [&](const auto& it) { return !config.has(it.first); });
-  if (before.members != config.members) observed_.voters_since = net::Loop::now();
-  if (before.members != config.members || before.removed != config.removed) {
-    const auto text_of = [](const Member& it) {
-      return it.address + (it.may_lead ? "" : " (may not be the goose)");
-    };
-    context_.log.info("voters", "the voters are " + joined(config.members, text_of),
-                      {{"config", std::to_string(config.stamp.term.value) + "." +
-                                      std::to_string(config.stamp.version)}});
-  }
-  if (listener_.facts().name_exchange.has_names()) {
-    std::vector<Member> newcomers = config.members;
-    std::erase_if(newcomers, [&](const Member& it) { return before.has(it.id); });
-    tell_turns(context_.history.names().last_turns(), newcomers);
-  }
-  if (before.members.empty() || before.promise != config.promise) warn_of_promise();
-  const auto removed_by = config.removed_by(id());
-  const bool is_newly_removed = removed_by && !before.removed_by(id());
-  if (is_newly_removed && removed_by != RemovedBy::upkeep) context_.log.warn("removed", why());
+  observed_.is_ready = !why_not_ready(facts_, net::Loop::now());
 }
 
 /// Notes how the last tenure ended, before `observed_` forgets it.
@@ -195,7 +121,7 @@ void Reporter::note_previous_tenure(const Leadership& next) {
 bool Reporter::has_elected(const Leadership& goose) const {
   if (goose.mine) return true;
   const auto& electors = goose.cause.electors;
-  const bool has_voted = std::ranges::find(electors, id()) != electors.end();
+  const bool has_voted = std::ranges::find(electors, engine_.id()) != electors.end();
   return has_voted && net::Loop::now() >= engine_.raft().may_vote_at();
 }
 
@@ -217,90 +143,78 @@ Cause Reporter::cause_known_here(const Leadership& next) const {
   return cause;
 }
 
-void Reporter::keep_history(const Leadership& leadership) {
-  if (!leadership.leader) return;
+void Reporter::note_new_tenure(const Leadership& leadership) {
   const NodeId goose = leadership.leader->id;
   wire::PastTenure tenure{.goose = {.id = goose},
                           .term = leadership.term,
                           .token = engine_.config().token(leadership.term),
-                          .cause = cause_text(observed_, goose, names_),
+                          .cause = cause_text(observed_, goose, facts_.names),
                           .cause_code = std::string{wire::code_of(observed_.cause)}};
-  if (std::string address = names_.address_of(goose); !address.empty()) {
-    tenure.goose.address = std::move(address);
-  }
-  const bool is_another = context_.history.began(engine_.raft().record().cluster.id,
-                                                 std::move(tenure), has_elected(leadership));
+  if (auto address = facts_.names.address_of(goose); !address.empty())
+    tenure.goose.address = address;
+  const bool is_another = context_.history.began(engine_.record().cluster.id, std::move(tenure),
+                                                 has_elected(leadership));
   if (std::exchange(hook_knows_no_goose_, false) || is_another) run_change_hook();
-  if (is_another && goose != id()) ask_for_missed_tenures(goose);
+  if (is_another && goose != engine_.id()) history_.ask_for_missed_tenures(goose);
 }
 
-/// Without this the page of a machine that was off for a night would say that there was no goose.
-void Reporter::ask_for_missed_tenures(NodeId goose) {
-  const auto last = context_.history.away_after(gap_logged_min);
-  if (!last) return;
-  const auto take = [this](const std::optional<wire::Reply>& reply) {
-    if (!reply || reply->status != 200) return;  // an older release does not know the question
-    if (auto told = wire::parse_history(reply->body)) {
-      context_.history.catch_up(wire::by_clock_of_reader(*std::move(told), wall_now()).tenures);
-    }
-  };
-  const std::string target = std::string{tenures_after} + std::to_string(last->value);
-  static_cast<void>(peers_.call(goose, "GET", target, {}, take));
+void Reporter::warn_of_no_goose(Instant now) {
+  const Why why = why_of(facts_, now);
+  context_.log.warn(
+      "no_goose",
+      "no goose for " + wire::format_duration(now - observed_.since) + ": " + why.message,
+      {{"cause", why.code}});
+  const bool is_there_none = !voter_with_goose(facts_, now);
+  if (is_there_none && !std::exchange(hook_knows_no_goose_, true)) run_change_hook();
 }
 
-std::string Reporter::tenures_seen_after(std::string_view token) const {
-  Token last{};
-  std::from_chars(token.data(), token.data() + token.size(), last.value);
-  wire::History history =
-      context_.history.of(engine_.raft().record().cluster.id, History::tenures_max);
-  history.now = wall_now();
-  std::erase_if(history.tenures, [last](const wire::PastTenure& it) { return it.token <= last; });
-  while (wire::to_json(history).size() > wire::body_bytes_max) history.tenures.pop_back();
-  return wire::to_json(history);
+/// Runs the on-change hook. The hook is for people, so it does not run for the milliseconds without
+/// a goose that a failover takes.
+void Reporter::run_change_hook() {
+  if (!context_.settings.on_change) return;
+  std::vector<std::string> environment = environment_of_work(facts_);
+  const auto goose = engine_.leadership().leader;
+  environment.push_back("DUCK_GOOSE=" + (goose ? facts_.names.name_of(goose->id) : std::string{}));
+  if (os::tell_change(*context_.settings.on_change, environment)) return;
+  context_.log.warn("hook", "the process that runs the on-change hook is gone: restart this node");
 }
 
-/// Without this an operator would read "no contact with the goose", and look for a fault in the
-/// network.
-void Reporter::note_refusal(NodeId who, const LostLink& lost) {
+void Reporter::linked(const wire::Hello& theirs) {
+  const NodeId who = theirs.incarnation.id;
+  observed_.refusals.erase(who);
+  if (observed_.foreigner && observed_.foreigner->what.address == theirs.address)
+    observed_.foreigner.reset();
+  log_.linked(who);
+  if (const Member* const voter = engine_.config().find(who)) history_.send_last_turns({*voter});
+}
+
+void Reporter::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
+  log_.link_ended(who, lost, is_stopping);
+  if (engine_.config().has(who)) observed_.heard[who] = lost.heard;
+  // Without this an operator would read "no contact with the goose", and look for a fault in the
+  // network.
   if (!lost.refused) return;
-  const std::string other = names_.name_of(who);
+  const std::string other = facts_.names.name_of(who);
   const bool is_by_us = lost.refused == Refuser::this_node;
   observed_.refusals[who] = (is_by_us ? context_.address : other) + " refuses " +
                             (is_by_us ? other : context_.address) + " (" + lost.why + ")";
 }
 
-/// This node has just started and is the goose. It asks the nodes that have voted for it why the
-/// last goose is gone, and how long there was none.
-void Reporter::ask_electors() {
-  if (!is_ignorant(observed_.cause)) return;
-  for (const NodeId it : observed_.cause.electors) {
-    if (it == id()) continue;
-    static_cast<void>(peers_.call(it, "GET", std::string{newest_tenure}, {},
-                                  [this](const std::optional<wire::Reply>& reply) {
-                                    if (reply && reply->status == 200) learn_cause(reply->body);
-                                  }));
+void Reporter::received(const Message& message) {
+  metrics_.hears_proof = proves_death(message);
+  const auto* const vote = std::get_if<VoteReply>(&message.body);
+  if (vote != nullptr && vote->ballot == Ballot::promised_to_another) {
+    observed_.has_goose = {message.from.id, net::Loop::now()};
   }
 }
 
-void Reporter::learn_cause(std::string_view history) {
-  const auto told = wire::parse_history(history);
-  const auto& mine = observed_.leadership.mine;
-  if (!told || told->tenures.empty() || !mine || observed_.told_cause) return;
-  const wire::PastTenure& tenure = told->tenures.front();
-  const bool is_news = tenure.token == engine_.config().token(mine->term) &&
-                       tenure.cause != cause_text(observed_, id(), names_);
-  if (!is_news) return;
-  observed_.told_cause = tenure.cause;
-  context_.history.learn(tenure);
-  listener_.on_news();
-  report();
-  context_.log.info("goose", "why the last goose is gone: " + tenure.cause);
-}
-
-std::string Reporter::newest_tenure_seen() const {
-  wire::History history = context_.history.of(engine_.raft().record().cluster.id, 1);
-  for (wire::PastTenure& it : history.tenures) it.because.reset();
-  return wire::to_json(history);
+void Reporter::met_foreign(const std::string& who, const wire::Hello& theirs) {
+  ++metrics_.foreign_clusters;
+  observed_.foreigner = ForeignPeer{.what = {.address = who,
+                                             .cluster = theirs.cluster,
+                                             .theirs = theirs.cluster_id.value_or(ClusterId{}),
+                                             .mine = engine_.record().cluster.id},
+                                    .met = net::Loop::now()};
 }
 
 }  // namespace duckduckgoose::node

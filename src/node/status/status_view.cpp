@@ -7,7 +7,6 @@
 #include <ranges>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "membership/profile.hpp"
 #include "membership/spread.hpp"
@@ -16,18 +15,11 @@
 
 namespace duckduckgoose::node {
 
-std::uint64_t ms_of(Duration duration) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
-  return ms > 0 ? static_cast<std::uint64_t>(ms) : 0;
-}
-
 namespace {
 
 /// Only voters are asked for signs of life. An observer that gets rounds answers them. If it has
 /// not done so for this many promises, it counts as not connected.
 constexpr int promises_of_silence = 2;
-
-const Record& record_of(const StatusInputs& facts) { return facts.engine.raft().record(); }
 
 /// The goose that this node knows now. If it is this node itself: only as long as its lease lasts.
 std::optional<Incarnation> goose_of(const StatusInputs& facts, Instant now) {
@@ -49,9 +41,9 @@ std::optional<Duration> silence_of(const StatusInputs& facts, const Peers::Peer&
   if (!leads && !(leader && leader->id == id)) return std::nullopt;
   if (leads && !std::ranges::binary_search(raft.rounds_to(), id)) return std::nullopt;
   // A node with --observer answers no rounds as long as it has no vote.
-  const auto known = facts.engine.profiles().find(id);
-  const bool only_watches = known != facts.engine.profiles().end() && known->second.only_watches;
-  if (only_watches && !record_of(facts).config.has(id)) return std::nullopt;
+  const membership::Profile* const profile = facts.engine.profile_of(id);
+  if (profile != nullptr && profile->only_watches && !facts.engine.config().has(id))
+    return std::nullopt;
   return now - peer.heard;
 }
 
@@ -83,7 +75,7 @@ wire::MemberStatus other(const StatusInputs& facts, NodeId id, const std::string
   const auto silence = silence_of(facts, *peer, now);
   // A link may look healthy although the node at its other end is frozen, or the network loses all
   // packets.
-  const Duration promise = record_of(facts).config.promise;
+  const Duration promise = facts.engine.config().promise;
   it.connected =
       peer->answers(promise, now) && !(silence && *silence >= promises_of_silence * promise);
   if (!is_goose) it.mode = wire::Mode::duck;
@@ -95,12 +87,9 @@ wire::MemberStatus other(const StatusInputs& facts, NodeId id, const std::string
 }
 
 wire::GooseStatus shown_goose(const StatusInputs& facts, Incarnation goose, Instant now) {
-  wire::GooseStatus shown{.id = goose.id};
-  const bool is_me = goose.id == facts.engine.id();
-  const std::string address = is_me ? shown_address(facts) : facts.names.address_of(goose.id);
-  if (!address.empty()) shown.address = address;
+  wire::GooseStatus shown{.id = goose.id, .address = shown_address_of(facts, goose.id)};
   shown.since = facts.observed.since_at;
-  if (is_me) {
+  if (goose.id == facts.engine.id()) {
     shown.heard_ms = 0;
   } else if (const auto* follower = std::get_if<Follower>(&facts.engine.raft().role())) {
     shown.heard_ms = ms_of(now - follower->heard);
@@ -111,7 +100,7 @@ wire::GooseStatus shown_goose(const StatusInputs& facts, Incarnation goose, Inst
 /// The nodes without a vote that this one knows of, ascending. There may be thousands, so only
 /// their ids are read here.
 std::vector<NodeId> observers_of(const StatusInputs& facts) {
-  const Configuration& config = record_of(facts).config;
+  const Configuration& config = facts.engine.config();
   const auto is_observer = [&](NodeId id) { return !config.has(id) && !config.removed_by(id); };
   std::vector<NodeId> observers = facts.peers.ids();
   std::erase_if(observers, [&](NodeId id) { return !is_observer(id); });
@@ -134,7 +123,7 @@ std::optional<std::vector<std::string>> undone_of(const membership::Profiles& pr
 /// `work`: all that any node of the cluster would do as the goose.
 wire::MemberStatus member_of(const StatusInputs& facts, NodeId id, std::optional<Incarnation> goose,
                              const std::vector<std::string>& work, Instant now) {
-  const Member* const voter = record_of(facts).config.find(id);
+  const Member* const voter = facts.engine.config().find(id);
   const std::string address = voter != nullptr ? voter->address : std::string{};
   wire::MemberStatus it = id == facts.engine.id()
                               ? myself(facts, voter != nullptr, goose && goose->id == id)
@@ -152,7 +141,7 @@ wire::MemberStatus member_of(const StatusInputs& facts, NodeId id, std::optional
 /// What happens to the cluster if whole hosts fail.
 void show_hosts(const StatusInputs& facts, wire::Status& status) {
   const membership::Profiles& profiles = facts.engine.profiles();
-  const Configuration& config = record_of(facts).config;
+  const Configuration& config = facts.engine.config();
   std::vector<membership::Vote> votes;
   for (const Member& voter : config.members) {
     const auto known = profiles.find(voter.id);
@@ -202,7 +191,7 @@ std::string different_addresses(const StatusInputs& facts) {
 }
 
 /// "command=3f2a": a name, and 16 bits of the hash FNV-1a of the words. They show that two nodes
-/// have different commands, and tell a stranger next to nothing about a command.
+/// have different commands, and tell a reader next to nothing about a command.
 std::string mark_of(std::string_view name, const std::vector<std::string>& words) {
   constexpr std::uint32_t basis = 2166136261;
   constexpr std::uint32_t prime = 16777619;
@@ -241,7 +230,7 @@ void show_members(const StatusInputs& facts, wire::Status& status, Instant now) 
     if (id != status.id) status.peers.push_back(it.address);
     status.members.push_back(std::move(it));
   };
-  for (const Member& voter : record_of(facts).config.members) show(voter.id);
+  for (const Member& voter : facts.engine.config().members) show(voter.id);
   const auto connected = static_cast<std::uint64_t>(
       std::ranges::count(status.members, true, &wire::MemberStatus::connected));
   const std::uint64_t voters = status.members.size();
@@ -281,6 +270,12 @@ std::string shown_address(const StatusInputs& facts) {
   return wire::to_text(wire::Address{"localhost", address->port});
 }
 
+std::optional<std::string> shown_address_of(const StatusInputs& facts, NodeId id) {
+  if (id == facts.engine.id()) return shown_address(facts);
+  std::string address = facts.names.address_of(id);
+  return address.empty() ? std::nullopt : std::optional{std::move(address)};
+}
+
 std::optional<std::vector<std::string>> undone_by(const membership::Profiles& profiles,
                                                   NodeId node) {
   return undone_of(profiles, node, membership::work_of_all(profiles));
@@ -296,7 +291,7 @@ wire::ShownRole role_of(const StatusInputs& facts, Instant now) {
   const Record& record = raft.record();
   if (record.is_fresh()) return ShownRole::waiting;
   if (const auto by = record.config.removed_by(record.node.id)) {
-    // Upkeep has replaced this node, so it joins again in a moment, under a new id.
+    // The goose has replaced this node, so it joins again in a moment, under a new id.
     return *by == RemovedBy::upkeep ? ShownRole::joining : ShownRole::removed;
   }
   if (!raft.is_voter()) {
@@ -314,7 +309,7 @@ wire::ShownRole role_of(const StatusInputs& facts, Instant now) {
 wire::MembersPage members_of(const StatusInputs& facts, NodeId after, std::size_t limit,
                              Instant now) {
   wire::MembersPage page;
-  const Record& record = record_of(facts);
+  const Record& record = facts.engine.record();
   if (record.is_fresh()) return page;
   std::vector<NodeId> ids = observers_of(facts);
   for (const Member& voter : record.config.members) ids.push_back(voter.id);
@@ -332,7 +327,7 @@ wire::MembersPage members_of(const StatusInputs& facts, NodeId after, std::size_
 }
 
 wire::Status about_this_node(const StatusInputs& facts) {
-  const Record& record = record_of(facts);
+  const Record& record = facts.engine.record();
   return {.id = record.node.id,
           .cluster = record.cluster.name,
           .address = shown_address(facts),
@@ -374,7 +369,7 @@ wire::Status status_of(const StatusInputs& facts, Instant now) {
   status.cause += scarcity_text(status, record.config.limits.shrink_after);
   const auto was_goose = facts.observed.was_goose_until;
   if (was_goose && status.mode == wire::Mode::duck) status.was_goose_ms = ms_of(now - *was_goose);
-  status.draining = facts.draining;
+  status.draining = facts.is_draining();
   status.healthy = facts.work.is_healthy();
   if (!status.healthy || !status.goose) status.cause_parts = std::move(why.parts);
   status.on_duck_failure = facts.work.supervisor().last_hook().failure();
@@ -391,6 +386,30 @@ wire::Status status_of(const StatusInputs& facts, Instant now) {
   status.starts = record.starts;
   status.sequence = facts.sequence.number_of(status);
   return status;
+}
+
+std::vector<std::string> environment_of_work(const StatusInputs& facts) {
+  const wire::Status status = status_of(facts, net::Loop::now());
+  std::vector<std::string> variables = wire::variables_of(status);
+  variables.push_back("DUCK_CAUSE=" + status.cause);
+  return variables;
+}
+
+std::uint64_t StatusSequence::number_of(wire::Status state) {
+  state.lease_ms.reset();
+  state.lease_slack_ms.reset();
+  state.since_ms.reset();
+  state.was_goose_ms.reset();
+  state.cause.clear();
+  state.cause_parts.reset();
+  if (state.goose) state.goose->heard_ms.reset();
+  for (wire::MemberStatus& it : state.members) {
+    it.heard_ms.reset();
+    it.trouble.reset();
+  }
+  if (state != last_) ++number_;
+  last_ = std::move(state);
+  return number_;
 }
 
 }  // namespace duckduckgoose::node

@@ -5,51 +5,99 @@
 #include <vector>
 
 #include "membership/address_book.hpp"
-#include "node/context/context.hpp"
-#include "node/engine/engine.hpp"
+#include "node/names/name_exchange.hpp"
 #include "node/peers/joiner.hpp"
-#include "node/peers/peers.hpp"
 #include "node/status/metrics.hpp"
-#include "node/status/observed.hpp"
-#include "node/status/sequence.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
 #include "wire/cause.hpp"
-#include "wire/status.hpp"
+#include "wire/names_status.hpp"
 
 /// What a node shows of itself and of its cluster.
 namespace duckduckgoose::node {
 
-class NameExchange;
-
 /// Another cluster with the same name as this one, which this node has met lately.
 struct ForeignPeer {
-  wire::ForeignCluster what;
+  wire::ForeignCluster what;  ///< The address of the node that was met, and both cluster ids.
   Instant met;
 
+  /// How long after the meeting the status still mentions the other cluster.
   static constexpr Duration kept = std::chrono::minutes{1};
 };
 
-/// All parts of the node from which /status is made.
+/// The events that this node remembers, for the questions that people ask: how long there has been
+/// this goose, and which node was the goose before.
+struct Observed {
+  Instant since{};            ///< Since when there has been this goose, or none.
+  wire::WallTime since_at{};  ///< `since` by the wall clock.
+  Leadership leadership{};    ///< The goose, or none, as the core has announced it last.
+  /// Why the present goose was elected, or why there is none. A goose that had just started does
+  /// not know why the last one is gone. If this node knows, this is its own cause, and not the one
+  /// that the goose has sent.
+  Cause cause{};
+  /// A sentence that replaces `cause`. A goose that had just started gets it from a node that has
+  /// voted for it. None: `cause` counts.
+  std::optional<std::string> told_cause{};
+  /// The term of the last goose, and why that goose was elected. The cause stays the same if this
+  /// node loses that goose for a while.
+  std::pair<Term, Cause> explained{};
+  /// The entry of `refusals` for the previous goose, which explains its silence. Empty: there was
+  /// none.
+  std::string why_silent{};
+  /// The latest time at which the goose surely led: on the goose the end of its lease, on a duck
+  /// the time at which the goose was heard last.
+  Instant goose_until{};
+  std::optional<Instant> was_goose_until{};  ///< When this node stopped being the goose last.
+  /// Nodes that have refused this one, or that this one has refused, and why.
+  std::map<NodeId, std::string> refusals{};
+  std::optional<NodeId> last_goose{};  ///< The present goose, or else the last one.
+  std::map<NodeId, Instant> heard{};   ///< When each voter without a link was heard last.
+  /// The last voter that refused this node its vote because that voter has a goose, and when.
+  std::pair<NodeId, Instant> has_goose{};
+  /// Another cluster of the same name that this node has met. None: it has met none.
+  std::optional<ForeignPeer> foreigner{};
+  /// Why the record could not be saved. The node ends soon after that, but may still be asked.
+  /// Empty: no save has failed.
+  std::string disk_failure{};
+  Instant voters_since{};   ///< Since when the configuration has had these voters.
+  bool knew_goose = false;  ///< This incarnation has known a goose at some time.
+  bool is_ready = false;    ///< The answer of GET /readyz. Once true, it stays true.
+};
+
+/// Numbers the states that a node has shown. If a client gets the same number twice, nothing has
+/// changed for it.
+class StatusSequence {
+ public:
+  /// The number of this state, which is one higher than the last one if the state says anything
+  /// else. Times do not count, and neither do `cause` and `trouble`, which have times in them.
+  [[nodiscard]] std::uint64_t number_of(wire::Status state);
+
+ private:
+  wire::Status last_;  ///< The last state, without the keys that do not count.
+  std::uint64_t number_ = 0;
+};
+
+/// The parts of the node from which /status, /metrics and the lines of the log are made. Each
+/// NodeInstance has one such object, and the classes that show something to people refer to it.
 struct StatusInputs {
   const Context& context;
   const Engine& engine;
   const Peers& peers;
-  const membership::AddressBook& names;  ///< Also, where the others are.
+  const membership::AddressBook& names;  ///< Has the addresses by which texts name other nodes.
   const Observed& observed;
-  const supervise::SupervisorDriver& work;
+  const supervise::SupervisorDriver& work;  ///< Runs the command and the hooks of the goose.
   const Metrics& metrics;
-  StatusSequence& sequence;         ///< Of the states that this node has shown.
-  const Joiner* joining = nullptr;  ///< Only while the node is fresh.
-  NameExchange& name_exchange;      ///< Which machine has which of the cluster's names.
-  const std::optional<ForeignPeer>& foreigner;
-  bool draining = false;
+  StatusSequence& sequence;  ///< Numbers each status that status_of() makes.
+  /// The search for a cluster. The pointer may be null, and counts only while the node is fresh.
+  const std::unique_ptr<Joiner>& joining;
+  NameExchange& name_exchange;        ///< Knows which machine has which of the cluster's names.
+  std::function<bool()> is_draining;  ///< Returns true while this node leaves its cluster or stops.
 };
 
-/// Whole milliseconds, as JSON has them. 0 for a time that is over.
-[[nodiscard]] std::uint64_t ms_of(Duration duration);
-
+/// The body of GET /status at the time `now`.
 [[nodiscard]] wire::Status status_of(const StatusInputs& facts, Instant now);
-/// Only the keys that are the same in the status of each name.
+/// The variables for the command and the hooks, each as NAME=VALUE. docs/services.md lists them.
+[[nodiscard]] std::vector<std::string> environment_of_work(const StatusInputs& facts);
+/// A status with only those keys that are the same in the status of each name.
 [[nodiscard]] wire::Status about_this_node(const StatusInputs& facts);
 
 /// The first `limit` nodes with an id above `after`, ascending, of all nodes that this one knows
@@ -61,28 +109,34 @@ struct StatusInputs {
 /// link at which of them others reach it. Until then only this machine asks it.
 [[nodiscard]] std::string shown_address(const StatusInputs& facts);
 
+/// The address of any node for people. None: this node knows no address of that node.
+[[nodiscard]] std::optional<std::string> shown_address_of(const StatusInputs& facts, NodeId id);
+
+/// The `role` in the status of this node.
 [[nodiscard]] wire::ShownRole role_of(const StatusInputs& facts, Instant now);
 
 /// Why there is no goose, or why the present one became the goose.
 struct Why {
-  std::string message;
-  std::string code;
-  wire::CauseParts parts{};
+  std::string message;       ///< The sentence for `cause` in the status.
+  std::string code;          ///< The word for `cause_code`.
+  wire::CauseParts parts{};  ///< The parts of the sentence, for `cause_parts`.
 };
 [[nodiscard]] Why why_of(const StatusInputs& facts, Instant now);
 
-/// Why `goose` is the goose, or without it, why the last one is gone. One sentence.
+/// One sentence that says why `goose` is the goose, or, if `goose` is none, why the last one is
+/// gone.
 [[nodiscard]] std::string cause_text(const Observed& observed, std::optional<NodeId> goose,
                                      const Names& names);
 
-/// The goose is of an older release that gives no names, and what to type now.
+/// The sentence that says that the goose is too old to give names, and what to type now.
 [[nodiscard]] std::string why_no_names(const StatusInputs& facts);
 
 /// Why GET /readyz must not say yet that this node is ready, as a sentence. None: it is ready, and
 /// stays so.
 [[nodiscard]] std::optional<std::string> why_not_ready(const StatusInputs& facts, Instant now);
 
-/// This node knows no goose, but this voter has contact with one. None: no voter has said so.
+/// A voter that has contact with a goose, although this node knows none. None: no voter has said
+/// so.
 [[nodiscard]] std::optional<NodeId> voter_with_goose(const StatusInputs& facts, Instant now);
 
 /// The work that other nodes do while they lead, and that this one would not do. None: it can do
@@ -96,5 +150,37 @@ struct Why {
 /// The time from which on this node must not say any more that it is the goose. None if it is not
 /// the goose.
 [[nodiscard]] std::optional<Instant> claim_ends(const Engine& engine, Instant now);
+
+// The names of the cluster, as this node shows them. names_view.cpp has the definitions.
+
+/// True if this node has a runner, or is the goose of a cluster with names.
+[[nodiscard]] bool knows_names(const StatusInputs& facts, Instant now);
+
+/// A name as this goose knows it. `view` comes from the NameAllocator.
+[[nodiscard]] wire::SharedName shown_name(const StatusInputs& facts,
+                                          const names::NameAllocator::View& view, Instant now);
+
+/// A name of which the goose knows nothing, because this machine has a runner for it and does not
+/// take it. The `cause` says why, and `runners` is 0. None: there is no such runner.
+[[nodiscard]] std::optional<wire::SharedName> not_taken_here(const StatusInputs& facts,
+                                                             const std::string& name);
+
+/// The names that have a runner on this machine, while the goose gives none. `cause` says why.
+[[nodiscard]] std::vector<wire::SharedName> names_here(const StatusInputs& facts,
+                                                       const std::string& cause, Instant now);
+
+/// The turn of this machine with a name. Null: the machine does not have the name now.
+[[nodiscard]] const names::NameAgent::Entry* turn_here(const names::NameAgent& agent,
+                                                       const std::string& name, Instant now);
+
+/// The status of a name on the machine that has it, made from what this node knows itself, so no
+/// goose is needed. None: this machine does not have the name now.
+[[nodiscard]] std::optional<wire::NameStatus> status_here(const StatusInputs& facts,
+                                                          const std::string& name, Instant now);
+
+/// The status of a name that this machine does not have, made from the entry that the goose has
+/// sent.
+[[nodiscard]] wire::NameStatus status_elsewhere(const StatusInputs& facts,
+                                                const wire::SharedName& entry, Instant now);
 
 }  // namespace duckduckgoose::node

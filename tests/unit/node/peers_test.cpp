@@ -162,7 +162,7 @@ TEST_F(OneNode, refuses_links_beyond_its_limit_but_not_to_voters) {
 TEST_F(OneNode, cuts_the_oldest_of_too_many_strangers) {
   const Other& oldest = join(std::nullopt);
   ASSERT_TRUE(until([&] { return !oldest.heard.empty(); }));
-  for (std::size_t i = 0; i < Peers::strangers_max; ++i) join(std::nullopt);
+  for (std::size_t i = 0; i < Peers::unbound_max; ++i) join(std::nullopt);
   ASSERT_TRUE(until([&] { return oldest.is_over; }));
   EXPECT_EQ(std::ranges::count(others, true, &Other::is_over), 1);
   EXPECT_EQ(peers.counts().refused_links, 1U);

@@ -128,9 +128,9 @@ TEST_F(OneRoute, to_a_voter_that_refuses_uses_its_name_while_that_works) {
 
 TEST_F(OneRoute, of_a_lone_voter_is_dialled_after_long_waits) {
   const Instant lost_at = net::Loop::now();
-  routes.set({goal}, [](NodeId) { return true; }, {.delay_min = 300ms});
+  routes.set({goal}, [](NodeId) { return true; }, {.backoff_min = 300ms});
   routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
-  reach({.delay_min = 300ms});
+  reach({.backoff_min = 300ms});
   EXPECT_GE(net::Loop::now() - lost_at, 300ms);
 }
 

@@ -80,7 +80,7 @@ TEST_F(RunnerServer, end_after_the_hello_if_there_is_no_common_version) {
 // Nobody can keep the runners away by connecting again and again.
 TEST_F(RunnerServer, of_strangers_are_few) {
   std::deque<Caller> strangers;
-  for (std::size_t i = 0; i <= node::RunnerServer::strangers_max; ++i)
+  for (std::size_t i = 0; i <= node::RunnerServer::ungreeted_max; ++i)
     strangers.emplace_back(cluster);
   cluster.run_for(10ms);
   EXPECT_TRUE(strangers.front().has_ended);

@@ -1,4 +1,4 @@
-#include "node/status/sequence.hpp"
+#include "node/status/status_view.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "node/context/hosts.hpp"
+#include "node/context/context.hpp"
 
 #include <algorithm>
 

@@ -1,13 +1,8 @@
-#include <algorithm>
+#include "node/http/metrics_page.hpp"
 
-#include "node/http/api.hpp"
-#include "node/names/name_exchange.hpp"
-#include "node/status/names_view.hpp"
-#include "node/status/stalls.hpp"
 #include "os/open_files.hpp"
 #include "wire/ids.hpp"
 
-/// GET /metrics. docs/api.md lists the same names.
 namespace duckduckgoose::node {
 
 namespace {
@@ -160,58 +155,30 @@ void show_process(wire::MetricsWriter& out, const Context& context, const os::Us
 
 }  // namespace
 
-wire::Figures Api::figures() const {
-  const StatusInputs facts = facts_();
-  const Configuration& config = facts.engine.config();
-  const auto slowness_in = [&config](const wire::Histogram& all) {
-    const auto& bounds = wire::Histogram::bounds;
-    const auto limit = std::ranges::lower_bound(bounds, config.promise / 10) - bounds.begin();
-    return wire::Slowness{.all = all.counts().front() + count_above(all, 0),
-                          .slow = count_above(all, static_cast<std::size_t>(limit))};
-  };
-  wire::Figures figures{.saves = slowness_in(facts.engine.record_writes()),
-                        .timers = slowness_in(facts.context.loop.delays())};
-  for (const Metrics::RoundTrip& it : facts.metrics.round_trips) {
-    if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
-  }
-  for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
-    if (entry.runners.empty()) continue;
-    figures.names.push_back(name);
-    const names::Report report = facts.name_exchange.report_on(name);
-    if (!report.trouble.empty()) figures.ill_names.push_back(name);
-    for (const std::string& it : report.notes) figures.notes.push_back({name, it});
-  }
-  if (const auto& job = facts.context.settings.job) {
-    for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});
-  }
-  return figures;
+net::Response MetricsPage::get(const net::Request& request) {
+  using Format = wire::MetricsFormat;
+  return render(request.takes_openmetrics ? Format::openmetrics : Format::prometheus);
 }
 
-void Api::metrics(const net::Request& request, net::Responder responder) {
-  responder.answer(present_metrics(request.takes_openmetrics ? wire::MetricsFormat::openmetrics
-                                                             : wire::MetricsFormat::prometheus));
-}
-
-net::Response Api::present_metrics(wire::MetricsFormat format) {
+net::Response MetricsPage::render(wire::MetricsFormat format) {
   const Instant now = net::Loop::now();
   if (now >= usage_until_) {
     usage_ = os::usage();
     usage_until_ = now + usage_kept;
   }
-  const StatusInputs facts = facts_();
-  const wire::Status status = status_of(facts, now);
-  const auto lease_end = claim_ends(facts.engine, now);
-  const Configuration& config = facts.engine.config();
+  const wire::Status status = status_of(facts_, now);
+  const auto lease_end = claim_ends(facts_.engine, now);
+  const Configuration& config = facts_.engine.config();
   wire::MetricsWriter out{format};
   show_state(out, status, lease_end.value_or(now) - now);
   if (status.config) show_cluster(out, config, status);
-  show_history(out, facts.metrics, config, now);
-  show_traffic(out, facts);
-  show_names(out, facts.name_exchange, facts.context.history.names().changes(), now);
-  show_process(out, facts.context, usage_);
+  show_history(out, facts_.metrics, config, now);
+  show_traffic(out, facts_);
+  show_names(out, facts_.name_exchange, facts_.context.history.names().changes(), now);
+  show_process(out, facts_.context, usage_);
   net::Response answer{.body = std::move(out).finish(), .content_type = content_type_of(format)};
   answer.valid_until = lease_end;
-  if (lease_end) answer.refresh = [this, format] { return present_metrics(format); };
+  if (lease_end) answer.refresh = [this, format] { return render(format); };
   return answer;
 }
 

@@ -1,0 +1,108 @@
+#include "node/admin/admin_context.hpp"
+
+#include <utility>
+
+#include "node/status/status_view.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+bool blocks_edit_briefly(Outcome outcome) {
+  return outcome == Outcome::change_in_flight || outcome == Outcome::voters_silent ||
+         outcome == Outcome::lease_would_end;
+}
+
+}  // namespace
+
+void AdminContext::retry(const std::function<void(Engine::OnAnswer)>& attempt,
+                         const std::function<bool(Outcome)>& is_transient, Instant until,
+                         Engine::OnAnswer on_answer) {
+  attempt([=, this, on_answer = std::move(on_answer)](const Answer& answer) mutable {
+    const Instant again = net::Loop::now() + retry_interval;
+    if (again >= until || !is_transient(answer.outcome)) return on_answer(answer);
+    pending.run_at(again, [=, this, on_answer = std::move(on_answer)]() mutable {
+      retry(attempt, is_transient, until, std::move(on_answer));
+    });
+  });
+}
+
+void AdminContext::edit(const std::function<Edit()>& make_edit, Engine::OnAnswer on_answer) {
+  retry([this, make_edit](Engine::OnAnswer then) { engine.change(make_edit(), std::move(then)); },
+        blocks_edit_briefly, net::Loop::now() + change_time, std::move(on_answer));
+}
+
+Result AdminContext::edit_refusal(const Answer& answer, const std::string& what) const {
+  if (!blocks_edit_briefly(answer.outcome)) return refusal_by_core(answer.outcome, what);
+  if (answer.outcome == Outcome::change_in_flight) {
+    return conflict("change_in_flight",
+                    "Another change of the cluster is still under way; try again.");
+  }
+  return conflict("voters_silent",
+                  "The change needs a majority of the voters: " + silent_text(answer.silent) + ".");
+}
+
+Result refusal_by_core(Outcome outcome, const std::string& what) {
+  switch (outcome) {
+    case Outcome::not_leader:
+      return not_goose();
+    case Outcome::lost:
+      return goose_was_lost();
+    case Outcome::draining:
+    case Outcome::change_in_flight:
+      return conflict("change_in_flight", what + "another handover is under way.");
+    case Outcome::unknown_node:
+      return conflict("no_successor", what + "it has no vote, or is a witness.");
+    case Outcome::no_successor:
+      return conflict("no_successor",
+                      what + "none that has a vote answers, or all of them stand aside.");
+    case Outcome::voters_silent:
+      return conflict("voters_silent", what + "it does not answer, lags behind, or stands aside.");
+    case Outcome::in_force:
+    case Outcome::lease_would_end:
+    case Outcome::is_leader:
+    case Outcome::last_leader:
+    case Outcome::nothing_to_undo:
+    case Outcome::too_many:
+    case Outcome::out_of_range:
+      break;
+  }
+  return conflict("refused", what + std::string{to_text(outcome)} + ".");
+}
+
+std::string AdminContext::silent_text(const std::vector<NodeId>& silent) const {
+  if (silent.empty()) return "all other nodes only watch, or are to be removed as well";
+  return names.names_of(silent) + (silent.size() == 1 ? " does not answer" : " do not answer");
+}
+
+std::expected<NodeId, Result> AdminContext::find_node(const std::string& word) const {
+  std::vector<wire::NodeName> known;
+  for (const Member& it : engine.config().members) known.push_back({it.id, it.address});
+  for (const NodeId id : peers.ids()) known.push_back({id, peers.find(id)->hello.address});
+  const std::vector<NodeId> found = wire::nodes_meant(word, known);
+  if (found.size() == 1) return found.front();
+  if (found.empty()) {
+    return std::unexpected{unknown_node("No node has the id or address " + word + ".")};
+  }
+  return std::unexpected{
+      unknown_node(word + " means several nodes: " + names.names_of(found) + ".")};
+}
+
+std::optional<bool> AdminContext::is_witness(NodeId id) const {
+  const membership::Profile* const profile = engine.profile_of(id);
+  return profile == nullptr ? std::nullopt : std::optional{profile->is_witness};
+}
+
+std::vector<NodeId> AdminContext::able_voters() const {
+  std::vector<NodeId> able;
+  for (const Member& it : engine.config().members) {
+    const membership::Profile* const profile = engine.profile_of(it.id);
+    const bool answers = it.id == engine.id() || peers.reaches(it.id);
+    const bool is_willing = it.may_lead && profile != nullptr && !profile->only_watches;
+    if (answers && is_willing && !undone_by(engine.profiles(), it.id)) able.push_back(it.id);
+  }
+  return able;
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,219 @@
+#include "node/admin/cordons.hpp"
+
+#include <memory>
+#include <utility>
+
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+/// The answer about a witness that has noted no cordon.
+Result cordon_of_witness(const std::string& name, bool is_cordoned) {
+  if (is_cordoned) return in_force(name + " is a witness, so it is never the goose anyway.");
+  return conflict("witness", name +
+                                 " was started with --witness, so it votes and is never the "
+                                 "goose. There is no cordon to end.");
+}
+
+/// Asks the node `to` to cordon or uncordon `node`. False: the request cannot be sent.
+bool call_cordon(Peers& peers, NodeId to, NodeId node, bool is_cordoned, Peers::OnReply on_reply) {
+  const std::string path{is_cordoned ? wire::cordon_path : wire::uncordon_path};
+  const std::string body = wire::to_json(wire::CordonRequest{wire::to_text(node)});
+  return peers.call(to, "POST", path, body, std::move(on_reply)).has_value();
+}
+
+}  // namespace
+
+void Cordons::set(const AdminRequest& request, OnResult on_result) {
+  const bool is_cordoned = request.target == wire::cordon_path;
+  const auto wanted = wire::parse_request<wire::CordonRequest>(request.body);
+  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!wanted->node) return on_result(bad_request("node: is missing"));
+  const auto id = node_.find_node(*wanted->node);
+  if (!id) return on_result(id.error());
+  const std::string name = node_.names.name_of(*id);
+  const Configuration& config = engine_.config();
+  if (!is_cordoned && *id == engine_.id() && cordoned_in_) {
+    cordoned_in_.reset();
+    node_.pending.refuse_own_cordons(conflict("change_in_flight", name + " was uncordoned again."));
+  }
+  if (config.removed_by(*id)) {
+    return on_result(conflict("removed", name + " was removed from the cluster, so it is never "
+                                                "the goose."));
+  }
+  if (!config.has(*id) || node_.is_witness(*id).value_or(false)) {
+    return ask_to_note(*id, is_cordoned, std::move(on_result));
+  }
+  if (config.may_lead(*id) != is_cordoned) {
+    return on_result(in_force(name + (is_cordoned ? " was cordoned before."
+                                                  : " was not cordoned, and may be the goose.")));
+  }
+  if (is_cordoned && membership::why_not_cordon(config, *id) == Outcome::last_leader) {
+    return on_result(conflict(
+        "last_leader", name + " is the only voter that may be the goose. Uncordon another one "
+                              "first, or let another node join."));
+  }
+  if (*id == engine_.id()) return cordon_myself(std::move(on_result));
+  set_for_voter(*id, is_cordoned, std::move(on_result));
+}
+
+void Cordons::set_for_voter(NodeId id, bool is_cordoned, OnResult on_result) {
+  const std::string name = node_.names.name_of(id);
+  if (!is_cordoned && !node_.is_witness(id)) {
+    return on_result(
+        conflict("unreachable", name + " does not answer. It may be a witness, which must never be "
+                                       "the goose. Start it, and uncordon it then."));
+  }
+  const auto make_edit = [id, is_cordoned] { return LetLead{.id = id, .may_lead = !is_cordoned}; };
+  node_.edit(make_edit, [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
+    const std::string what = name + " cannot be " + (is_cordoned ? "cordoned: " : "uncordoned: ");
+    if (answer.outcome != Outcome::in_force) return on_result(node_.edit_refusal(answer, what));
+    if (is_cordoned) return on_result(in_force(cordoned_text(id)));
+    on_result(in_force(name + " may be the goose again. To make it the goose, type " +
+                       "`duckduckgoose handover --to " + name + "`."));
+  });
+}
+
+/// The goose may not forbid itself to lead. So it hands over, and the next goose notes the cordon.
+/// Before that its command has to end, which may take longer than the caller waits.
+void Cordons::cordon_myself(OnResult on_result) {
+  const Term term = engine_.record().term;
+  const bool is_under_way = std::exchange(cordoned_in_, term) == term;
+  const NodeId me = engine_.id();
+  const auto outcome = [this, me, term]() -> std::optional<Result> {
+    if (engine_.config().has(me) && !engine_.config().may_lead(me)) {
+      return in_force(cordoned_text(me));
+    }
+    const Leadership now = engine_.leadership();
+    const bool is_goose_again = now.leader && now.leader->id == me && now.term > term;
+    if (!is_goose_again) return std::nullopt;
+    return conflict("no_successor",
+                    "No other node took over, so " + context_.address + " is the goose again.");
+  };
+  const auto on_timeout = [this] {
+    return accepted(context_.address +
+                    " hands over as soon as its work has ended, and is cordoned then.");
+  };
+  node_.pending.wait({.outcome = outcome,
+                      .on_timeout = on_timeout,
+                      .on_result = std::move(on_result),
+                      .is_own_cordon = true});
+  if (is_under_way) return;
+  handover_.drain(std::nullopt, [this](const Answer& answer) {
+    const std::string& name = context_.address;
+    if (answer.outcome == Outcome::in_force) {
+      return context_.history.explain(name + " was cordoned");
+    }
+    cordoned_in_.reset();
+    node_.pending.refuse_own_cordons(
+        refusal_by_core(answer.outcome, name + " is the goose, and no other node can take over: "));
+  });
+}
+
+/// Tells the next goose that this node was cordoned. If that one is lost, the goose after it.
+void Cordons::ask_next_goose() {
+  if (!cordoned_in_ || is_call_open_) return;
+  const Leadership now = engine_.leadership();
+  if (!now.leader || now.term <= *cordoned_in_) return;
+  const NodeId me = engine_.id();
+  if (now.leader->id == me || !engine_.config().may_lead(me)) return cordoned_in_.reset();
+  const auto on_reply = [this](std::optional<wire::Reply> reply) {
+    is_call_open_ = false;
+    if (!reply) return;
+    const Result result = received(*std::move(reply));
+    if (is_not_goose(result)) return;
+    cordoned_in_.reset();
+    if (result.status >= 400) node_.pending.refuse_own_cordons(result);
+  };
+  is_call_open_ = call_cordon(node_.peers, now.leader->id, me, true, on_reply);
+}
+
+void Cordons::ask_to_note(NodeId id, bool is_cordoned, OnResult on_result) {
+  const std::string name = node_.names.name_of(id);
+  const auto answer = std::make_shared<OnResult>(std::move(on_result));
+  const auto refuse = [name, answer, is_cordoned,
+                       votes = engine_.config().has(id)](std::string_view why) {
+    // A witness of an earlier release cannot note it.
+    if (votes) return (*answer)(cordon_of_witness(name, is_cordoned));
+    (*answer)(conflict("unreachable", name + " does not vote, so it has to note this itself, and " +
+                                          std::string{why}));
+  };
+  const auto on_reply = [answer, refuse](std::optional<wire::Reply> reply) {
+    if (!reply) return refuse("the link to it has ended; try again.");
+    Result result = received(*std::move(reply));
+    // This is the answer of a program that knows no cordons, or of a node that votes now.
+    if (is_not_goose(result)) return refuse("it did not; is its program up to date?");
+    (*answer)(std::move(result));
+  };
+  if (!call_cordon(node_.peers, id, id, is_cordoned, on_reply)) refuse("it does not answer.");
+}
+
+Result Cordons::note_own(const AdminRequest& request) {
+  const bool is_cordoned = request.target == wire::cordon_path;
+  const auto wanted = wire::parse_request<wire::CordonRequest>(request.body);
+  const bool is_mine = wanted && wanted->node == wire::to_text(engine_.id());
+  const Record& record = engine_.record();
+  const bool is_witness = !record.node.may_lead;
+  const bool may_note = !record.is_fresh() && (is_witness || !record.config.has(engine_.id()));
+  if (!is_mine || !may_note) return not_goose();
+  const std::string& name = context_.address;
+  if (is_witness && !is_cordoned && !context_.directory.is_cordoned()) {
+    return cordon_of_witness(name, false);
+  }
+  if (const auto noted = context_.directory.set_cordoned(is_cordoned); !noted) {
+    return unavailable("disk", noted.error().message);
+  }
+  membership::Profile mine = engine_.profiles().at(engine_.id());
+  mine.is_cordoned = is_cordoned;
+  engine_.meet(engine_.id(), std::move(mine));
+  node_.peers.greet_anew();
+  const std::string until = " until you type `duckduckgoose uncordon " + name + "`.";
+  if (is_witness || context_.settings.observer) {
+    if (!is_cordoned) return in_force(name + " is not cordoned, so its machine may get names.");
+    return in_force(name + (is_witness ? " is a witness" : " only watches") +
+                    ", so it is never the goose anyway. Its machine gets no names" + until);
+  }
+  if (is_cordoned)
+    return in_force(name +
+                    " is cordoned: it does not vote now, and if it does later, "
+                    "it is not the goose" +
+                    until);
+  return in_force(
+      name + " is not cordoned. It does not vote now, and may be the goose as soon as it does.");
+}
+
+/// The configuration says whether this voter may lead, and this node keeps a copy in its data
+/// directory. If it is away for so long that it loses its vote, it comes back under a new id, which
+/// the configuration does not know.
+void Cordons::copy_to_directory() {
+  const Configuration& config = engine_.config();
+  const bool is_witness = !engine_.record().node.may_lead;
+  if (is_witness || !config.has(engine_.id())) return;
+  const bool is_cordoned = !config.may_lead(engine_.id());
+  if (is_cordoned == context_.directory.is_cordoned()) return;
+  const auto noted = context_.directory.set_cordoned(is_cordoned);
+  if (!noted) context_.log.warn("cordon", noted.error().message);
+}
+
+std::string Cordons::cordoned_text(NodeId id) const {
+  const std::string name = node_.names.name_of(id);
+  std::string text = name + " is cordoned: it votes, and is not the goose until you type " +
+                     "`duckduckgoose uncordon " + name + "`.";
+  const std::vector<NodeId> others = node_.able_voters();
+  const bool has_work = !membership::work_of_all(engine_.profiles()).empty();
+  if (others.empty() && has_work) text += " Nobody does the work now, because no other voter can.";
+  if (others.size() == 1) {
+    text += " Only " + node_.names.name_of(others.front()) + " can " +
+            (has_work ? "do the work" : "be the goose") + " now.";
+  }
+  return text;
+}
+
+void Cordons::reconcile() {
+  copy_to_directory();
+  ask_next_goose();
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,141 @@
+#include "node/admin/handover.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/status/status_view.hpp"
+
+namespace duckduckgoose::node {
+
+void Handover::hand_over(const AdminRequest& request, OnResult on_result) {
+  const auto wanted = wire::parse_request<wire::HandoverRequest>(request.body);
+  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!wanted->to) return begin(std::nullopt, wanted->because, std::move(on_result));
+  const auto to = node_.find_node(*wanted->to);
+  if (!to) return on_result(to.error());
+  if (*to == engine_.id()) {
+    const Leader* const leader = engine_.raft().leader();
+    if (leader != nullptr && !leader->drain) {
+      return on_result(in_force(node_.context.address + " is the goose already."));
+    }
+    return on_result(
+        conflict("change_in_flight", node_.context.address + " is about to hand over."));
+  }
+  if (auto why = why_unfit(*to)) return on_result(*std::move(why));
+  begin_when_ready(*to, wanted->because, std::move(on_result));
+}
+
+/// The refusal if `successor` must not be the goose, or if a handover to it would only interrupt
+/// the work: a goose that cannot do the work hands over at once to a node that can.
+std::optional<Result> Handover::why_unfit(NodeId successor) const {
+  const Configuration& config = engine_.config();
+  const std::string name = node_.names.name_of(successor);
+  const membership::Profile* const profile = engine_.profile_of(successor);
+  if (profile == nullptr) return std::nullopt;
+  if (config.has(successor) && !config.may_lead(successor) && !profile->is_witness) {
+    return conflict("no_successor",
+                    name + " is cordoned: type `duckduckgoose uncordon " + name + "` first.");
+  }
+  if (profile->only_watches)
+    return conflict("no_successor", name + " only watches, so it is never the goose.");
+  const auto undone = undone_by(engine_.profiles(), successor);
+  const std::vector<NodeId> others = node_.able_voters();
+  if (!undone || others.empty() || profile->is_witness) return std::nullopt;
+  return conflict("no_successor", name + " runs without " + wire::options_text(*undone) +
+                                      ", so it would hand over to " +
+                                      node_.names.name_of(others.front()) + " at once.");
+}
+
+/// A node that has just started may not campaign before a promise has passed (rule 6). If n1 handed
+/// over to n2 in that time, n3 would become the goose. So n1 waits until n2 may campaign.
+void Handover::begin_when_ready(NodeId to, const Because& because, OnResult on_result) {
+  const auto peer = node_.peers.find(to);
+  const auto leader_view = engine_.leader_view();
+  if (!leader_view) return on_result(not_goose());
+  const std::string name = node_.names.name_of(to);
+  const auto seen =
+      std::ranges::find(leader_view->peers, to, [](const auto& it) { return it.member.id; });
+  const bool is_voter = seen != leader_view->peers.end() && seen->voter;
+  if (!peer || (is_voter && !membership::answers(*seen, engine_.config().promise))) {
+    return on_result(
+        conflict("voters_silent", name + " cannot become the goose: it does not answer."));
+  }
+  const Instant now = net::Loop::now();
+  const Instant ready = peer->since + engine_.config().promise;
+  if (ready <= now) return begin(to, because, std::move(on_result));
+  if (ready - now > change_time / 2) {
+    return on_result(conflict("just_started",
+                              name + " has just started and cannot become the goose for another " +
+                                  wire::format_duration(ready - now) + "."));
+  }
+  node_.pending.run_at(ready, [=, this, on_result = std::move(on_result)]() mutable {
+    begin(to, because, std::move(on_result));
+  });
+}
+
+void Handover::begin(std::optional<NodeId> to, const Because& because, OnResult on_result) {
+  const Term term = engine_.record().term;
+  const std::string what = to ? node_.names.name_of(*to) + " cannot become the goose: "
+                              : std::string{"No other node can become the goose: "};
+  drain(to, [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
+    if (to && answer.outcome == Outcome::unknown_node) {
+      const bool votes = engine_.config().has(*to);
+      return on_result(
+          conflict("no_successor", what + (votes ? "it is a witness." : "it has no vote.")));
+    }
+    if (answer.outcome != Outcome::in_force)
+      return on_result(refusal_by_core(answer.outcome, what));
+    node_.context.history.explain(because);
+    await_successor(to, term, std::move(on_result));
+  });
+}
+
+void Handover::drain(std::optional<NodeId> to, Engine::OnAnswer on_answer) {
+  const auto attempt = [this, to](Engine::OnAnswer then) {
+    engine_.drain(ReleaseReason::handover, to, std::move(then));
+  };
+  const auto is_transient = [this, to](Outcome outcome) {
+    return (outcome == Outcome::no_successor || outcome == Outcome::voters_silent) &&
+           is_successor_behind(to);
+  };
+  node_.retry(attempt, is_transient, net::Loop::now() + change_time / 2, std::move(on_answer));
+}
+
+/// Answers as soon as there is another goose than that of `term`.
+void Handover::await_successor(std::optional<NodeId> to, Term term, OnResult on_result) {
+  const auto outcome = [this, to, term]() -> std::optional<Result> {
+    const Leadership now = engine_.leadership();
+    if (!now.leader || now.term <= term) return std::nullopt;
+    const std::string goose = node_.names.name_of(now.leader->id);
+    if (to && now.leader->id != *to) {
+      return conflict(
+          "change_in_flight",
+          node_.names.name_of(*to) + " did not take over in time; " + goose + " is the goose.");
+    }
+    if (now.leader->id == engine_.id()) {
+      return conflict("no_successor",
+                      "No other node took over, so " + goose + " is the goose again.");
+    }
+    return in_force(goose + " is the goose, in term " + std::to_string(now.term.value) + ".");
+  };
+  const auto on_timeout = [this] {
+    return accepted(engine_.leads(net::Loop::now())
+                        ? node_.context.address + " hands over as soon as its command has ended."
+                        : "The goose has stepped down, and no other node has taken over yet.");
+  };
+  node_.pending.wait(
+      {.outcome = outcome, .on_timeout = on_timeout, .on_result = std::move(on_result)});
+}
+
+bool Handover::is_successor_behind(std::optional<NodeId> to) const {
+  const auto leader_view = engine_.leader_view();
+  if (!leader_view) return false;
+  const Configuration& config = engine_.config();
+  return std::ranges::any_of(leader_view->peers, [&](const membership::PeerView& it) {
+    const NodeId id = it.member.id;
+    return id != engine_.id() && (!to || id == *to) && config.may_lead(id) &&
+           membership::answers(it, config.promise) && !it.in_configuration;
+  });
+}
+
+}  // namespace duckduckgoose::node

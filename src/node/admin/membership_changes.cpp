@@ -1,0 +1,129 @@
+#include "node/admin/membership_changes.hpp"
+
+#include <memory>
+#include <utility>
+
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+void MembershipChanges::remove(const AdminRequest& request, OnResult on_result) {
+  const std::string id_text = request.target.substr(wire::members_path.size());
+  const auto id = wire::parse_node_id(id_text);
+  if (!id) return on_result(unknown_node(id.error().reason));
+  const std::string name = node_.names.name_of(*id);
+  const auto removed_by = engine_.config().removed_by(*id);
+  if (removed_by && !engine_.raft().leader()->change) {
+    return on_result(in_force(removed_by == RemovedBy::operator_
+                                  ? name + " was removed before."
+                                  : name + " was taken out before, because it was silent or had "
+                                           "lost its data. If it comes back, it is a new node: "
+                                           "remove that one then."));
+  }
+  const auto leader_view = engine_.leader_view();
+  if (!leader_view) return on_result(not_goose());
+  const auto why_not = membership::why_not_remove(engine_.config(), *leader_view, *id);
+  if (why_not == Outcome::last_leader) {
+    return on_result(
+        conflict("last_leader",
+                 name + " is the last voter that can be the goose; let another node join first."));
+  }
+  // The goose knows no such node. But in its first promise a new goose may not be linked to all
+  // nodes yet, so it tries again before it refuses.
+  const Instant now = net::Loop::now();
+  if (why_not && now < engine_.raft().leader()->since + engine_.config().promise) {
+    auto again = [this, request, on_result = std::move(on_result)]() mutable {
+      if (engine_.raft().leader() == nullptr) return on_result(not_goose());
+      remove(request, std::move(on_result));
+    };
+    return node_.pending.run_at(now + retry_interval, std::move(again));
+  }
+  if (why_not) return on_result(unknown_node("No node of the cluster has the id " + id_text + "."));
+  if (!engine_.remove(*id)) {
+    return on_result(conflict("change_in_flight", "Too many removals are under way; try again."));
+  }
+  const auto outcome = [this, id = *id, name]() -> std::optional<Result> {
+    const Leader* const leader = engine_.raft().leader();
+    if (leader == nullptr) return goose_was_lost();
+    if (leader->change || !engine_.config().removed_by(id)) return std::nullopt;
+    return in_force(name + " is removed.");
+  };
+  node_.pending.wait({.outcome = outcome,
+                      .on_timeout = [this, id = *id, name] { return why_not_removed(id, name); },
+                      .on_result = std::move(on_result),
+                      .timeout = removal_timeout(engine_.config().promise)});
+}
+
+/// The removal has waited for so long that a voter may be missing which it needs.
+Result MembershipChanges::why_not_removed(NodeId id, const std::string& name) {
+  const auto leader_view = engine_.leader_view();
+  const bool is_stuck = leader_view && !leader_view->in_flight &&
+                        !membership::handover_due(engine_.config(), *leader_view) &&
+                        !membership::reconcile(engine_.config(), *leader_view);
+  if (!is_stuck) return accepted(name + " is being removed.");
+  engine_.forget_removal(id);
+  std::vector<NodeId> silent;
+  for (const auto& it : leader_view->peers) {
+    if (it.voter && !membership::answers(it, engine_.config().promise)) {
+      silent.push_back(it.member.id);
+    }
+  }
+  return conflict("voters_silent", name + " cannot be removed now: " + node_.silent_text(silent) +
+                                       ", so there would be no majority left.");
+}
+
+void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) {
+  const auto wanted = wire::parse_request<wire::InviteRequest>(request.body);
+  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  const std::string& address = wanted->address;
+  // The first callback that runs gives the answer. The link stays until the next request comes,
+  // because its callbacks may not destroy it.
+  const auto answer = std::make_shared<OnResult>(std::move(on_result));
+  const auto reply = [answer](Result result) {
+    if (*answer) std::exchange(*answer, nullptr)(std::move(result));
+  };
+  const auto on_hello = [this, address, answer, reply](TemporaryLink& link,
+                                                       const wire::Hello& theirs) {
+    const NodeId id = theirs.incarnation.id;
+    const Greeting greeting = greet(me_.hello(), theirs, link.is_apart());
+    const std::string name = engine_.record().cluster.name;
+    if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
+      reply(conflict("other_cluster", address + " cannot be invited: " + refused->here + "."));
+    } else if (engine_.config().removed_by(id) == RemovedBy::operator_) {
+      reply(conflict("removed", address + " was removed from the cluster, as " + wire::to_text(id) +
+                                    ": `duckduckgoose reset` there makes it a new node."));
+    } else if (!std::holds_alternative<WelcomePeer>(greeting)) {
+      reply(in_force(address + " is in the cluster already, as " + wire::to_text(id) + "."));
+    } else if (theirs.cluster != name) {
+      reply(conflict("other_cluster", address + " wants to join cluster " + theirs.cluster +
+                                          ", and this one is " + name + "."));
+    } else {
+      link.send(wire::encode(wire::Invite{node_.context.address}));
+      const auto outcome = [this, address, id]() -> std::optional<Result> {
+        if (!node_.peers.has(id)) return std::nullopt;
+        return in_force(address + " has joined as " + wire::to_text(id) + ".");
+      };
+      const auto on_timeout = [address] {
+        return accepted(address + " was invited, and has not joined yet.");
+      };
+      node_.pending.wait({.outcome = outcome,
+                          .on_timeout = on_timeout,
+                          .on_result = std::exchange(*answer, nullptr)});
+    }
+    link.finish();
+  };
+  const auto on_failed = [address, reply](const std::string& why) {
+    reply(conflict("unreachable", address + ": " + why + "."));
+  };
+  invitations_.emplace_back(
+      node_.context.loop, address, node_.context.keyring.dial_options(), me_.hello(),
+      node_.peers.counts(), change_time / 2,
+      TemporaryLink::Listener{on_hello, [](TemporaryLink&, const wire::Frame&) {}, on_failed});
+}
+
+std::size_t MembershipChanges::prune_invitations() {
+  invitations_.remove_if([](const TemporaryLink& it) { return it.is_over(); });
+  return invitations_.size();
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,135 @@
+#include "node/admin/name_requests.hpp"
+
+#include <algorithm>
+
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+using Views = std::vector<names::NameAllocator::View>;
+
+/// A Reply must have room for a page and for one more name.
+constexpr std::size_t page_bytes_max = wire::body_bytes_max / 2;
+
+const names::NameAllocator::View* find_view(const Views& views, std::string_view name) {
+  const auto found = std::ranges::find(views, name, &names::NameAllocator::View::name);
+  return found == views.end() ? nullptr : &*found;
+}
+
+}  // namespace
+
+void NameRequests::list(const AdminRequest& request, OnResult on_result) {
+  const std::string after{net::value_of(request.target, "after").value_or("")};
+  when_names_are_known([this, after](OnResult then) { then(page_after(after)); },
+                       std::move(on_result));
+}
+
+void NameRequests::move(const AdminRequest& request, OnResult on_result) {
+  when_names_are_known(std::bind_front(&NameRequests::begin_move, this, request),
+                       std::move(on_result));
+}
+
+/// The nodes report their names to a new goose as soon as they hear of it. Before that, the goose
+/// would say that there are none. So it waits for about two heartbeats.
+void NameRequests::when_names_are_known(std::function<void(OnResult)> action, OnResult on_result) {
+  if (early_.size() >= early_max) {
+    return on_result(unavailable("too_many", "Too many ask for names at once; try again."));
+  }
+  const Leader* const leader = node_.engine.raft().leader();
+  const Instant known = leader->since + node_.engine.config().promise / 5;
+  if (known <= net::Loop::now()) return action(std::move(on_result));
+  early_.emplace_back(std::move(action), std::move(on_result));
+  if (early_timer_.was_set()) return;
+  early_timer_ = node_.context.loop.timer_at(known, [this] {
+    early_timer_.cancel();
+    for (auto& [then, answer] : std::exchange(early_, {})) then(std::move(answer));
+  });
+}
+
+Result NameRequests::page_after(std::string_view name) const {
+  const Instant now = net::Loop::now();
+  const auto views = facts_.name_exchange.view(now);
+  if (!views) return not_goose();
+  wire::NamesPage page;
+  std::size_t bytes = 0;
+  for (const names::NameAllocator::View& view : *views) {
+    if (view.name <= name) continue;
+    if (bytes > page_bytes_max) {
+      page.next = page.names.back().name;
+      break;
+    }
+    page.names.push_back(shown_name(facts_, view, now));
+    bytes += wire::to_json(wire::NamesPage{.names = {page.names.back()}}).size();
+  }
+  return {200, wire::to_json(page)};
+}
+
+void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
+  const std::string name{wire::parse_name_path(net::path_of(request.target))->name};
+  const auto wanted = wire::parse_request<wire::HandoverRequest>(request.body);
+  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  const auto views = facts_.name_exchange.view(net::Loop::now());
+  if (!views) return on_result(not_goose());
+  const auto* const view = find_view(*views, name);
+  if (view == nullptr) return on_result(unknown_name(name));
+  if (!view->holder) {
+    return on_result(conflict("change_in_flight",
+                              name + " is on no machine now, and goes to one that waits for it."));
+  }
+  std::optional<NodeId> to;
+  if (wanted->to) {
+    const auto found = node_.find_node(*wanted->to);
+    if (!found) return on_result(found.error());
+    to = *found;
+  }
+  const std::string from = node_.names.name_of(*view->holder);
+  if (to == view->holder) return on_result(in_force(name + " is on " + from + " already."));
+  using Moved = names::NameAllocator::Moved;
+  const auto moved = facts_.name_exchange.move(name, to);
+  if (!moved) return on_result(not_goose());
+  switch (*moved) {
+    case Moved::begun:
+      break;
+    case Moved::not_held:
+      return on_result(conflict("change_in_flight", name + " is on no machine now."));
+    case Moved::no_other_waits:
+      return on_result(conflict("no_successor", "No other machine waits for " + name + "."));
+    case Moved::heir_does_not_wait:
+      return on_result(
+          conflict("no_successor", node_.names.name_of(*to) + " does not wait for " + name + "."));
+  }
+  node_.context.history.names().moves(name, wanted->because);
+  node_.context.log.info("name_moves", name + " moves away from " + from +
+                                           ", as an operator wants" +
+                                           (wanted->because ? ": " + *wanted->because : ""));
+  await_move({.name = name, .from = *view->holder, .token = view->token},
+             net::Loop::now() + change_time, std::move(on_result));
+}
+
+/// Answers as soon as another machine has the name. The command has to end first.
+void NameRequests::await_move(const MovingName& moving, Instant until, OnResult on_result) {
+  const Instant now = net::Loop::now();
+  const auto views = facts_.name_exchange.view(now);
+  if (!node_.engine.leads(now) || !views) return on_result(goose_was_lost());
+  const auto* const view = find_view(*views, moving.name);
+  if (view != nullptr && view->holder && view->token != moving.token) {
+    const std::string here = node_.names.name_of(*view->holder);
+    if (view->holder != moving.from)
+      return on_result(in_force(moving.name + " is on " + here + "."));
+    return on_result(conflict("no_successor", "No other machine has taken " + moving.name +
+                                                  ", so it is on " + here + " again."));
+  }
+  if (now >= until) {
+    const bool is_slow = view != nullptr && view->stop > Duration{0};
+    const std::string time = is_slow ? ", which may take " + wire::format_duration(view->stop) : "";
+    return on_result(accepted(moving.name + " leaves " + node_.names.name_of(moving.from) +
+                              " as soon as its command there has ended" + time + "."));
+  }
+  node_.pending.run_at(now + retry_interval, [=, this, on_result = std::move(on_result)]() mutable {
+    await_move(moving, until, std::move(on_result));
+  });
+}
+
+}  // namespace duckduckgoose::node

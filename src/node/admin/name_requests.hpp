@@ -1,0 +1,39 @@
+#pragma once
+
+#include "node/admin/admin_context.hpp"
+#include "node/status/status_view.hpp"
+
+namespace duckduckgoose::node {
+
+/// Carries out the requests about names that only the goose can answer: it lists all names, and
+/// moves a name to another machine.
+class NameRequests {
+ public:
+  NameRequests(AdminContext& node, const StatusInputs& facts) : node_{node}, facts_{facts} {}
+
+  void list(const AdminRequest& request, OnResult on_result);  ///< GET /names?after=NAME.
+  void move(const AdminRequest& request, OnResult on_result);  ///< POST /names/NAME/handover.
+
+ private:
+  /// A name on its way to another machine.
+  struct MovingName {
+    std::string name;
+    NodeId from{};  ///< The node whose machine gives the name up.
+    Token token{};  ///< The token of the turn that ends.
+  };
+  void when_names_are_known(std::function<void(OnResult)> action, OnResult on_result);
+  [[nodiscard]] Result page_after(std::string_view name) const;
+  void begin_move(const AdminRequest& request, OnResult on_result);
+  void await_move(const MovingName& moving, Instant until, OnResult on_result);
+
+  static constexpr std::size_t early_max = 1024;  ///< The most requests in `early_`.
+
+  AdminContext& node_;
+  const StatusInputs& facts_;
+  /// Requests that came before this new goose knew the names. Callers without the secret may send
+  /// them, so they have a limit of their own, and take no room from operators' changes.
+  std::vector<std::pair<std::function<void(OnResult)>, OnResult>> early_;
+  net::Timer early_timer_;  ///< Fires when the requests in `early_` can be carried out.
+};
+
+}  // namespace duckduckgoose::node

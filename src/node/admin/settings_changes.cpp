@@ -1,0 +1,104 @@
+#include "node/admin/settings_changes.hpp"
+
+#include <utility>
+
+#include "node/status/metrics.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr Duration next_step_after = std::chrono::milliseconds{50};
+
+Duration duration_of(std::uint64_t ms) {
+  return std::chrono::milliseconds{static_cast<std::int64_t>(ms)};
+}
+
+/// The limits that the request does not name stay as they are.
+Limits limits_of(const wire::SettingsRequest& request, Limits limits) {
+  if (request.voters) limits.voters = static_cast<int>(*request.voters);
+  if (request.replace_after_ms) limits.replace_after = duration_of(*request.replace_after_ms);
+  if (request.shrink_after_ms) limits.shrink_after = duration_of(*request.shrink_after_ms);
+  return limits;
+}
+
+std::string settings_text(const Configuration& config, const wire::Histogram& delays) {
+  const auto warning = why_too_short(config.promise, delays);
+  return "The promise is " + wire::to_text(config.promise) + ", at most " +
+         std::to_string(config.limits.voters) + " nodes vote, a silent one is replaced after " +
+         wire::to_text(config.limits.replace_after) + " or dropped after " +
+         wire::to_text(config.limits.shrink_after) + "." +
+         (warning ? " Warning: " + *warning + "." : "");
+}
+
+}  // namespace
+
+/// One request for new settings, which may take several edits of the configuration.
+struct SettingsChanges::NewSettings {
+  wire::SettingsRequest request;
+  std::optional<Duration> promise;
+  std::uint64_t serial;      ///< `promises_set_` at the time of the request.
+  Instant until;             ///< The caller is answered at this time at the latest.
+  OnResult on_result;        ///< Empty: the caller has its answer, and the steps go on.
+  bool is_half_way = false;  ///< The promise is between the last one and the wanted one.
+};
+
+void SettingsChanges::set(const AdminRequest& request, OnResult on_result) {
+  const auto wanted = wire::parse_request<wire::SettingsRequest>(request.body);
+  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  const auto promise =
+      wanted->promise_ms ? std::optional{duration_of(*wanted->promise_ms)} : std::nullopt;
+  if (promise) ++promises_set_;
+  const Instant until = net::Loop::now() + 4 * change_time / 5;
+  set_in_steps(std::make_shared<NewSettings>(
+      NewSettings{*wanted, promise, promises_set_, until, std::move(on_result)}));
+}
+
+/// In a cluster with names the promise gets shorter by half at most, and then by half again. Before
+/// each step the grants have to get as short (N8). The caller does not wait for many steps.
+void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
+  const auto answer = [this, wanted](Result result) {
+    // If this was no success, names get their full time again.
+    if (result.status >= 400)
+      static_cast<void>(name_exchange_.next_promise(node_.engine.config().promise));
+    if (wanted->on_result) std::exchange(wanted->on_result, nullptr)(std::move(result));
+  };
+  if (wanted->promise > names::promise_max_with_names && name_exchange_.has_names()) {
+    return answer(
+        bad_request("This cluster gives names to machines, and that needs a promise of at most " +
+                    wire::to_text(names::promise_max_with_names) + "."));
+  }
+  const auto edit = [this, wanted] {
+    const Limits limits = limits_of(wanted->request, node_.engine.config().limits);
+    const bool sets_promise = wanted->promise && wanted->serial == promises_set_;
+    const auto promise =
+        sets_promise ? name_exchange_.next_promise(*wanted->promise) : std::nullopt;
+    return ChangeSettings{.promise = promise, .limits = limits};
+  };
+  node_.edit(edit, [this, wanted, answer](const Answer& done) {
+    const bool is_done = done.outcome == Outcome::in_force;
+    // The next goose goes on, if there is one.
+    if (!is_done && wanted->is_half_way) return answer(goose_was_lost());
+    if (!is_done) return answer(node_.edit_refusal(done, "The settings cannot be changed: "));
+    // Another operator may change the limits before the next step, and that must last.
+    wanted->request = {};
+    const Configuration& config = node_.engine.config();
+    if (!wanted->promise || config.promise == *wanted->promise) {
+      return answer(in_force(settings_text(config, node_.context.loop.delays())));
+    }
+    if (wanted->serial != promises_set_) {
+      return answer(conflict("change_in_flight", "Another promise was set meanwhile."));
+    }
+    wanted->is_half_way = true;
+    const Instant now = net::Loop::now();
+    if (now >= wanted->until) {
+      answer(accepted("The promise is " + wire::to_text(config.promise) + " now. It becomes " +
+                      wire::to_text(*wanted->promise) +
+                      " as soon as no machine can have a name for too long."));
+    }
+    node_.pending.run_at(now + next_step_after, [this, wanted] { set_in_steps(wanted); });
+  });
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,40 @@
+#include "node/http/admin_endpoints.hpp"
+
+#include <utility>
+
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+void AdminEndpoints::ask_goose(AdminRequest request, net::Responder responder) {
+  forwarder_.run(std::move(request), [responder = std::move(responder)](Result result) mutable {
+    responder.answer(response_of(std::move(result)));
+  });
+}
+
+void AdminEndpoints::forward(const AdminHandler::Operation& operation, const net::Request& request,
+                             net::Responder responder) {
+  AdminRequest forwarded{std::string{operation.method}, std::string{request.path()}, request.body};
+  const auto flaw = operation.prepare(forwarded, me_);
+  if (flaw) return responder.answer(response_of(bad_request(flaw->reason)));
+  ask_goose(std::move(forwarded), std::move(responder));
+}
+
+void AdminEndpoints::leave(const net::Request& /*request*/, net::Responder responder) {
+  ask_goose({"DELETE", std::string{wire::members_path} + wire::to_text(me_)}, std::move(responder));
+}
+
+void AdminEndpoints::joincluster(const net::Request& request, net::Responder responder) {
+  if (!request.from_loopback) {
+    return responder.answer(net::problem_answer(403, "forbidden", "Only from this machine",
+                                                "/joincluster is taken from loopback only."));
+  }
+  const std::string address = net::decoded(request.path().substr(join_path.size()));
+  if (const auto read = wire::parse_address(address); !read) {
+    return responder.answer(response_of(bad_request(read.error().reason)));
+  }
+  ask_goose({"POST", "/members", wire::to_json(wire::InviteRequest{address})},
+            std::move(responder));
+}
+
+}  // namespace duckduckgoose::node

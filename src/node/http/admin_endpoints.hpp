@@ -1,0 +1,30 @@
+#pragma once
+
+#include "node/admin/leader_forwarder.hpp"
+
+namespace duckduckgoose::node {
+
+/// Takes the HTTP requests that only the goose can carry out, and forwards them to the goose.
+class AdminEndpoints {
+ public:
+  AdminEndpoints(NodeId me, LeaderForwarder& forwarder) : me_{me}, forwarder_{forwarder} {}
+
+  /// Forwards a request of the table of operations. This node checks the body first, so a wrong
+  /// request is refused also while there is no goose.
+  void forward(const AdminHandler::Operation& operation, const net::Request& request,
+               net::Responder responder);
+  /// POST /leave: asks the goose to remove this node.
+  void leave(const net::Request& request, net::Responder responder);
+  /// GET /joincluster/ADDRESS: asks the goose to invite the node at that address.
+  void joincluster(const net::Request& request, net::Responder responder);
+
+  static constexpr std::string_view join_path = "/joincluster/";
+
+ private:
+  void ask_goose(AdminRequest request, net::Responder responder);
+
+  NodeId me_;
+  LeaderForwarder& forwarder_;
+};
+
+}  // namespace duckduckgoose::node

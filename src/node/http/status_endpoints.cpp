@@ -1,0 +1,252 @@
+#include "node/http/status_endpoints.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace duckduckgoose::node {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The `hold` in the query of a GET, in milliseconds. None: there is none, or the request is a HEAD
+/// or OPTIONS. These must change nothing, and callers without the secret may send them.
+std::expected<std::optional<std::uint64_t>, Result> hold_in(const net::Request& request) {
+  const auto hold = net::value_of(request.target, "hold");
+  if (!hold || request.method != net::Method::get) return std::nullopt;
+  std::uint64_t wanted_ms = 0;
+  const auto [end, error] = std::from_chars(hold->begin(), hold->end(), wanted_ms);
+  if (error == std::errc{} && end == hold->end()) return wanted_ms;
+  return std::unexpected{bad_request("hold is \"" + std::string{*hold} +
+                                     "\"; it must be a whole number of milliseconds.")};
+}
+
+/// Why the request cannot have `confirm` with this value. None: it can.
+std::optional<std::string> why_no_confirm(const net::Request& request, std::string_view value) {
+  if (!name_in(request).empty()) return "a name has no confirm: ask for a hold instead.";
+  if (net::value_of(request.target, "hold")) return "ask for confirm or for hold, not both.";
+  if (value == "quorum") return std::nullopt;
+  return "confirm is \"" + std::string{value} + "\"; it can only be quorum.";
+}
+
+/// No machine surely has the name now, or there is no goose.
+Result on_no_machine(const wire::NameStatus& status) {
+  if (status.name.empty()) return unavailable("no_goose", status.cause + ".");
+  return unavailable("no_goose", status.name + " is on no machine" +
+                                     (status.cause.empty() ? "" : ": " + status.cause) + ".");
+}
+
+wire::Figures figures_of(const StatusInputs& facts) {
+  const Configuration& config = facts.engine.config();
+  const auto slowness_in = [&config](const wire::Histogram& all) {
+    const auto& bounds = wire::Histogram::bounds;
+    const auto limit = std::ranges::lower_bound(bounds, config.promise / 10) - bounds.begin();
+    return wire::Slowness{.all = all.counts().front() + count_above(all, 0),
+                          .slow = count_above(all, static_cast<std::size_t>(limit))};
+  };
+  wire::Figures figures{.saves = slowness_in(facts.engine.record_writes()),
+                        .timers = slowness_in(facts.context.loop.delays())};
+  for (const Metrics::RoundTrip& it : facts.metrics.round_trips) {
+    if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
+  }
+  for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
+    if (entry.runners.empty()) continue;
+    figures.names.push_back(name);
+    const names::Report report = facts.name_exchange.report_on(name);
+    if (!report.trouble.empty()) figures.ill_names.push_back(name);
+    for (const std::string& it : report.notes) figures.notes.push_back({name, it});
+  }
+  if (const auto& job = facts.context.settings.job) {
+    for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});
+  }
+  return figures;
+}
+
+}  // namespace
+
+std::string name_in(const net::Request& request) {
+  const auto path = wire::parse_name_path(request.path());
+  return path ? std::string{path->name} : std::string{};
+}
+
+void StatusEndpoints::status(const net::Request& request, net::Responder responder) {
+  const std::string name = name_in(request);
+  const auto confirm = net::value_of(request.target, "confirm");
+  if (confirm && request.method != net::Method::options) {
+    if (auto why = why_no_confirm(request, *confirm))
+      return responder.answer(response_of(bad_request(*why)));
+    auto on_result = [this, responder = std::move(responder)](const Result& result) mutable {
+      responder.answer(confirmed_status(result));
+    };
+    return forwarder_.run({"GET", std::string{confirm_target}}, std::move(on_result));
+  }
+  const auto wanted = hold_in(request);
+  if (!wanted) return responder.answer(response_of(wanted.error()));
+  const auto held_for_ms = *wanted ? std::optional{grant_hold(name, **wanted)} : std::nullopt;
+  if (!name.empty()) return status_of_name(name, held_for_ms, std::move(responder));
+  const bool has_figures = net::value_of(request.target, "figures").has_value();
+  responder.answer(held_for_ms || has_figures ? uncached_status(held_for_ms, has_figures)
+                                              : cached_status());
+}
+
+void StatusEndpoints::hold(const net::Request& request, net::Responder responder) {
+  const auto read = wire::parse_request<wire::HoldRequest>(request.body);
+  if (!read) return responder.answer(response_of(bad_request(read.error().reason)));
+  const std::string name = name_in(request);
+  const std::uint64_t held_for_ms = grant_hold(name, read->ms);
+  if (name.empty()) return responder.answer(uncached_status(held_for_ms));
+  status_of_name(name, held_for_ms, std::move(responder));
+}
+
+void StatusEndpoints::status_of_name(const std::string& name,
+                                     std::optional<std::uint64_t> held_for_ms,
+                                     net::Responder responder) {
+  answer_about(name, std::move(responder), [this, held_for_ms](wire::NameStatus status) {
+    status.held_for_ms = held_for_ms;
+    return status.mode == wire::Mode::goose ? answer_as_holder(status)
+                                            : net::Response{.body = wire::to_json(status)};
+  });
+}
+
+/// Answers as soon as the status of the name is known, or that of the cluster if it is empty.
+void StatusEndpoints::answer_about(const std::string& name, net::Responder responder,
+                                   MakeResponse make) {
+  finder_.find(
+      name, [responder = std::move(responder), make = std::move(make)](const auto& status) mutable {
+        responder.answer(status ? make(*status) : response_of(status.error()));
+      });
+}
+
+/// This machine has the name of `status`. The answer is true until the end of the
+/// turn. If it cannot be written before that, the caller hears that the machine has lost the name.
+net::Response StatusEndpoints::answer_as_holder(const wire::NameStatus& status) const {
+  net::Response answer{.body = wire::to_json(status)};
+  const Instant now = net::Loop::now();
+  const auto* const turn = turn_here(facts_.name_exchange.agent(), status.name, now);
+  answer.valid_until = turn == nullptr ? now : turn->until;
+  answer.refresh = [name = status.name] {
+    return response_of(unavailable("not_goose", "This machine has just lost " + name + "."));
+  };
+  return answer;
+}
+
+/// Asks for a hold on the name, or else on the leadership: a time span without another goose.
+/// Returns how long the client may count on it. The client counts on its own clock, from before it
+/// asked. That clock may run slower than this node's, so the client is told a shorter time than the
+/// node holds (docs/safety.md).
+std::uint64_t StatusEndpoints::grant_hold(const std::string& name, std::uint64_t wanted_ms) {
+  const Duration wanted = 1ms * std::min<std::uint64_t>(wanted_ms, promise_max / 1ms);
+  if (wanted == Duration{0}) return 0;
+  const Instant asked = net::Loop::now();
+  const Duration to_give = wanted * 101 / 99 + 1ms;
+  const auto until =
+      name.empty() ? engine_.hold(to_give) : facts_.name_exchange.hold(name, to_give);
+  const Duration given = until.value_or(asked) - asked;
+  return static_cast<std::uint64_t>(std::clamp(given * 99 / 101, Duration{0}, wanted) / 1ms);
+}
+
+/// A status with a hold or with figures, which the cached status does not have.
+net::Response StatusEndpoints::uncached_status(std::optional<std::uint64_t> held_for_ms,
+                                               bool has_figures) {
+  const Instant now = net::Loop::now();  // one for both, or the claim could end in between
+  wire::Status status = status_of(facts_, now);
+  status.held_for_ms = held_for_ms;
+  if (has_figures && status.promise_ms) status.figures = figures_of(facts_);
+  net::Response answer{.body = wire::to_json(status)};
+  answer.valid_until = claim_ends(engine_, now);
+  if (held_for_ms) held_for_ms = 0;  // a later answer promises no hold
+  if (answer.valid_until)
+    answer.refresh = [=, this] { return uncached_status(held_for_ms, has_figures); };
+  return answer;
+}
+
+net::Response StatusEndpoints::cached_status() {
+  const Instant now = net::Loop::now();
+  if (now >= cached_.until || (cached_.lease_end && now >= *cached_.lease_end)) {
+    wire::Status status = status_of(facts_, now);
+    // These bytes are sent for as long as `status_kept`. So they show a lease that is shorter by
+    // that time, and it is still true for the caller that gets them last.
+    if (status.lease_ms) *status.lease_ms -= std::min(*status.lease_ms, ms_of(status_kept));
+    cached_ = {wire::to_json(status), now + status_kept, claim_ends(engine_, now)};
+  }
+  net::Response answer{.body = cached_.body};
+  answer.valid_until = cached_.lease_end;
+  if (answer.valid_until) answer.refresh = [this] { return cached_status(); };
+  return answer;
+}
+
+net::Response StatusEndpoints::whether_goose(bool redirect) {
+  if (net::Response answer = cached_status(); answer.valid_until) {
+    answer.refresh = [this, redirect] { return whether_goose(redirect); };
+    return answer;
+  }
+  return where_goose_is(wire::NameStatus{status_of(facts_, net::Loop::now())}, redirect);
+}
+
+/// The answer to a caller that wants the goose, or the machine of a name, and has asked another
+/// node.
+net::Response StatusEndpoints::where_goose_is(const wire::NameStatus& status, bool redirect) const {
+  if (!status.goose) return response_of(on_no_machine(status));
+  const auto& address = status.goose->address;
+  if (redirect && address) {
+    // Without a scheme, so that a client that asked over TLS goes on over TLS (RFC 3986 4.2).
+    const std::string location = "//" + *address + wire::target_of(status.name, "/goose");
+    return {.status = 307, .headers = {{"Location", location}}};
+  }
+  const std::string where =
+      status.name.empty()
+          ? "This node is a duck; the goose is " + facts_.names.name_of(status.goose->id)
+          : status.name + " is on " + address.value_or("another machine");
+  return response_of(unavailable("not_goose", where + "."));
+}
+
+void StatusEndpoints::goose(const net::Request& request, net::Responder responder) {
+  const bool redirect = net::value_of(request.target, "redirect").has_value();
+  const std::string name = name_in(request);
+  if (name.empty()) return responder.answer(whether_goose(redirect));
+  answer_about(name, std::move(responder), [this, redirect](const wire::NameStatus& status) {
+    return status.mode == wire::Mode::goose ? answer_as_holder(status)
+                                            : where_goose_is(status, redirect);
+  });
+}
+
+void StatusEndpoints::duck(const net::Request& request, net::Responder responder) {
+  answer_about(name_in(request), std::move(responder), [](const wire::NameStatus& status) {
+    if (status.mode == wire::Mode::goose) {
+      return response_of(unavailable("not_duck", status.name.empty()
+                                                     ? "This node is the goose."
+                                                     : status.name + " is on this machine."));
+    }
+    if (status.role == wire::ShownRole::removed) {
+      return response_of(unavailable("removed", status.cause + "."));
+    }
+    return status.goose ? net::Response{.body = wire::to_json(status)}
+                        : response_of(on_no_machine(status));
+  });
+}
+
+/// A duck has asked the goose for a confirmation. The duck answers with its own status, but only if
+/// both name the same goose in the same term.
+net::Response StatusEndpoints::confirmed_status(const Result& result) const {
+  if (result.status != 200) return response_of(result);
+  const Instant now = net::Loop::now();
+  const auto theirs = status_in(result);
+  wire::Status mine = status_of(facts_, now);
+  const bool agrees = theirs && theirs->mode == wire::Mode::goose && mine.goose &&
+                      theirs->id == mine.goose->id && theirs->term == mine.term;
+  if (!agrees) {
+    return response_of(unavailable("no_quorum", "The goose changed while it was being confirmed."));
+  }
+  mine.confirmed = true;
+  net::Response answer{.body = wire::to_json(mine)};
+  answer.valid_until = claim_ends(engine_, now);
+  if (answer.valid_until) {
+    answer.refresh = [] {
+      return response_of(unavailable("no_quorum", "The lease ended while the answer was written."));
+    };
+  }
+  return answer;
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "node/http/name_finder.hpp"
+
+namespace duckduckgoose::node {
+
+/// Answers the requests that ask whether this node is the goose, or whether its machine has a name:
+/// /status, /hold, /goose and /duck, and the same paths below /names/NAME.
+///
+/// An answer that says "this node is the goose" is true only until the lease ends. So each such
+/// answer has a `valid_until`, and a `refresh` that makes another answer if it is written later.
+class StatusEndpoints {
+ public:
+  StatusEndpoints(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder,
+                  NameFinder& finder)
+      : facts_{facts}, engine_{engine}, forwarder_{forwarder}, finder_{finder} {}
+
+  void status(const net::Request& request, net::Responder responder);
+  void hold(const net::Request& request, net::Responder responder);
+  void goose(const net::Request& request, net::Responder responder);
+  void duck(const net::Request& request, net::Responder responder);
+
+  /// To be called when this node stops being the goose. Without this call, the cached /status would
+  /// still say that it is the goose.
+  void clear_cache() { cached_ = {}; }
+
+ private:
+  /// One body of /status answers all requests that come within this time after it was made.
+  static constexpr Duration status_kept = std::chrono::milliseconds{1};
+
+  /// The last body of GET /status.
+  struct Cached {
+    std::string body;
+    Instant until{};                   ///< When the body has to be made anew.
+    std::optional<Instant> lease_end;  ///< Set if the body says that this node is the goose.
+  };
+
+  using MakeResponse = std::move_only_function<net::Response(const wire::NameStatus& status)>;
+  void answer_about(const std::string& name, net::Responder responder, MakeResponse make);
+  void status_of_name(const std::string& name, std::optional<std::uint64_t> held_for_ms,
+                      net::Responder responder);
+  [[nodiscard]] net::Response answer_as_holder(const wire::NameStatus& status) const;
+  [[nodiscard]] std::uint64_t grant_hold(const std::string& name, std::uint64_t wanted_ms);
+  [[nodiscard]] net::Response cached_status();
+  [[nodiscard]] net::Response uncached_status(std::optional<std::uint64_t> held_for_ms,
+                                              bool has_figures = false);
+  [[nodiscard]] net::Response confirmed_status(const Result& result) const;
+  [[nodiscard]] net::Response whether_goose(bool redirect);
+  [[nodiscard]] net::Response where_goose_is(const wire::NameStatus& status, bool redirect) const;
+
+  const StatusInputs& facts_;
+  Engine& engine_;  ///< Gives the holds.
+  LeaderForwarder& forwarder_;
+  NameFinder& finder_;
+  Cached cached_;
+};
+
+/// The name that the request is about. Empty: the request is about the goose of the cluster.
+[[nodiscard]] std::string name_in(const net::Request& request);
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,132 @@
+#include "node/status/event_log.hpp"
+
+#include <utility>
+
+#include "node/context/preflight.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+/// Nodes that start together have found each other by then. So a longer wait is worth a warning.
+constexpr Duration long_wait = std::chrono::seconds{10};
+
+/// The work of the cluster that a node cannot do.
+struct Lack {
+  std::string text;  ///< " runs without --vip 10.0.0.5". Empty: the node can do all work.
+  LogLevel level = LogLevel::info;
+};
+
+/// A node that can do none of the work is there to watch. But if it can do a part, somebody has
+/// forgotten an option, and that is worth a warning.
+Lack lack_of(const Engine& engine, NodeId node) {
+  const membership::Profile* const profile = engine.profile_of(node);
+  if (profile == nullptr || profile->is_witness || profile->only_watches) return {};
+  const auto undone = undone_by(engine.profiles(), node);
+  if (!undone) return {};
+  return {.text = " runs without " + wire::options_text(*undone),
+          .level = profile->work.empty() ? LogLevel::info : LogLevel::warn};
+}
+
+}  // namespace
+
+void EventLog::goose_lost(const Leadership& leadership) {
+  const bool is_planned = leadership.cause.code == CauseCode::handover;
+  log_.write(is_planned ? LogLevel::info : LogLevel::warn, "no_goose",
+             "no goose: " + cause_text(facts_.observed, {}, facts_.names),
+             {{"cause", std::string{wire::code_of(leadership.cause)}}});
+}
+
+void EventLog::new_goose(const Leadership& leadership, std::optional<Duration> gap) {
+  const NodeId goose = leadership.leader->id;
+  std::string text =
+      (goose == engine_.id() ? "this node" : facts_.names.name_of(goose)) + " is the goose";
+  if (gap) text += ", after " + wire::format_duration(*gap) + " without one";
+  log_.info("goose", text + ": " + cause_text(facts_.observed, goose, facts_.names),
+            {{"goose", wire::to_text(goose)},
+             {"token", std::to_string(engine_.config().token(leadership.term).value)},
+             {"cause", std::string{wire::code_of(leadership.cause)}}});
+}
+
+void EventLog::voters(const Configuration& before) {
+  const Configuration& config = engine_.config();
+  if (before.members == config.members && before.removed == config.removed) return;
+  const auto text_of = [](const Member& it) {
+    return it.address + (it.may_lead ? "" : " (may not be the goose)");
+  };
+  log_.info("voters", "the voters are " + joined(config.members, text_of),
+            {{"config", to_text(config.stamp)}});
+}
+
+void EventLog::config_warnings(const Configuration& before) {
+  const Configuration& config = engine_.config();
+  if (before.members.empty() || before.promise != config.promise) {
+    for (const auto& why : {why_grace_is_cut(facts_.context.settings, config.promise),
+                            why_too_short(config.promise, facts_.context.loop.delays())}) {
+      if (why) log_.warn("setting", *why);
+    }
+  }
+  const auto removed_by = config.removed_by(engine_.id());
+  if (!removed_by || removed_by == RemovedBy::upkeep || before.removed_by(engine_.id())) return;
+  log_.warn("removed", why_of(facts_, net::Loop::now()).message);
+}
+
+void EventLog::linked(NodeId who) {
+  const Lack lack = lack_of(engine_, who);
+  log_.repeat(
+      lack.level, "link", "link " + wire::to_text(who),
+      "linked to " + facts_.names.name_of(who) + (lack.text.empty() ? "" : ", which" + lack.text));
+  Lack mine = lack_of(engine_, engine_.id());
+  if (!mine.text.empty() && mine.text != lack_logged_) {
+    log_.write(mine.level, "work",
+               "this node" + mine.text + ": it is the goose only if no other node can be");
+  }
+  lack_logged_ = std::move(mine.text);
+}
+
+void EventLog::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
+  const std::string name = facts_.names.name_of(who);
+  const std::string topic = "link " + wire::to_text(who);
+  // Refused links end sooner, again and again. So the earlier trouble is over, and new trouble is
+  // logged at once.
+  if (lost.lasted >= Redialer::settled_after) {
+    log_.forget(topic);
+    log_.forget("trouble " + name);
+  }
+  if (!is_stopping) {
+    log_.repeat(LogLevel::info, "link", topic, "no link to " + name + " any more: " + lost.why);
+  }
+}
+
+void EventLog::trace(const Trace& trace) {
+  const bool by_us = trace.turn == TraceKind::refused;
+  if (!by_us && trace.turn != TraceKind::was_refused) {
+    if (log_.shows(LogLevel::debug)) log_.debug("core", to_text(trace, facts_.names));
+    return;
+  }
+  const std::string who = trace.other ? facts_.names.name_of(*trace.other) : "another node";
+  const std::string why = trace.refusal ? ": " + std::string{to_text(*trace.refusal)} : "";
+  if (by_us) {
+    return log_.repeat(LogLevel::warn, "refused", "refused " + who, who + " is refused" + why);
+  }
+  const bool is_stale = trace.refusal == Refusal::old_copy || trace.refusal == Refusal::clone ||
+                        trace.refusal == Refusal::old_incarnation;
+  const std::string hint =
+      "; if it is a backup, " + reset_command(facts_.context) + " makes it a new node";
+  log_.repeat(LogLevel::error, "refused", "refused by " + who,
+              "this node is refused by " + who + why + (is_stale ? hint : ""));
+}
+
+void EventLog::waits(const std::string& message) {
+  const bool is_long = net::Loop::now() - facts_.context.began >= long_wait;
+  // Kubernetes replaces the next pod only when this one is ready, and this one waits for the next.
+  const bool may_be_stuck = is_long && facts_.context.settings.joins_pods;
+  log_.repeat(is_long ? LogLevel::warn : LogLevel::info, "wait", "wait",
+              message + (may_be_stuck
+                             ? "; if you have mended the manifest, type `kubectl delete pod "
+                               "--selector app=duck`, because the other pods still have the old one"
+                             : ""));
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,120 @@
+#include "node/status/history_sync.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <span>
+
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+/// A goose that has just started asks this of the nodes that have voted for it.
+constexpr std::string_view newest_tenure = "/history?limit=1";
+/// A node that was away asks this of the goose, with the last token that it has seen at the end.
+constexpr std::string_view tenures_after = "/history?after=";
+/// The goose posts to this target which machines have had names.
+constexpr std::string_view turns_target = "/history";
+
+/// Calls `on_history` if the node answers with a history. An older release does not know the call.
+void get_history_of(Peers& peers, NodeId node, std::string target,
+                    const std::function<void(wire::History)>& on_history) {
+  const auto on_reply = [on_history](const std::optional<wire::Reply>& reply) {
+    if (!reply || reply->status != 200) return;
+    if (auto history = wire::parse_history(reply->body)) on_history(*std::move(history));
+  };
+  static_cast<void>(peers.call(node, "GET", std::move(target), {}, on_reply));
+}
+
+}  // namespace
+
+wire::History HistorySync::tenures(std::size_t limit) const {
+  return history_.of(facts_.engine.record().cluster.id, limit);
+}
+
+std::optional<std::string> HistorySync::answer(const wire::Call& call) {
+  if (call.method == "GET" && call.target == newest_tenure) {
+    wire::History history = tenures(1);
+    for (wire::PastTenure& it : history.tenures) it.because.reset();
+    return wire::to_json(history);
+  }
+  if (call.method == "GET" && call.target.starts_with(tenures_after)) {
+    const auto token = std::string_view{call.target}.substr(tenures_after.size());
+    Token last{};
+    std::from_chars(token.data(), token.data() + token.size(), last.value);
+    wire::History history = tenures(History::tenures_max);
+    history.now = wall_now();
+    std::erase_if(history.tenures, [last](const wire::PastTenure& it) { return it.token <= last; });
+    while (wire::to_json(history).size() > wire::body_bytes_max) history.tenures.pop_back();
+    return wire::to_json(history);
+  }
+  if (call.method != "POST" || call.target != turns_target) return std::nullopt;
+  if (auto sent = wire::parse_history(call.body); sent && sent->names) {
+    history_.names().learn(*wire::by_clock_of_reader(*std::move(sent), wall_now()).names);
+    history_.names_changed();
+  }
+  return "";
+}
+
+void HistorySync::ask_for_newest_tenure(
+    NodeId node, const std::function<void(const wire::PastTenure&)>& on_tenure) {
+  get_history_of(peers_, node, std::string{newest_tenure}, [on_tenure](const wire::History& it) {
+    if (!it.tenures.empty()) on_tenure(it.tenures.front());
+  });
+}
+
+void HistorySync::poll_names() {
+  if (!facts_.name_exchange.has_names()) return history_.names().forget_present();
+  if (net::Loop::now() >= names_due_) update_names();
+}
+
+void HistorySync::send_last_turns(const std::vector<Member>& voters) {
+  if (facts_.name_exchange.has_names()) send_turns(history_.names().last_turns(), voters);
+}
+
+void HistorySync::update_names() {
+  const Instant now = net::Loop::now();
+  names_due_ = now + NameHistory::poll_interval;
+  const auto views = facts_.name_exchange.view(now);
+  if (!views) return;
+  std::vector<wire::SharedName> names;
+  names.reserve(views->size());
+  for (const names::NameAllocator::View& it : *views) names.push_back(shown_name(facts_, it, now));
+  const Term term = facts_.engine.record().term;
+  auto last_goose = history_.last_goose();
+  // shown_name() says that a machine with a name is silent if nothing was heard for so long.
+  if (last_goose) last_goose->unnoticed = facts_.engine.config().promise * 5 / 4;
+  NameHistory& turns = history_.names();
+  if (!turns.update(names, term, wall_now(), last_goose)) return;
+  history_.names_changed();
+  send_turns(turns.news(), facts_.engine.config().members);
+}
+
+void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
+                             const std::vector<Member>& voters) {
+  constexpr std::size_t names_in_call = 64;
+  for (std::size_t i = 0; i < turns.size(); i += names_in_call) {
+    const auto part = std::span{turns}.subspan(i, std::min(names_in_call, turns.size() - i));
+    const std::string text =
+        wire::to_json(wire::History{.cluster_id = facts_.engine.record().cluster.id,
+                                    .now = wall_now(),
+                                    .names = std::vector(part.begin(), part.end())});
+    for (const Member& it : voters) {
+      if (it.id == facts_.engine.id()) continue;
+      static_cast<void>(
+          peers_.call(it.id, "POST", std::string{turns_target}, text, [](const auto&) {}));
+    }
+  }
+}
+
+void HistorySync::ask_for_missed_tenures(NodeId goose) {
+  const auto last = history_.away_after(long_gap_min);
+  if (!last) return;
+  const std::string target = std::string{tenures_after} + std::to_string(last->value);
+  get_history_of(peers_, goose, target, [this](wire::History theirs) {
+    history_.catch_up(wire::by_clock_of_reader(std::move(theirs), wall_now()).tenures);
+  });
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,71 @@
+#include "node/status/warnings.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr Duration reminder_backoff_min = std::chrono::seconds{10};
+constexpr Duration reminder_backoff_max = std::chrono::minutes{10};
+/// An observer counts as slow if it was late at so many checks in a row: for five promises.
+constexpr int checks_until_slow = 10;
+
+}  // namespace
+
+bool Warnings::Reminder::is_due(bool lasts, Instant now) {
+  const bool begins = !lasts || backoff == Duration{0};
+  if (!begins && now < due) return false;
+  backoff = begins ? reminder_backoff_min : std::min(2 * backoff, reminder_backoff_max);
+  due = now + backoff;
+  return !begins;
+}
+
+/// Warns if this node is the goose and something is missing. The goose goes on without some of the
+/// voters, but the next failure may be one too many. If it cannot do the work and another node can,
+/// it hands over within milliseconds. So nobody can if this lasts.
+void Warnings::check(Instant now) {
+  const bool leads = engine_.raft().leader() != nullptr;
+  const std::string missing = leads ? silent_voters_text(facts_, now) : std::string{};
+  if (voters_reminder_.is_due(!missing.empty(), now)) log_.warn("voters", missing);
+  const auto undone = leads ? undone_by(engine_.profiles(), engine_.id()) : std::nullopt;
+  if (work_reminder_.is_due(undone.has_value(), now)) {
+    log_.warn("work", "nobody does the work: this node is the goose and runs without " +
+                          wire::options_text(*undone) + ". Start a node that can do it");
+  }
+  check_observers();
+}
+
+/// Warns if the cluster could have two more voters, and an observer answers, but so late each time
+/// that the lease of the goose would not hold with its vote. That is so if the node is far away.
+void Warnings::check_observers() {
+  const auto view = engine_.leader_view();
+  const Configuration& config = engine_.config();
+  const auto peers = view ? view->peers : std::vector<membership::PeerView>{};
+  const auto is_observer = [](const membership::PeerView& it) {
+    return it.linked && !it.voter && !it.only_watches;
+  };
+  const bool could_vote =
+      config.members.size() + 2 <= static_cast<std::size_t>(config.limits.voters) &&
+      std::ranges::count_if(peers, is_observer) >= 2;
+  // The last heartbeat may just have been sent.
+  const Duration late = membership::prompt_within(config.promise) + config.promise / 10;
+  std::map<NodeId, int> slow;
+  for (const membership::PeerView& it : peers) {
+    const bool is_slow = could_vote && is_observer(it) && it.acknowledged && it.silent >= late &&
+                         it.silent < config.promise;
+    if (is_slow) slow[it.member.id] = slow_observers_[it.member.id] + 1;
+  }
+  slow_observers_ = std::move(slow);
+  for (const auto& [id, checks] : slow_observers_) {
+    if (checks < checks_until_slow) continue;
+    const std::string name = facts_.names.name_of(id);
+    log_.repeat(LogLevel::warn, "slow", "slow " + name,
+                name + " answers too late to vote with a promise of " +
+                    wire::to_text(config.promise) +
+                    ": choose a longer one with `duckduckgoose set promise`");
+  }
+}
+
+}  // namespace duckduckgoose::node
