@@ -13,8 +13,9 @@ namespace duckduckgoose::runner {
 /// its keeper does this. So another machine need not wait for the end of the turn.
 class FreeRecord {
  public:
-  /// `run_id`: that of the dead runner. `on_end` is called once, from the loop: the record does not
-  /// name that runner any more, or the others do not wait for it any longer.
+  /// `run_id` is the id of the dead runner, and `say` writes to the log. `on_end` is called once,
+  /// from the loop, when the record does not name that runner any more, or when the other machines
+  /// have stopped waiting for it.
   FreeRecord(net::Loop& loop, const StoreSettings& settings, const std::string& run_id,
              std::function<void(const std::string& message)> say, std::function<void()> on_end);
 
@@ -26,7 +27,7 @@ class FreeRecord {
   std::function<void()> on_end_;
   std::unique_ptr<elector::Store> store_;
   StorePoller poller_;
-  net::Timer timer_;
+  net::Timer timer_;  ///< Ends the tries after one wait, and then calls `on_end_`.
 };
 
 }  // namespace duckduckgoose::runner

@@ -14,18 +14,18 @@ namespace duckduckgoose::runner {
 int run_hook(const std::string& path, const std::string& what) {
   net::Loop loop;
   int exit_code = 1;
-  const auto line = net::LocalConnection::connect(
+  const auto connection = net::LocalConnection::connect(
       loop, path, {.on_line = [&](auto) { exit_code = 0; }, .on_end = [&] { loop.stop(); }});
-  if (line && line->send(what + "\n")) loop.run();
+  if (connection && connection->send(what + "\n")) loop.run();
   return exit_code;
 }
 
 std::string LibraryChannel::listen() {
-  auto server = net::LocalServer::listen(loop_, path_, [this](auto line) {
-    if (!line) return static_cast<void>(listen());  // somebody has removed the socket
-    constexpr std::size_t lines_max = 16;
-    if (line->user() != geteuid() || lines_.size() == lines_max) return;
-    net::LocalConnection* const it = lines_.emplace_back(std::move(line)).get();
+  auto server = net::LocalServer::listen(loop_, path_, [this](auto connection) {
+    if (!connection) return static_cast<void>(listen());  // somebody has removed the socket
+    constexpr std::size_t connections_max = 16;
+    if (connection->user() != geteuid() || connections_.size() == connections_max) return;
+    net::LocalConnection* const it = connections_.emplace_back(std::move(connection)).get();
     it->listen({.on_line = [this, it](std::string_view text) { read(it, text); },
                 .on_end = [this, it] { end(it); }});
   });
@@ -43,12 +43,13 @@ void LibraryChannel::reset() {
 /// If a program dies in its turn, its children may go on. So no other one gets its place before the
 /// whole command has ended.
 void LibraryChannel::read(net::LocalConnection* from, std::string_view text) {
-  if (!text.starts_with('{')) return hook_came(from, text);
-  const auto said = wire::decode_runner_message(text);
-  if (!said) return end(from);
-  if (const auto* const ask = std::get_if<names::RunnerRequest>(&*said); ask && from == program_)
-    on_request(*ask);
-  if (!std::holds_alternative<names::RunnerHello>(*said)) return;
+  if (!text.starts_with('{')) return on_hook(from, text);
+  const auto message = wire::decode_runner_message(text);
+  if (!message) return end(from);
+  if (const auto* const request = std::get_if<names::RunnerRequest>(&*message);
+      request && from == program_)
+    on_request(*request);
+  if (!std::holds_alternative<names::RunnerHello>(*message)) return;
   names::NodeHello hello{.version = std::string{store::program_version}};
   const bool is_taken = program_ != nullptr || may_work_;
   if (is_taken) hello.refused = "another program of this command has joined before";
@@ -58,33 +59,34 @@ void LibraryChannel::read(net::LocalConnection* from, std::string_view text) {
   if (ends_) end_hook(true);
 }
 
-/// The program counts only the answer to its last question. So if it says that it has no turn, it
-/// gets none by an earlier answer.
-void LibraryChannel::on_request(const names::RunnerRequest& ask) {
-  const bool works = ask.is == names::ClaimState::runs || ask.is == names::ClaimState::leaves;
-  const bool has_ended = !works && turn_ && ask.token == turn_;
-  const bool may_begin = ask.is == names::ClaimState::waits && !ends_ && !has_ended;
+/// The program counts only the response to its last request. So if it says that it has no turn, it
+/// gets none by an earlier response.
+void LibraryChannel::on_request(const names::RunnerRequest& request) {
+  const bool works =
+      request.is == names::ClaimState::runs || request.is == names::ClaimState::leaves;
+  const bool has_ended = !works && turn_ && request.token == turn_;
+  const bool may_begin = request.is == names::ClaimState::waits && !ends_ && !has_ended;
   const auto lease = lease_source_.lease();
   const Duration left = lease ? lease->until - net::Loop::now() : Duration{0};
-  names::RunnerResponse told{.number = ask.number};
+  names::RunnerResponse response{.number = request.number};
   may_work_ = works;
   if (turn_ && left > Duration{0} && (works || may_begin)) {
     may_work_ = true;
-    told.token = turn_;
-    told.lasts = left;
-    told.promise = lease_source_.promise();
-    told.cluster_id = ClusterId{turn_->value};  // so no token is too low, whoever gives it
-    told.end = ends_;
+    response.token = turn_;
+    response.lasts = left;
+    response.promise = lease_source_.promise();
+    response.cluster_id = ClusterId{turn_->value};  // so no token is too low, whoever gives it
+    response.end = ends_;
   }
-  program_->send(wire::encode_line(told));
-  if (may_work_ && !works)
-    program_->send(wire::encode_line(names::RunnerWakeup{}));  // has it begun?
+  program_->send(wire::encode_line(response));
+  // The next request of the program shows whether it has begun.
+  if (may_work_ && !works) program_->send(wire::encode_line(names::RunnerWakeup{}));
   if (!ends_ && has_ended) lease_source_.give_back(ReleaseReason::command_ended, {});
   if (ends_ ? !may_work_ : works || has_ended) return end_hook(true);
-  if (ask.is == names::ClaimState::over) end_hook(false);
+  if (request.is == names::ClaimState::over) end_hook(false);
 }
 
-void LibraryChannel::hook_came(net::LocalConnection* from, std::string_view text) {
+void LibraryChannel::on_hook(net::LocalConnection* from, std::string_view text) {
   const bool ends = text.starts_with("end");
   const std::string_view digits = text.substr(text.find(' ') + 1);
   std::uint64_t token = 0;
@@ -93,13 +95,13 @@ void LibraryChannel::hook_came(net::LocalConnection* from, std::string_view text
   hook_ = from;
   ends_ = ends;
   if (!ends_) turn_ = Token{token};
-  if (program_ == nullptr) return answer_alone();
+  if (program_ == nullptr) return answer_without_program();
   program_->send(wire::encode_line(names::RunnerWakeup{}));
 }
 
 /// There is no program. Before the first one joins, this machine must not wait for the name. In a
 /// turn the command may have died.
-void LibraryChannel::answer_alone() {
+void LibraryChannel::answer_without_program() {
   if (hook_ == nullptr) return;
   if (!ends_ || may_work_ || lease_source_.has_lease()) return end_hook(ends_ && !may_work_);
   constexpr Duration joining_time = std::chrono::seconds{5};
@@ -113,15 +115,15 @@ void LibraryChannel::end_hook(bool ok) {
   end(hook_);
 }
 
-void LibraryChannel::end(net::LocalConnection* line) {
-  if (line == hook_) hook_ = nullptr;
+void LibraryChannel::end(net::LocalConnection* connection) {
+  if (connection == hook_) hook_ = nullptr;
   if (hook_ == nullptr) timer_.cancel();
-  if (line == program_) {
+  if (connection == program_) {
     program_ = nullptr;
     if (may_work_) lease_source_.give_back(ReleaseReason::command_failed, {});
-    answer_alone();
+    answer_without_program();
   }
-  lines_.remove_if([line](const auto& it) { return it.get() == line; });
+  connections_.remove_if([connection](const auto& it) { return it.get() == connection; });
 }
 
 }  // namespace duckduckgoose::runner

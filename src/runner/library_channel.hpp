@@ -13,46 +13,49 @@
 
 namespace duckduckgoose::runner {
 
-/// A hook of a command of --warm that uses the library: "begin TOKEN" waits until the program has
-/// taken the turn, and "end" until all its work has ended. Returns the exit code.
+/// Runs a hook for a command of --warm that uses the library. `what` is sent to the socket at
+/// `path`: "begin TOKEN" waits until the program has taken the turn, and "end" waits until all its
+/// work has ended. Returns the exit code.
 [[nodiscard]] int run_hook(const std::string& path, const std::string& what);
 
-/// The line to such a program, for which this runner is the node of its machine. The hooks speak to
-/// the same socket.
+/// The socket for a command of --warm that uses the library. To that program this runner acts as
+/// the node of its machine. The hooks (run_hook()) connect to the same socket.
 class LibraryChannel {
  public:
-  /// `lease_source` must outlive this object. `path`: of the socket.
+  /// `lease_source` must outlive this object. `path` is the path of the socket.
   LibraryChannel(net::Loop& loop, RunnerLeaseSource& lease_source, const std::string& path)
       : loop_{loop}, lease_source_{lease_source}, path_{std::filesystem::absolute(path)} {}
 
-  /// Returns why this is not possible, as a sentence. Empty: it listens.
+  /// Begins to listen. Returns the error as a sentence, or an empty string.
   std::string listen();
   /// All processes of the command are dead, so none of them has a turn.
   void reset();
 
+  /// A program has joined, and is still connected.
   [[nodiscard]] bool has_program() const { return program_ != nullptr; }
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
   void read(net::LocalConnection* from, std::string_view text);
-  void on_request(const names::RunnerRequest& ask);
-  void hook_came(net::LocalConnection* from, std::string_view text);
-  void answer_alone();
+  void on_request(const names::RunnerRequest& request);
+  void on_hook(net::LocalConnection* from, std::string_view text);
+  void answer_without_program();
   void end_hook(bool ok);
-  void end(net::LocalConnection* line);
+  void end(net::LocalConnection* connection);
 
   net::Loop& loop_;
   RunnerLeaseSource& lease_source_;
   std::string path_;
   std::unique_ptr<net::LocalServer> server_;
-  std::list<std::unique_ptr<net::LocalConnection>>
-      lines_;  ///< The next two, and those that are new.
-  net::LocalConnection* program_ = nullptr;
-  net::LocalConnection* hook_ = nullptr;  ///< It waits for an answer.
-  std::optional<Token> turn_;             ///< From the first hook to the end of the second one.
-  bool ends_ = false;                     ///< The last hook was the second one.
-  bool may_work_ = false;                 ///< The program may have the turn.
-  net::Timer timer_;                      ///< For a hook that waits for a program.
+  /// All open connections: `program_`, `hook_`, and those that have not sent a message yet.
+  std::list<std::unique_ptr<net::LocalConnection>> connections_;
+  net::LocalConnection* program_ = nullptr;  ///< Null: no program has joined.
+  net::LocalConnection* hook_ = nullptr;  ///< The hook that waits for its result. Null: none does.
+  /// The token of the turn, from the hook "begin" until the hook "end" has succeeded.
+  std::optional<Token> turn_;
+  bool ends_ = false;      ///< The latest hook was "end", so the program has to end its work.
+  bool may_work_ = false;  ///< The program works, or has got a response that allows it to.
+  net::Timer timer_;       ///< Fails a hook that waits too long for a program to join.
 };
 
 }  // namespace duckduckgoose::runner

@@ -9,8 +9,6 @@
 #include <utility>
 #include <variant>
 
-#include "wire/runner_protocol.hpp"
-
 namespace duckduckgoose::runner {
 
 LocalNode::LocalNode(net::Loop& loop, std::vector<std::string> paths,
@@ -20,72 +18,60 @@ LocalNode::LocalNode(net::Loop& loop, std::vector<std::string> paths,
       hello_{wire::encode_line(hello)},
       listener_{std::move(listener)} {}
 
-void LocalNode::connect_soon() { connect_after(Duration{0}); }
-
 void LocalNode::leave_for(Duration delay) {
-  line_.reset();
+  connection_.reset();
   is_here_ = false;
   connect_after(delay);
 }
 
-bool LocalNode::ask(const names::RunnerRequest& ask) {
-  return is_here_ && line_->send(wire::encode_line(ask));
-}
-
-bool LocalNode::report(const names::Report& report) {
-  return is_here_ && line_->send(wire::encode_line(report));
-}
-
 void LocalNode::hurry(bool is_in_hurry) {
   const bool was_in_hurry = std::exchange(is_in_hurry_, is_in_hurry);
-  if (is_in_hurry && !was_in_hurry && !line_) connect_after(Duration{0});
+  if (is_in_hurry && !was_in_hurry && !connection_) connect_after(Duration{0});
 }
 
 void LocalNode::connect() {
   for (std::size_t i = std::exchange(next_path_, 0); i < paths_.size(); ++i) {
-    line_ =
+    connection_ =
         net::LocalConnection::connect(loop_, paths_[i],
                                       {.on_line = [this](std::string_view text) { on_line(text); },
-                                       .on_end = [this] { lose(); }});
-    if (!line_) continue;
+                                       .on_end = [this] { on_connection_lost(); }});
+    if (!connection_) continue;
     timer_ = loop_.timer_at(net::Loop::now() + hello_time, [this, i] {
       next_path_ = i + 1;
-      lose();
+      on_connection_lost();
     });
-    line_->send(hello_);  // if that fails, on_end comes
+    connection_->send(hello_);  // if that fails, on_end comes
     return;
   }
-  lose();
+  on_connection_lost();
 }
 
 void LocalNode::connect_after(Duration delay) {
   timer_ = loop_.timer_at(net::Loop::now() + delay, [this] { connect(); });
 }
 
-/// The node has ended, is not there yet, or says something that no node says.
-void LocalNode::lose() {
-  line_.reset();
-  is_here_ = false;
-  connect_after(is_in_hurry_ ? delay_in_hurry : backoff_);
+/// The node has ended, is not there yet, or has sent an invalid message.
+void LocalNode::on_connection_lost() {
+  leave_for(is_in_hurry_ ? delay_in_hurry : backoff_);
   backoff_ = std::min(2 * backoff_, backoff_max);
   if (!std::exchange(is_known_lost_, true)) listener_.on_lost();
 }
 
 void LocalNode::on_line(std::string_view text) {
-  const auto line = wire::decode_node_message(text);
-  if (!line) return lose();
-  if (const auto* const hello = std::get_if<names::NodeHello>(&*line)) {
+  const auto message = wire::decode_node_message(text);
+  if (!message) return on_connection_lost();
+  if (const auto* const hello = std::get_if<names::NodeHello>(&*message)) {
     timer_.cancel();
     is_here_ = true;
     is_known_lost_ = false;
     backoff_ = backoff_min;
     listener_.on_hello(*hello);
   } else if (!is_here_) {
-    return;  // it has not said yet which version it speaks
-  } else if (const auto* const told = std::get_if<names::RunnerResponse>(&*line)) {
-    listener_.on_answer(*told);
-  } else if (std::holds_alternative<names::RunnerWakeup>(*line)) {
-    listener_.on_call();
+    return;  // the version of the node is not known before its hello
+  } else if (const auto* const response = std::get_if<names::RunnerResponse>(&*message)) {
+    listener_.on_response(*response);
+  } else if (std::holds_alternative<names::RunnerWakeup>(*message)) {
+    listener_.on_wakeup();
   }
 }
 

@@ -2,7 +2,6 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,44 +10,49 @@
 #include "names/runner_protocol.hpp"
 #include "net/local.hpp"
 #include "net/loop.hpp"
+#include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::runner {
 
-/// The node of this machine, at the other end of a local socket. A runner outlives many starts of
-/// its node. So when the line breaks, this looks for the next start until it answers.
+/// A runner's connection to the node of this machine, over a local socket. A runner outlives many
+/// starts of its node. So when the connection breaks, this class connects again until a node
+/// answers.
 class LocalNode {
  public:
   struct Listener {
-    /// The node has come. From now on it can be asked.
+    /// The node has sent its hello, and takes requests from now on.
     std::function<void(const names::NodeHello& hello)> on_hello;
-    std::function<void(const names::RunnerResponse& told)> on_answer;
-    std::function<void()> on_call;
-    /// There is no node, or it has gone. Not called again before on_hello.
+    std::function<void(const names::RunnerResponse& response)> on_response;
+    std::function<void()> on_wakeup;  ///< The node wants a new request, because it has news.
+    /// No node listens, or the connection has ended. The next call comes only after an `on_hello`.
     std::function<void()> on_lost;
   };
   /// `paths`: where the node may listen (net::local_paths()).
   LocalNode(net::Loop& loop, std::vector<std::string> paths, const names::RunnerHello& hello,
             Listener listener);
 
-  /// Begins to look for the node. The listener is called from the loop only.
-  void connect_soon();
+  /// Begins to connect after `delay`. The listener is called from the loop only.
+  void connect_after(Duration delay);
 
-  /// Closes the line, and looks for the node again after `delay`.
+  /// Closes the connection, and connects again after `delay`.
   void leave_for(Duration delay);
 
-  /// The node has said hello, and the line has not ended since.
+  /// The node has sent its hello, and the connection has not ended since.
   [[nodiscard]] bool is_here() const { return is_here_; }
 
-  /// False: there is no line.
-  bool ask(const names::RunnerRequest& ask);
-  bool report(const names::Report& report);
+  /// Sends a RunnerRequest or a Report. False: the message was not sent, or there is no node.
+  bool send(const auto& message) {
+    return is_here_ && connection_->send(wire::encode_line(message));
+  }
 
-  /// Whoever has a name must find the next start of the node before its time is over.
+  /// In a hurry this class connects again without a backoff. A runner that has a name is in a
+  /// hurry, because it must reach the next start of its node before the lease ends.
   void hurry(bool is_in_hurry);
 
   /// Where the node may listen, as connect(2) takes it.
   [[nodiscard]] std::vector<std::string> places() const;
 
+  /// The wait between two tries to connect, in a hurry. Otherwise the wait is a backoff.
   static constexpr Duration delay_in_hurry = std::chrono::milliseconds{10};
   static constexpr Duration backoff_min = std::chrono::milliseconds{50};
   static constexpr Duration backoff_max = std::chrono::seconds{1};
@@ -57,21 +61,20 @@ class LocalNode {
 
  private:
   void connect();
-  void connect_after(Duration delay);
   void on_line(std::string_view text);
-  void lose();
+  void on_connection_lost();
 
   net::Loop& loop_;
   std::vector<std::string> paths_;
-  std::string hello_;  ///< The first line, as bytes.
+  std::string hello_;  ///< The encoded RunnerHello, which begins each connection.
   Listener listener_;
-  std::unique_ptr<net::LocalConnection> line_;
-  std::size_t next_path_ = 0;  ///< The first one to try.
+  std::unique_ptr<net::LocalConnection> connection_;  ///< Null: this runner is not connected.
+  std::size_t next_path_ = 0;  ///< The index in `paths_` at which the next connect() begins.
   bool is_here_ = false;
   bool is_known_lost_ = false;  ///< The listener was told that there is no node.
   bool is_in_hurry_ = false;
   Duration backoff_ = backoff_min;
-  net::Timer timer_;
+  net::Timer timer_;  ///< Calls connect(), or ends the wait for the hello.
 };
 
 }  // namespace duckduckgoose::runner

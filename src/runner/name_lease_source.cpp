@@ -13,7 +13,7 @@ namespace duckduckgoose::runner {
 
 namespace {
 
-/// A node that has taken the last words of a dead runner answers with such a line.
+/// The response of a node that has accepted the release of a dead runner contains this text.
 constexpr const char* answer_of_node = R"("type":"answer")";
 
 /// How long the goose may need to say that another machine takes the name. That is a round trip, or
@@ -34,7 +34,7 @@ names::RunnerHello hello_of(const Settings& settings) {
                            .name = settings.name,
                            .priority = settings.priority,
                            .hook = !settings.job->job.on_duck.empty() && !settings.uses_library};
-  // The mark of the run has half as many bytes.
+  // The id of the run fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
   static_cast<void>(
       wire::parse_hex(settings.job->job.containment.run_id(), mark.first(mark.size() / 2)));
@@ -46,15 +46,16 @@ names::RunnerHello hello_of(const Settings& settings) {
 NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
     : RunnerLeaseSource{loop, settings, std::move(listener)},
       hello_{hello_of(settings_)},
-      node_{loop,
-            settings_.node_paths,
-            hello_,
-            {.on_hello = [this](const names::NodeHello& hello) { on_node_hello(hello); },
-             .on_answer = [this](const names::RunnerResponse& response) { on_response(response); },
-             .on_call = [this] { ask(); },
-             .on_lost = [this] { listener_.on_change(); }}} {}
+      node_{
+          loop,
+          settings_.node_paths,
+          hello_,
+          {.on_hello = [this](const names::NodeHello& hello) { on_node_hello(hello); },
+           .on_response = [this](const names::RunnerResponse& response) { on_response(response); },
+           .on_wakeup = [this] { ask(); },
+           .on_lost = [this] { listener_.on_change(); }}} {}
 
-void NameLeaseSource::start(std::string_view /*last_run*/) { node_.connect_soon(); }
+void NameLeaseSource::start(std::string_view /*last_run*/) { node_.connect_after(Duration{0}); }
 
 void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   const bool is_understood =
@@ -76,23 +77,22 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   listener_.on_change();
 }
 
-/// A turn whose time is over gets no more of it. So there is nothing to ask until its processes are
-/// dead.
+/// A lease that has expired is never renewed. So no request is sent until its processes are dead.
 void NameLeaseSource::ask() {
   const Instant now = net::Loop::now();
   const auto until = runner_.until();
   if (!until || (now < *until && !stop_has_failed_)) {
-    names::RunnerRequest question = runner_.ask(now);
-    question.frees_vip = has_lease() && os::frees_addresses(settings_.job->job);
-    asked_ = question.number;
+    names::RunnerRequest request = runner_.ask(now);
+    request.frees_vip = has_lease() && os::frees_addresses(settings_.job->job);
+    last_request_ = request.number;
     is_answered_ = false;
-    node_.ask(question);
+    node_.send(request);
   }
   arm();
 }
 
-/// Says whether this machine wants the name. It has no turn, and all processes of the last one are
-/// dead.
+/// Tells the node whether this machine wants the name. This machine has no turn, and all processes
+/// of the last turn are dead.
 void NameLeaseSource::request_or_decline() {
   const bool is_aside = is_stopping_ || net::Loop::now() < aside_until_;
   runner_.is(is_aside ? names::ClaimState::over : names::ClaimState::waits);
@@ -100,20 +100,16 @@ void NameLeaseSource::request_or_decline() {
 }
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
-  is_answered_ = is_answered_ || response.number == asked_;
+  is_answered_ = is_answered_ || response.number == last_request_;
   const bool had_lease = has_lease();
   const Duration promise_before = promise();
   runner_.read(response);
   if (has_lease() && !had_lease) {
     cluster_ = response.cluster_id;
     // The machine that fell silent may have had the shorter promise, and so the address for longer.
-    const Duration shorter = std::min(promise_before, promise());
-    addresses_free_ = {};
-    if (runner_.is_late()) {
-      addresses_free_ = keeper::take_addresses_after(net::Loop::now(), shorter);
-    }
+    set_addresses_free(runner_.is_late(), std::min(promise_before, promise()));
   }
-  if (runner_.must_end()) answer_timer_.cancel();
+  if (runner_.must_end()) offer_timer_.cancel();
   if (runner_.must_end() && !works_ && !stop_has_failed_) return end_lease();
   arm();
   listener_.on_change();
@@ -123,11 +119,8 @@ std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const 
   const auto until = runner_.until();
   if (!until || net::Loop::now() < restart_at_) return std::nullopt;
   WorkLease lease{.until = *until};
-  if (ends_) {
-    lease.end = Revocation{.why = *ends_};
-  } else if (runner_.must_end()) {
-    lease.end = Revocation{.why = on_answer_ ? offer_reason_ : ReleaseReason::handover};
-  }
+  const ReleaseReason move_reason = on_answer_ ? offer_reason_ : ReleaseReason::handover;
+  if (ends_ || runner_.must_end()) lease.end = Revocation{.why = ends_.value_or(move_reason)};
   return lease;
 }
 
@@ -136,7 +129,7 @@ void NameLeaseSource::end_lease() {
   ends_.reset();
   stop_has_failed_ = false;
   on_answer_ = {};
-  answer_timer_.cancel();
+  offer_timer_.cancel();
   request_or_decline();
   listener_.on_change();
 }
@@ -164,13 +157,13 @@ void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
     on_answer_ = std::move(on_answer);
     runner_.is(names::ClaimState::leaves);
     ask();
-    answer_timer_ =
+    offer_timer_ =
         loop_.timer_at(net::Loop::now() + offer_timeout(promise()), [this] { on_offer_timeout(); });
     return;
   }
   ends_ = why;
   on_answer_ = {};  // this machine cannot wait for another one
-  answer_timer_.cancel();
+  offer_timer_.cancel();
   if (!works_) return end_lease();
   listener_.on_change();
 }
@@ -185,7 +178,7 @@ void NameLeaseSource::on_offer_timeout() {
 void NameLeaseSource::stop(ReleaseReason why) {
   is_stopping_ = true;
   on_answer_ = {};
-  answer_timer_.cancel();
+  offer_timer_.cancel();
   if (!has_lease()) return request_or_decline();
   if (!ends_) ends_ = why;
   if (!works_ && !stop_has_failed_) return end_lease();
@@ -198,13 +191,12 @@ void NameLeaseSource::wake() {
   const Instant now = net::Loop::now();
   if (!works_ && now >= *until) return end_lease();
   ask();
-  const bool is_restart_due = restart_at_ != Instant{} && now >= restart_at_;
-  if (!is_restart_due) return;
+  if (restart_at_ == Instant{} || now < restart_at_) return;
   restart_at_ = {};
   listener_.on_change();
 }
 
-/// A runner that only waits needs no timer: its node calls it.
+/// A runner that only waits needs no timer: its node sends it a RunnerWakeup.
 void NameLeaseSource::arm() {
   node_.hurry(has_lease());
   timer_.cancel();
@@ -224,9 +216,9 @@ void NameLeaseSource::arm() {
 
 keeper::Proof NameLeaseSource::death_proof() const {
   if (!has_lease()) return {};
-  const names::RunnerRequest ask{
+  const names::RunnerRequest release{
       .number = 1, .is = names::ClaimState::over, .token = runner_.token(), .cluster_id = cluster_};
-  return {.request = wire::encode_line(hello_) + wire::encode_line(ask),
+  return {.request = wire::encode_line(hello_) + wire::encode_line(release),
           .answer = answer_of_node,
           .voters = {node_.places()}};
 }
@@ -242,9 +234,9 @@ std::string NameLeaseSource::trouble() const {
                                "): start it with " + settings_.how_to_start_node;
 }
 
-/// The node shows it to people, because they ask the cluster first.
+/// The node shows the report in `status`, because people ask the cluster first.
 void NameLeaseSource::report(const names::Report& report) {
-  if (report != reported_ && node_.report(report)) reported_ = report;
+  if (report != reported_ && node_.send(report)) reported_ = report;
 }
 
 /// The token is that of the name, not of the goose.

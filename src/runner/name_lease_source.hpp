@@ -15,19 +15,20 @@
 
 namespace duckduckgoose::runner {
 
-/// The permit of a runner: it has one while its name is on this machine, and until that time is
-/// over. It asks the node of this machine for the name, and says when the turn is over: not before
-/// all processes of the turn are dead (N5).
+/// The lease source of a runner in a cluster: the runner has a lease while its name is on this
+/// machine. This class asks the node of this machine for the name, and gives the name back only
+/// when all processes of the turn are dead (N5).
 class NameLeaseSource final : public RunnerLeaseSource {
  public:
   /// `settings` must outlive this object.
   NameLeaseSource(net::Loop& loop, const Settings& settings, Listener listener);
 
-  /// If a command that has ended by itself comes back to this machine, it waits for so long.
+  /// If a command has ended by itself and its name comes back to this machine, the command waits so
+  /// long before it starts again.
   static constexpr Duration restart_delay = supervise::RestartPolicy::backoff_min;
 
-  /// How long the node may need to hear the last words of this process. Without an answer the
-  /// keeper says them again.
+  /// How long a runner that stops waits for the node to confirm the release. Without a confirmation
+  /// the keeper sends the release again.
   static constexpr Duration answer_timeout = std::chrono::milliseconds{250};
   /// After so long a runner that its node has refused asks again.
   static constexpr Duration refused_delay = std::chrono::seconds{5};
@@ -45,7 +46,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   void report(const names::Report& report) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
-  // Permit
+  // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return runner_.promise(); }
   void stand_aside(Instant until) override;
@@ -65,17 +66,17 @@ class NameLeaseSource final : public RunnerLeaseSource {
   void on_offer_timeout();
   void wake();
 
-  names::RunnerHello hello_;
+  names::RunnerHello hello_;  ///< The first message on each connection to the node.
   LocalNode node_;
   std::optional<names::NodeHello> node_hello_;  ///< The last hello of the node. None: it sent none.
-  std::string refusal_;     ///< Why the node gives this runner no name. Empty: it may have one.
-  names::Report reported_;  ///< The last report that the node has got.
-  names::RunnerLease runner_;
-  std::uint64_t asked_ = 0;           ///< The number of the last request to the node.
+  std::string refusal_;        ///< Why the node gives this runner no name. Empty: it may have one.
+  names::Report reported_;     ///< The last report that the node has got.
+  names::RunnerLease runner_;  ///< Makes the requests, and counts the lease from the responses.
+  std::uint64_t last_request_ = 0;    ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that gave the last lease.
   bool is_answered_ = false;          ///< The node has answered the last request.
   Instant restart_at_;                ///< The command does not start again before this time.
-  net::Timer answer_timer_;           ///< Ends an offer that no other machine takes.
+  net::Timer offer_timer_;            ///< Ends an offer that no other machine takes.
   net::Timer timer_;                  ///< Calls wake().
 };
 

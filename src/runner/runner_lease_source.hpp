@@ -21,7 +21,7 @@ namespace duckduckgoose::runner {
 class RunnerLeaseSource : public supervise::LeaseSource {
  public:
   struct Listener {
-    /// An answer of this class may have changed.
+    /// The lease, or another result of this class, may have changed.
     std::function<void()> on_change;
     /// This runner can never get a lease, so it has to exit.
     std::function<void(ProcessExit why)> on_end;
@@ -50,7 +50,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
 
   /// Why this runner cannot get or renew a lease now, in a sentence. Empty: it can.
   [[nodiscard]] virtual std::string trouble() const = 0;
-  /// What this runner waits for if there is no trouble, in a sentence.
+  /// The state of a runner that waits without trouble, in a sentence: "waits for mail".
   [[nodiscard]] virtual std::string waits_for() const = 0;
   /// Passes the state of the work on to the node, which shows it in `status`.
   virtual void report(const names::Report& /*report*/) {}
@@ -73,14 +73,20 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   virtual void stop_renewing() {}
   /// Sets the timer for the next thing that is due.
   virtual void arm() = 0;
+  /// To be called when a lease begins. `is_late`: the last holder fell silent, so its machine may
+  /// still have the addresses. `last_promise`: the promise of that holder.
+  void set_addresses_free(bool is_late, Duration last_promise) {
+    addresses_free_ = {};
+    if (is_late) addresses_free_ = keeper::take_addresses_after(net::Loop::now(), last_promise);
+  }
 
   net::Loop& loop_;
   const Settings& settings_;
   Listener listener_;
   keeper::TakeAddresses addresses_free_;
-  bool works_ = false;  ///< True from work_begins() until work_ended().
-  bool stop_has_failed_ = false;
-  bool is_stopping_ = false;
+  bool works_ = false;                 ///< True from work_begins() until work_ended().
+  bool stop_has_failed_ = false;       ///< The last hook of the present lease has failed.
+  bool is_stopping_ = false;           ///< stop() was called.
   Instant aside_until_;                ///< This machine wants no lease before this time.
   std::optional<ReleaseReason> ends_;  ///< Why this runner gives the lease back. None: it keeps it.
   OnAnswer on_answer_;            ///< Set while this runner offers the lease to other machines.
@@ -89,7 +95,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
  private:
   void end_lease_if_over();
 
-  net::Timer end_timer_;
+  net::Timer end_timer_;  ///< Ends the lease after an offer was taken.
 };
 
 }  // namespace duckduckgoose::runner

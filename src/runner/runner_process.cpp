@@ -38,27 +38,24 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                    },
                .on_stop = [this] { stop(); },
                .on_work =
-                   [this](const keeper::FromKeeper& reply) {
-                     const auto* const it = std::get_if<keeper::ProgramExited>(&reply);
-                     if (program_ && it && it->part == keeper::ProgramKind::command)
-                       program_->reset();
-                     if (work_) work_->on_keeper_message(reply);
+                   [this](const keeper::FromKeeper& message) {
+                     const auto* const it = std::get_if<keeper::ProgramExited>(&message);
+                     if (library_ && it && it->part == keeper::ProgramKind::command)
+                       library_->reset();
+                     if (driver_) driver_->on_keeper_message(message);
                    },
                .on_silent = [this] { on_keeper_silent(); },
                .on_dead = [this] { on_keeper_dead(); },
-               .on_alive = [this] { changed(); }}},
+               .on_alive = [this] { on_lease_changed(); }}},
       lease_source_{make_lease_source()},
-      exit_with_{settings_.job->once ? exit_code::try_again : exit_code::success} {
+      exit_{settings_.job->once ? exit_code::try_again : exit_code::success, {}} {
   log_.set_node({}, settings_.name);
 }
 
 std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
-  const RunnerLeaseSource::Listener listener{.on_change = [this] { changed(); },
-                                             .on_end =
-                                                 [this](const ProcessExit& why) {
-                                                   stop(ReleaseReason::stopped, why.exit_code,
-                                                        why.message);
-                                                 }};
+  const RunnerLeaseSource::Listener listener{
+      .on_change = [this] { on_lease_changed(); },
+      .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); }};
   if (settings_.store) return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
   return std::make_unique<NameLeaseSource>(loop_, settings_, listener);
 }
@@ -75,63 +72,57 @@ void RunnerProcess::start() {
 /// Locks the folder of this name. If another runner of the same name runs on this machine, this one
 /// does nothing before that one has ended: its hooks would disturb the work of the other.
 void RunnerProcess::lock_directory() {
-  std::optional<store::StoreError> error;
+  std::string error = "there is no folder";
   for (const std::string& folder : settings_.notes) {
     auto opened = store::Directory::open(files_, folder);
-    if (opened && settings_.take_lock && !settings_.take_lock()) return wait_for_lock();
     if (opened) {
+      if (settings_.take_lock && !settings_.take_lock()) return wait_for_lock();
       directory_.emplace(*std::move(opened));
       return begin();
     }
-    error = opened.error();
-    if (error->kind == store::StoreErrorKind::in_use) break;
+    if (opened.error().kind == store::StoreErrorKind::in_use) return wait_for_lock();
+    error = opened.error().message;
   }
-  if (!error || error->kind != store::StoreErrorKind::in_use) {
-    return end(ProcessExit{exit_code::disk, error ? error->message : "there is no folder"});
-  }
-  wait_for_lock();
+  end({exit_code::disk, error});
 }
 
 void RunnerProcess::wait_for_lock() {
-  lock_trouble_ =
-      "another runner for " + settings_.name + " runs on this machine: this one waits for it";
   report_state();
   timer_ = loop_.timer_at(net::Loop::now() + lock_backoff_, [this] { lock_directory(); });
   lock_backoff_ = std::min(2 * lock_backoff_, lock_backoff_max);
 }
 
 void RunnerProcess::begin() {
-  lock_trouble_.clear();
   if (settings_.uses_library) {
-    program_.emplace(loop_, *lease_source_, directory_->path() + "/line");
-    if (const auto why = program_->listen(); !why.empty()) return end({exit_code::disk, why});
+    library_.emplace(loop_, *lease_source_, directory_->path() + "/line");
+    if (const auto why = library_->listen(); !why.empty()) return end({exit_code::disk, why});
   }
   if (!settings_.start_socket.empty()) {
     start_socket_.emplace(loop_, settings_.start_socket, [this] { return may_start_unit(); });
     const std::string why = start_socket_->listen();
     if (!why.empty()) log_.warn("name", why + ", so the unit needs the network to start");
   }
-  const std::string last_run =
-      os::last_run_in(directory_->run_marker().value_or(""));  // work_ replaces it
-  work_.emplace(supervise::DriverContext{.loop = loop_,
-                                         .log = log_,
-                                         .keeper = keeper_,
-                                         .job = settings_.job,
-                                         .directory = *directory_,
-                                         .began = began_,
-                                         .words = words()},
-                *lease_source_,
-                supervise::SupervisorDriver::Listener{
-                    .environment = [this] { return environment(); },
-                    .on_done = [this](int exit_code, ReleaseReason why) { stop(why, exit_code); },
-                    .on_change = [this] { report_state(); }});
-  work_->start();
+  // The driver replaces the run marker when it starts, so the marker is read first.
+  const std::string last_run = os::last_run_in(directory_->run_marker().value_or(""));
+  driver_.emplace(supervise::DriverContext{.loop = loop_,
+                                           .log = log_,
+                                           .keeper = keeper_,
+                                           .job = settings_.job,
+                                           .directory = *directory_,
+                                           .began = began_,
+                                           .words = words()},
+                  *lease_source_,
+                  supervise::SupervisorDriver::Listener{
+                      .environment = [this] { return environment(); },
+                      .on_done = [this](int code, ReleaseReason why) { stop(why, {code, {}}); },
+                      .on_change = [this] { report_state(); }});
+  driver_->start();
   keeper_.beat();
   lease_source_->start(last_run);
   if (settings_.present_warnings) update_warnings();
 }
 
-/// The keeper ends the work one grace before the turn is over. Nobody would kill a unit that
+/// The keeper ends the work one grace before the lease ends. No process would kill a unit that
 /// started after that.
 bool RunnerProcess::may_start_unit() const {
   const auto lease = lease_source_->lease();
@@ -167,14 +158,14 @@ supervise::LogVocabulary RunnerProcess::words() const {
 std::vector<std::string> RunnerProcess::environment() const {
   std::vector<std::string> variables = lease_source_->variables();
   variables.push_back("DUCK_NAME=" + settings_.name);
-  if (program_) variables.push_back("DUCK_LINE=" + program_->path());
+  if (library_) variables.push_back("DUCK_LINE=" + library_->path());
   return variables;
 }
 
-/// To be called when the permit may have changed. If a turn has begun, the command starts first.
-void RunnerProcess::changed() {
-  if (work_) work_->reconcile();
-  later_ = loop_.timer_at(net::Loop::now(), [this] { publish_state(); });
+/// The lease may have changed. The state is published later, so that the command starts first.
+void RunnerProcess::on_lease_changed() {
+  if (driver_) driver_->reconcile();
+  publish_timer_ = loop_.timer_at(net::Loop::now(), [this] { publish_state(); });
   if (is_stopping_) resume_stopping();
 }
 
@@ -185,14 +176,14 @@ void RunnerProcess::publish_state() {
   report_state();
 }
 
-/// Says in one sentence where the name is and what this runner waits for: in the log, and to the
-/// service manager, for which the first one means that this service is ready.
+/// Reports where the name is and what this runner waits for: to the node, to the log, and to the
+/// service manager. The first report tells the service manager that this service is ready.
 void RunnerProcess::report_state() {
   std::vector<std::string> notes = settings_.job->warnings;
   notes.insert(notes.end(), warnings_.begin(), warnings_.end());
   lease_source_->report({.trouble = trouble(),
-                         .on_duck_failure = work_ && !program_
-                                                ? work_->supervisor().last_hook().any_failure()
+                         .on_duck_failure = driver_ && !library_
+                                                ? driver_->supervisor().last_hook().any_failure()
                                                 : std::nullopt,
                          .notes = std::move(notes)});
   std::string now = state();
@@ -206,17 +197,18 @@ void RunnerProcess::report_state() {
 
 std::string RunnerProcess::state() const {
   const std::string& name = settings_.name;
-  if (!lock_trouble_.empty()) return lock_trouble_;
-  std::string nobody = lease_source_->trouble();
+  if (!directory_)
+    return "another runner for " + name + " runs on this machine: this one waits for it";
+  std::string source_trouble = lease_source_->trouble();
   if (lease_source_->has_lease()) {
-    const std::string but = nobody.empty() ? trouble() : nobody;
+    const std::string but = source_trouble.empty() ? trouble() : source_trouble;
     return name + " is on this machine" + (but.empty() ? "" : ", but " + but);
   }
-  if (!nobody.empty()) return nobody;
-  if (work_ && !waits_for_library()) {
-    const supervise::Supervisor& supervisor = work_->supervisor();
+  if (!source_trouble.empty()) return source_trouble;
+  if (driver_ && !waits_for_library()) {
+    const supervise::Supervisor& supervisor = driver_->supervisor();
     if (!supervisor.is_clean() && !supervisor.last_hook().failure())
-      return "this runner " + work_->cleanup_text();
+      return "this runner " + driver_->cleanup_text();
   }
   const std::string why_not = trouble();
   return why_not.empty() ? lease_source_->waits_for() : why_not;
@@ -224,53 +216,52 @@ std::string RunnerProcess::state() const {
 
 /// Why the work of the name may not be done here, as a sentence. Empty: no reason is known.
 std::string RunnerProcess::trouble() const {
-  if (!work_) return {};
+  if (!driver_) return {};
   const Instant now = net::Loop::now();
   if (lease_source_->has_lease()) {
-    const auto* const kept = work_->supervisor().aside().kept(now);
-    return kept != nullptr ? kept->why() : work_->address_trouble();
+    const auto* const kept = driver_->supervisor().aside().kept(now);
+    return kept != nullptr ? kept->why() : driver_->address_trouble();
   }
   if (waits_for_library()) {
     return "its command has not called ddg_join() yet. If it does not use the library, give it "
            "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
   }
-  if (const auto& hook = work_->supervisor().last_hook().failure()) {
+  if (const auto& hook = driver_->supervisor().last_hook().failure()) {
     return "the on-duck hook fails (" + *hook + "), so this machine does not take " +
            settings_.name;
   }
-  const auto* const aside = work_->supervisor().aside().moved(now);
-  if (aside == nullptr) return work_->address_trouble();
+  const auto* const aside = driver_->supervisor().aside().moved(now);
+  if (aside == nullptr) return driver_->address_trouble();
   return "this machine does not take " + settings_.name + " for 1 min, because " + aside->why();
 }
 
 void RunnerProcess::on_keeper_silent() {
   log_.warn("keeper", "the keeper does not answer, so this runner ends its work itself");
-  if (work_) work_->take_over(ReleaseReason::keeper_silent);
+  if (driver_) driver_->take_over(ReleaseReason::keeper_silent);
   lease_source_->give_back(ReleaseReason::keeper_silent, {});
-  changed();  // without a keeper this machine does not want the name
+  on_lease_changed();  // without a keeper this machine does not want the name
 }
 
 void RunnerProcess::on_keeper_dead() {
   log_.error("keeper",
              "the keeper is dead, so this runner gives " + settings_.name + " back and stops");
-  if (work_) work_->take_over(ReleaseReason::keeper_dead);
-  stop(ReleaseReason::keeper_dead, exit_code::try_again,
-       "the keeper is dead, so this runner has stopped");
+  if (driver_) driver_->take_over(ReleaseReason::keeper_dead);
+  stop(ReleaseReason::keeper_dead,
+       {exit_code::try_again, "the keeper is dead, so this runner has stopped"});
 }
 
-void RunnerProcess::stop(ReleaseReason why, int exit_code, std::string message) {
+void RunnerProcess::stop(ReleaseReason why, ProcessExit exit) {
   if (std::exchange(is_stopping_, true)) return;
-  exit_with_ = exit_code;
-  end_text_ = std::move(message);
+  exit_ = std::move(exit);
   log_.info("stop", "this runner stops");
   release_deadline_ = Instant::max();
-  if (work_) work_->stay_duck();
+  if (driver_) driver_->stay_duck();
   lease_source_->stop(why);
   resume_stopping();
 }
 
-/// Ends the process when all is dead and the node knows it. If the node does not answer, or if
-/// something was left undone, the keeper speaks to the node when that is right.
+/// Ends the process when all programs are dead and the node has confirmed the release. If the node
+/// does not answer, or if the last hook has failed, the keeper sends the release when that is safe.
 void RunnerProcess::resume_stopping() {
   if (has_ended_) return;
   const auto again_at = [this](Instant at) {
@@ -278,8 +269,8 @@ void RunnerProcess::resume_stopping() {
   };
   const Instant now = net::Loop::now();
   const bool stop_has_failed = lease_source_->stop_has_failed();
-  if (lease_source_->has_lease() && !stop_has_failed) return;  // changed() comes here again
-  if (work_ && work_->is_busy_alone())
+  if (lease_source_->has_lease() && !stop_has_failed) return;  // on_lease_changed() resumes
+  if (driver_ && driver_->is_busy_alone())
     return again_at(now + supervise::KeeperFallback::first_poll_delay);
   const bool awaits_confirmation = !stop_has_failed && !lease_source_->is_release_confirmed();
   release_deadline_ = std::min(release_deadline_, now + lease_source_->release_timeout());
@@ -287,18 +278,18 @@ void RunnerProcess::resume_stopping() {
     return again_at(release_deadline_);
   }
   if (!awaits_confirmation && !stop_has_failed) keeper_.tell(keeper::CleanExit{});
-  const bool is_all_dead = work_ && work_->supervisor().is_clean() &&
-                           !work_->supervisor().is_unkillable() &&
-                           !work_->supervisor().is_warm();  // the keeper ends the standby later
+  const bool is_all_dead = driver_ && driver_->supervisor().is_clean() &&
+                           !driver_->supervisor().is_unkillable() &&
+                           !driver_->supervisor().is_warm();  // the keeper ends the command later
   if (directory_ && is_all_dead) static_cast<void>(directory_->write_run_marker(""));
   const supervise::HookFailure hook =
-      work_ ? work_->supervisor().last_hook().failure() : std::nullopt;
-  if (exit_with_ == exit_code::success && hook) {
+      driver_ ? driver_->supervisor().last_hook().failure() : std::nullopt;
+  if (exit_.exit_code == exit_code::success && hook) {
     return end({exit_code::try_again, "the on-duck hook failed (" + *hook +
                                           "), so what it undoes may still be there: check this "
                                           "machine"});
   }
-  end({exit_with_, end_text_});
+  end(exit_);
 }
 
 void RunnerProcess::end(ProcessExit why) {

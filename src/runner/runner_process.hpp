@@ -20,18 +20,19 @@
 
 namespace duckduckgoose::runner {
 
-/// One runner: the page on which its parts are connected. RunnerLeaseSource knows whether this
-/// machine may run the command, and supervise::SupervisorDriver runs it then.
+/// One runner. This class connects its parts: a RunnerLeaseSource knows whether this machine may
+/// run the command, and a supervise::SupervisorDriver runs the command then.
 class RunnerProcess {
  public:
   /// `on_end` is called once, from the loop.
   RunnerProcess(net::Loop& loop, const Settings& settings,
                 std::function<void(ProcessExit why)> on_end);
 
+  /// Locks the directory of the name, which may take several tries, and then asks for the lease.
   void start();
 
   /// Ends the command, gives the name back, and ends the process.
-  void stop() { stop(ReleaseReason::stopped, exit_with_); }
+  void stop() { stop(ReleaseReason::stopped, exit_); }
 
  private:
   [[nodiscard]] std::unique_ptr<RunnerLeaseSource> make_lease_source();
@@ -40,45 +41,45 @@ class RunnerProcess {
   void begin();
   [[nodiscard]] bool may_start_unit() const;
   void update_warnings();
-  void changed();
+  void on_lease_changed();
   void publish_state();
   void report_state();
   [[nodiscard]] std::string state() const;
   [[nodiscard]] std::string trouble() const;
-  [[nodiscard]] bool waits_for_library() const { return program_ && !program_->has_program(); }
+  [[nodiscard]] bool waits_for_library() const { return library_ && !library_->has_program(); }
   [[nodiscard]] supervise::LogVocabulary words() const;
   [[nodiscard]] std::vector<std::string> environment() const;
   void on_keeper_silent();
   void on_keeper_dead();
-  void stop(ReleaseReason why, int exit_code, std::string message = {});
+  void stop(ReleaseReason why, ProcessExit exit);
   void resume_stopping();
   void end(ProcessExit why);
 
   net::Loop& loop_;
   Settings settings_;
   std::function<void(ProcessExit)> on_end_;
-  Instant began_;
+  Instant began_;  ///< When this process has started.
   Log log_;
   supervise::KeeperChannel keeper_;
   std::unique_ptr<RunnerLeaseSource> lease_source_;
   store::SystemFiles files_;
+  /// The locked directory of the run marker. None: this runner still waits for the lock.
   std::optional<store::Directory> directory_;
-  std::optional<LibraryChannel> program_;  ///< Set if the command uses the library under --warm.
-  std::optional<supervise::SupervisorDriver> work_;  ///< Set as soon as there are `directory_`.
-  std::optional<StartSocket> start_socket_;
-  std::vector<std::string> warnings_;  ///< The last Settings::present_warnings.
-  std::string
-      lock_trouble_;  ///< Why there are no `directory_` yet: another runner of this name has them.
-  std::string reported_state_;  ///< The last state() in the log.
-  bool is_stopping_ = false;
-  bool has_ended_ = false;
-  int exit_with_;         ///< The exit code after a stop.
-  std::string end_text_;  ///< The sentence after a stop.
+  std::optional<LibraryChannel> library_;  ///< Set if the command uses the library under --warm.
+  std::optional<supervise::SupervisorDriver> driver_;  ///< None until `directory_` is locked.
+  std::optional<StartSocket> start_socket_;            ///< Set if the command is a unit of systemd.
+  std::vector<std::string> warnings_;  ///< The last result of Settings::present_warnings.
+  std::string reported_state_;         ///< The last state() in the log.
+  bool is_stopping_ = false;           ///< stop() was called.
+  bool has_ended_ = false;             ///< The call of `on_end_` is scheduled, or was made.
+  ProcessExit exit_;                   ///< The exit code and the message with which a stop ends.
+  /// Until when a runner that stops waits for the confirmation of its release.
   Instant release_deadline_;
+  /// The wait before the next try to lock the directory.
   Duration lock_backoff_ = std::chrono::milliseconds{50};
-  net::Timer timer_;
-  net::Timer warnings_timer_;
-  net::Timer later_;  ///< For publish_state().
+  net::Timer timer_;           ///< Tries the lock again, resumes the stop, or calls `on_end_`.
+  net::Timer warnings_timer_;  ///< Calls update_warnings().
+  net::Timer publish_timer_;   ///< Calls publish_state().
 };
 
 }  // namespace duckduckgoose::runner

@@ -19,39 +19,51 @@ namespace duckduckgoose::runner {
 
 /// A store of the user, in which one record says which machine runs the command (src/elector/).
 struct StoreSettings {
-  std::string place;    ///< For people: "script:/etc/duckduckgoose/etcd.sh".
+  std::string place;    ///< The store as messages name it: "script:/etc/duckduckgoose/etcd.sh".
   std::string machine;  ///< The name of this machine in the record.
+  /// How long a record must stay unchanged until another machine may take it. This is the promise
+  /// of a runner with a store.
   Duration wait = elector::wait_default;
+  /// Makes the client of the store.
   std::function<std::unique_ptr<elector::Store>(net::Loop& loop, elector::StoreListener listener)>
       open;
-  /// If this process dies, its keeper connects to this address, as connect(2) takes it, when all
-  /// processes of the turn are dead. That begins a FreeRecord.
+  /// A socket address, as connect(2) takes it. If the runner dies, its keeper connects there when
+  /// all processes of the turn are dead, and that connection starts a FreeRecord.
   std::string mailbox;
 };
 
 /// The settings of a runner at its start. They were checked when they were read.
 struct Settings {
-  std::string name;                    ///< "mail"
-  std::optional<StoreSettings> store;  ///< None: the node of this machine gives the permit.
+  std::string name;                    ///< The name of the service: "mail".
+  std::optional<StoreSettings> store;  ///< None: the node of this machine gives the lease.
+  /// The priority of this machine for the service: --priority.
   std::uint8_t priority = names::priority_default;
   std::vector<std::string> node_paths;  ///< Where the node of this machine may listen.
-  std::string node;                     ///< That node, for people: "port 4001".
-  std::string how_to_start_node;        ///< "`systemctl restart duckduckgoose`"
-  /// Folders for the note of the run, which the next runner of this name needs. The first one that
-  /// can be made is taken.
+  std::string node;                     ///< The node as messages name it: "port 4001".
+  /// The advice if no node runs: "`systemctl restart duckduckgoose`".
+  std::string how_to_start_node;
+  /// The directories that may hold the run marker, which the next runner of this name needs. The
+  /// runner takes the first one that it can open.
   std::vector<std::string> notes;
-  /// Takes a lock that the keeper holds as well. False: another runner, or its keeper, still has
-  /// it. None: the note is only for processes that this runner can see, and kill.
+  /// Takes a lock that the keeper holds as well, and returns false if another runner or its keeper
+  /// still has that lock. Empty: no such lock is needed, because this runner can see and kill all
+  /// processes of an earlier run.
   std::function<bool()> take_lock;
   std::string start_socket{};  ///< The path of the StartSocket, for a unit. Empty: there is none.
-  /// The risks that may come and go while the runner runs, each as a sentence. Must not block.
+  /// Returns the risks that may come and go while the runner runs, each as a sentence. The call
+  /// must not block. Empty: there are no such risks.
   std::function<std::vector<std::string>()> present_warnings{};
-  bool uses_library = false;  ///< The command of --warm hears of its turns by DUCK_LINE.
-  std::optional<supervise::JobSettings>
-      job;                                 ///< Never none. Without a command it only has the name.
-  std::optional<int> keeper;               ///< The end of the line to the keeper.
-  os::SharedLiveness liveness{};           ///< Shared with the keeper.
-  std::function<void(int signal)> ignore;  ///< As in node::Settings.
+  /// The command of --warm uses the library, and learns of its turns through the socket in
+  /// DUCK_LINE.
+  bool uses_library = false;
+  /// Always set. A job without a command only holds the name.
+  std::optional<supervise::JobSettings> job;
+  /// The descriptor of the socket to the keeper. None: there is no keeper.
+  std::optional<int> keeper;
+  os::SharedLiveness liveness{};  ///< The memory that this process shares with its keeper.
+  /// If set, and if there is no keeper, the signals of os::for_services do not stop the runner, and
+  /// this function is called for each of them.
+  std::function<void(int signal)> ignore;
   LogSettings log;
 };
 

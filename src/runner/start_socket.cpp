@@ -8,10 +8,10 @@
 namespace duckduckgoose::runner {
 
 std::string StartSocket::listen() {
-  auto server = net::LocalServer::listen(loop_, path_, [this](auto line) {
-    if (!line) return static_cast<void>(listen());  // somebody has removed the socket
-    line->listen({.on_line = [](std::string_view) {}, .on_end = [] {}});
-    line->send(may_start_() ? "yes\n" : "no\n");
+  auto server = net::LocalServer::listen(loop_, path_, [this](auto connection) {
+    if (!connection) return static_cast<void>(listen());  // somebody has removed the socket
+    connection->listen({.on_line = [](std::string_view) {}, .on_end = [] {}});
+    connection->send(may_start_() ? "yes\n" : "no\n");
   });
   if (!server) return server.error();
   server_ = *std::move(server);
@@ -21,11 +21,11 @@ std::string StartSocket::listen() {
 std::optional<bool> ask_for_start(const std::string& path) {
   net::Loop loop;
   bool may_start = false;
-  const auto line = net::LocalConnection::connect(
+  const auto connection = net::LocalConnection::connect(
       loop, path,
       {.on_line = [&](std::string_view answer) { may_start = answer == "yes"; },
        .on_end = [&] { loop.stop(); }});
-  if (!line || line->user() != geteuid()) return std::nullopt;
+  if (!connection || connection->user() != geteuid()) return std::nullopt;
   const net::Timer timeout =
       loop.timer_at(net::Loop::now() + std::chrono::seconds{5}, [&] { loop.stop(); });
   loop.run();

@@ -21,7 +21,7 @@ class StartSocket {
   StartSocket(net::Loop& loop, std::string path, std::function<bool()> may_start)
       : loop_{loop}, path_{std::move(path)}, may_start_{std::move(may_start)} {}
 
-  /// Empty: it listens. Else the reason why not.
+  /// Begins to listen. Returns the error as a sentence, or an empty string.
   [[nodiscard]] std::string listen();
 
  private:
@@ -31,7 +31,8 @@ class StartSocket {
   std::unique_ptr<net::LocalServer> server_;
 };
 
-/// The caller's side. A runner that is silent for 5 s has said no. None: no runner listens there.
+/// Asks the runner at `path` whether its unit may start. A runner that is silent for 5 s has said
+/// no. None: no runner listens there.
 [[nodiscard]] std::optional<bool> ask_for_start(const std::string& path);
 
 }  // namespace duckduckgoose::runner

@@ -65,7 +65,7 @@ void StoreLeaseSource::start(std::string_view last_run) {
   reconcile();
 }
 
-/// Tells the Claim what this machine wants, and asks the store at once.
+/// Tells the elector whether this machine wants the lease, and reads the store at once.
 void StoreLeaseSource::reconcile() {
   if (!elector_) return;
   const bool is_ready = aside_until_ != Instant::max();
@@ -80,14 +80,8 @@ void StoreLeaseSource::reconcile() {
 
 void StoreLeaseSource::on_read(bool has_answered) {
   is_answered_ = has_answered;
-  const bool began = has_lease() && !had_lease_;
+  if (has_lease() && !had_lease_) set_addresses_free(elector_->is_late(), promise());
   had_lease_ = has_lease();
-  if (began) {
-    addresses_free_ = {};
-    if (elector_->is_late()) {
-      addresses_free_ = keeper::take_addresses_after(net::Loop::now(), promise());
-    }
-  }
   if (has_lease() && !ends_) seek_heir();
   arm();
   listener_.on_change();
@@ -180,14 +174,11 @@ keeper::Proof StoreLeaseSource::death_proof() const {
 
 void StoreLeaseSource::arm() {
   timer_.cancel();
-  std::optional<Instant> at;
-  if (has_lease()) {
-    if (!works_) at = elector_->until();
-  } else if (!is_stopping_ && net::Loop::now() < aside_until_ && aside_until_ != Instant::max()) {
-    at = aside_until_;
-  }
-  if (!at) return;
-  timer_ = loop_.timer_at(*at, [this] { has_lease() ? end_lease() : reconcile(); });
+  const bool is_aside = !is_stopping_ && net::Loop::now() < aside_until_;
+  const bool needs_timer = has_lease() ? !works_ : is_aside && aside_until_ != Instant::max();
+  if (!needs_timer) return;
+  timer_ = loop_.timer_at(until().value_or(aside_until_),
+                          [this] { has_lease() ? end_lease() : reconcile(); });
 }
 
 std::string StoreLeaseSource::trouble() const {
@@ -217,13 +208,11 @@ std::string StoreLeaseSource::waits_for() const {
 }
 
 std::vector<std::string> StoreLeaseSource::variables() const {
-  std::vector<std::string> variables;
-  if (!elector_ || !elector_->seen()) return variables;
+  if (!elector_ || !elector_->seen()) return {};
   const auto& record = elector_->seen()->record;
   const std::string cause = record ? elector::cause_of(*record) : "";
-  variables.push_back("DUCK_TOKEN=" + std::to_string(elector_->token().value));
-  variables.push_back("DUCK_CAUSE=" + (cause.empty() ? "no machine had it before" : cause));
-  return variables;
+  return {"DUCK_TOKEN=" + std::to_string(elector_->token().value),
+          "DUCK_CAUSE=" + (cause.empty() ? "no machine had it before" : cause)};
 }
 
 std::string StoreLeaseSource::why_it_ends(ReleaseReason why) const {

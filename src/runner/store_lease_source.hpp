@@ -15,25 +15,25 @@
 
 namespace duckduckgoose::runner {
 
-/// The permit that a record in a store gives: this machine has it while the record names this start
-/// of the runner. elector::LeaseElector has the rules.
+/// The lease source of a runner without a cluster: this machine has the lease while a record in a
+/// store of the user names this run of the runner. elector::LeaseElector has the rules.
 class StoreLeaseSource final : public RunnerLeaseSource {
  public:
-  /// `settings` has a `store`. All three must outlive this object.
+  /// `settings.store` must be set. `loop`, `log` and `settings` must outlive this object.
   StoreLeaseSource(net::Loop& loop, Log& log, const Settings& settings, Listener listener);
 
   // RunnerLeaseSource
   void start(std::string_view last_run) override;
   void stop(ReleaseReason why) override;
   [[nodiscard]] bool is_release_confirmed() const override;
-  /// Without an answer the keeper frees the record.
+  /// If the store does not answer in this time, the keeper frees the record.
   [[nodiscard]] Duration release_timeout() const override;
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
   [[nodiscard]] std::string waits_for() const override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
-  // Permit
+  // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return store_settings_.wait; }
   void stand_aside(Instant until) override;

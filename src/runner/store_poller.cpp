@@ -8,14 +8,14 @@ namespace duckduckgoose::runner {
 
 namespace {
 
-/// That of a record, in microseconds. It only matters if the record was lost.
+/// The time of day in microseconds, as a token. This token only matters if the record was lost.
 Token wall_clock() { return Token{net::Loop::unix_ms() * 1000}; }
 
 }  // namespace
 
-StorePoller::StorePoller(net::Loop& loop, elector::LeaseElector& claim, elector::Store& store,
-                         std::function<void(bool has_answered)> on_read)
-    : loop_{loop}, elector_{claim}, store_{store}, on_read_{std::move(on_read)} {}
+StorePoller::StorePoller(net::Loop& loop, elector::LeaseElector& lease_elector,
+                         elector::Store& store, std::function<void(bool has_answered)> on_read)
+    : loop_{loop}, elector_{lease_elector}, store_{store}, on_read_{std::move(on_read)} {}
 
 void StorePoller::poll_now() {
   is_paused_ = false;
@@ -37,16 +37,14 @@ void StorePoller::read() {
   is_busy_ = true;
   is_due_ = false;
   store_.read([this](const std::optional<elector::ReadResult>& read_result) {
-    if (read_result) elector_.read(net::Loop::now(), *read_result);
-    if (read_result) count_lost_writes(*read_result);
+    if (read_result) {
+      elector_.read(net::Loop::now(), *read_result);
+      if (std::exchange(has_written_, false) && !are_writes_lost()) ++lost_writes_;
+      if (read_result->version != replaced_) lost_writes_ = 0;
+    }
     on_read_(read_result.has_value());
     write();
   });
-}
-
-void StorePoller::count_lost_writes(const elector::ReadResult& read_result) {
-  if (std::exchange(has_written_, false) && !are_writes_lost()) ++lost_writes_;
-  if (read_result.version != replaced_) lost_writes_ = 0;
 }
 
 void StorePoller::write() {
