@@ -24,7 +24,7 @@ struct DriverContext {
   Log& log;
   KeeperChannel& keeper;
   const std::optional<JobSettings>& job;  ///< None: this process runs no programs.
-  const store::Directory& directory;      ///< The place of the os::RunMarker.
+  const store::Directory& directory;      ///< The directory that holds the os::RunMarker.
   Instant began;                          ///< When this process has started.
   LogVocabulary words;
 };
@@ -39,7 +39,8 @@ class SupervisorDriver {
     std::function<std::vector<std::string>()> environment;
     /// The process is to stop, and to exit with this code.
     std::function<void(int exit_code, ReleaseReason why)> on_done;
-    std::function<void()> on_change;  ///< An answer of supervisor() or address_trouble() is new.
+    /// The state of supervisor(), or address_trouble(), has changed.
+    std::function<void()> on_change;
   };
   SupervisorDriver(DriverContext context, LeaseSource& lease_source, Listener listener);
   SupervisorDriver(const SupervisorDriver&) = delete;
@@ -52,8 +53,8 @@ class SupervisorDriver {
   /// To be called whenever the lease may have changed.
   void reconcile() { post(Supervisor::LeaseChanged{}); }
   /// Lets the work go on until the present lease ends. A process calls this before it waits for its
-  /// disk, because the watchdog would otherwise kill at the end of the lease before. It cannot wait
-  /// in the queue, and its only effect is on the watchdog.
+  /// disk, because the watchdog would otherwise kill at an end of the lease that is out of date.
+  /// This event bypasses the queue, which is safe because its only effect is on the watchdog.
   void follow_lease() { step(Supervisor::AboutToSave{}); }
   void on_keeper_message(const keeper::FromKeeper& message);
   /// The keeper does not answer, or is dead. So this process ends the work itself.

@@ -16,8 +16,9 @@ namespace duckduckgoose::supervise {
 /// | off     | the command does not run    | start()                      | waiting    |
 /// | waiting | the next check is due later | the keeper starts a check    | running    |
 /// | running | a check runs                | the check exits              | waiting    |
-/// |         |                             | Timer::health: it is too slow| killed     |
+/// |         |                             | Timer::health: a timeout     | killed     |
 /// | killed  | the check got SIGKILL       | the check exits              | waiting    |
+/// |         |                             | Timer::health: SIGKILL again | killed     |
 ///
 /// stop() leads from each state to `off`.
 class HealthCheck {
@@ -33,7 +34,7 @@ class HealthCheck {
   void on_start(bool ok) { state_ = ok ? State::running : State::waiting; }
   void on_exit(Step& step, int exit_code, RestartPolicy& policy);
 
-  /// When the last check has failed. None: it has succeeded, or there was none.
+  /// When the last check has failed. None: the last check has succeeded, or there was none.
   [[nodiscard]] std::optional<Instant> failed_at() const { return failed_at_; }
 
  private:

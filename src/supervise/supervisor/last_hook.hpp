@@ -11,7 +11,7 @@ namespace duckduckgoose::supervise {
 
 /// How the on-duck hook has failed: "exit code 2". None: it has succeeded.
 using HookFailure = std::optional<std::string>;
-/// `killed_after`: the time of the hook, if it was killed because that was over.
+/// `killed_after` is the time limit of the hook, if the hook was killed for exceeding it.
 [[nodiscard]] HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after);
 
 /// Knows whether the on-duck hook has to run, which undoes the work on this machine. The machine
@@ -47,7 +47,7 @@ class LastHook {
   [[nodiscard]] bool is_interrupted() const { return state_ == State::interrupted; }
   /// The result of the keeper's present run.
   [[nodiscard]] const HookFailure& reported() const { return reported_; }
-  /// How the hook has failed last. None: it has not failed, or has succeeded since.
+  /// How the hook has failed last. None: the hook has not failed, or has succeeded since.
   [[nodiscard]] const HookFailure& failure() const { return failure_; }
   /// The result of failure(), or else a failure for which the command of --warm was stopped. The
   /// machine is clean then, but the hook may have had more to undo than the work of the command.
@@ -62,7 +62,7 @@ class LastHook {
   Duration backoff_ = backoff_min;  ///< How long the next run waits after a failure.
   HookFailure reported_;
   HookFailure failure_;
-  HookFailure warm_failure_;
+  HookFailure warm_failure_;  ///< The failure for which the command of --warm was stopped.
 };
 
 }  // namespace duckduckgoose::supervise

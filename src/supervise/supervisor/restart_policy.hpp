@@ -22,12 +22,15 @@ namespace duckduckgoose::supervise {
 /// failure that comes soon, up to 30 s.
 class RestartPolicy {
  public:
-  static constexpr int checks_max = 3;    ///< So many checks in a row may fail, and no more.
-  static constexpr int failures_max = 3;  ///< The same for a command that fails soon.
+  /// Another machine should try when so many checks in a row have failed.
+  static constexpr int checks_max = 3;
+  /// Another machine should try when the command has failed soon so many times in a row.
+  static constexpr int failures_max = 3;
+  /// A command fails soon if it exits with an error within this time after its start.
   static constexpr Duration soon = std::chrono::seconds{10};
   static constexpr Duration backoff_min = std::chrono::seconds{1};
   static constexpr Duration backoff_max = std::chrono::seconds{30};
-  /// The time is not doubled beyond this, or beyond --start-timeout if that is longer.
+  /// start_time() is not doubled beyond this, or beyond --start-timeout if that is longer.
   static constexpr Duration start_time_max = std::chrono::seconds{90};
 
   /// `start_timeout`: 0 if nothing has to start before a check can succeed.
@@ -97,7 +100,7 @@ class RestartPolicy {
     has_failed_ = false;
     failures_ = 0;
   }
-  /// No other machine can try, so the work stays here, and the pauses stay as long as they are. The
+  /// No other machine can try, so the work stays here, and the backoff stays as long as it is. The
   /// command was not killed for this, so the next machine that comes may try at once. A hook starts
   /// anew.
   void stayed() {
@@ -121,17 +124,19 @@ class RestartPolicy {
     start_time_ = std::clamp(2 * took, shortest_, longest_);
   }
 
-  bool has_checks_;
-  Duration shortest_;
-  Duration longest_;
+  bool has_checks_;    ///< The job has a health command.
+  Duration shortest_;  ///< The lower limit of `start_time_`: --start-timeout.
+  Duration longest_;   ///< The upper limit of `start_time_`.
   Duration start_time_;
-  std::optional<Instant> starts_since_;  ///< None: the work has succeeded, or does not run.
-  bool owes_hook_ = false;               ///< The on-goose hook has not succeeded yet.
-  Instant command_since_;
-  int failed_checks_ = 0;  ///< In a row, since the work came to this machine or stayed there.
+  /// When the present start began. None: the start has succeeded, or the work has not begun.
+  std::optional<Instant> starts_since_;
+  bool owes_hook_ = false;  ///< The on-goose hook has not succeeded yet.
+  Instant command_since_;   ///< When the command has started last.
+  /// The checks that have failed in a row, since the work came to this machine or stayed().
+  int failed_checks_ = 0;
   Duration backoff_ = backoff_min;
-  bool has_failed_ = false;  ///< The command has failed when it ended last.
-  int failures_ = 0;         ///< Of the command in a row, since the same time.
+  bool has_failed_ = false;  ///< The last run of the command has failed soon.
+  int failures_ = 0;  ///< The runs in a row that have failed soon, since moved() or stayed().
 };
 
 }  // namespace duckduckgoose::supervise

@@ -11,7 +11,7 @@
 namespace duckduckgoose::supervise {
 
 /// Starts the parts of a job in their order while this machine has the lease, and starts the
-/// command again when it has ended. These are the states of a command:
+/// command again when it has ended. The service has these states:
 ///
 /// | state         | means                        | event                     | next state    |
 /// |---------------|------------------------------|---------------------------|---------------|
@@ -23,11 +23,11 @@ namespace duckduckgoose::supervise {
 /// | running       | the command and its health   | the command exits         | start_command |
 /// |               | checks run                   | checks fail: an offer     | running       |
 /// |               |                              | stop()                    | stopping      |
-/// | stopping      | the command got SIGTERM      | the command exits, reset()| inactive      |
+/// | stopping      | the command got SIGTERM      | its exit, or reset()      | inactive      |
 ///
 /// In the other states stop() leads to `inactive`. A job skips the states of the parts that it does
-/// not have. A command of --warm runs in all states, so a job with one skips `start_command` and
-/// `stopping`.
+/// not have. A command of --warm may run in all states, so a job with one waits in
+/// `start_command` only for its addresses, and skips `stopping`.
 ///
 /// With an offer (Effects::offer) this machine asks for another one to take the work. If there is
 /// one, the lease is revoked, and stop() follows. Otherwise retry() follows.
@@ -50,6 +50,7 @@ class Service {
   void on_addresses_removed(Step& step);
 
   void on_response(Step& step, Request request, bool ok);
+  /// The keeper has tried to take the addresses. `are_in_use`: another program has set one here.
   void on_addresses(Step& step, bool ok, bool are_in_use);
   void on_hook_timeout(Step& step) const;
   void on_hook_exit(Step& step, int exit_code);
@@ -87,7 +88,7 @@ class Service {
   bool is_warm_;
   State state_ = State::inactive;
   bool has_addresses_ = false;
-  bool warm_command_runs_ = false;
+  bool warm_command_runs_ = false;  ///< The command of --warm runs, whatever `state_` is.
   RestartPolicy policy_;
   HealthCheck health_;
   Counts counts_;

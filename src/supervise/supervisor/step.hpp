@@ -80,7 +80,7 @@ enum class GiveUpCause : std::uint8_t {
   crash_loop,
 };
 
-/// The work of the driver after a step. The driver does it in this order.
+/// The work of the driver after a step. The driver does the work in the order of the members.
 struct Effects {
   /// An entry of the log.
   struct LogEntry {
@@ -126,13 +126,13 @@ struct Effects {
   bool reconcile = false;  ///< The Supervisor needs a LeaseChanged with new Inputs.
 };
 
-/// One step in the making.
+/// One step of the Supervisor while it runs: the inputs, and the effects so far.
 struct Step {
   const JobSettings* job;  ///< Null: nothing runs here, and only an earlier run is waited for.
   const LogVocabulary& words;
   const Inputs& in;
   Effects out{};
-  /// The part of the work that had this trouble has succeeded in this step.
+  /// A cause of failure that is over, because that part of the work has succeeded in this step.
   std::optional<GiveUpCause> recovered{};
 
   void wake_at(Timer timer, Instant at) { out.wake_at.at(std::size_t(timer)) = at; }

@@ -20,18 +20,21 @@ namespace duckduckgoose::supervise {
 /// the lease source and the keeper know. All other states are in four smaller machines: Service,
 /// HealthCheck, LastHook and Takeover.
 ///
-/// | state        | means                            | event                        | next state |
-/// |--------------|----------------------------------|------------------------------|--------------|
-/// | idle         | nothing runs, but a warm command | a lease, and all is clean    | scheduled |
-/// |              |                                  | the last hook is due         | opening_hook
-/// | | scheduled    | the work begins from the loop    | Timer::start                 | opening |
-/// | opening      | the lease source is told, and    | both agree                   | active | | |
-/// then the keeper                  | one of them does not         | idle         | | opening_hook
-/// | the same for only the last hook  | both agree                   | stopping     | | | | one of
-/// them does not         | idle         | | active       | the Service runs                 | the
-/// lease is revoked or runs | stopping     | |              |                                  |
-/// low, or the keeper is lost   |              | | stopping     | all ends, and the last hook runs
-/// | the keeper reports the end   | idle         |
+/// | state        | means                        | event                         | next state   |
+/// |--------------|------------------------------|-------------------------------|--------------|
+/// | idle         | only a warm command may run  | a lease, and is_clean()       | scheduled    |
+/// |              |                              | the last hook is due          | opening_hook |
+/// |              |                              | a warm command's keeper dies  | stopping     |
+/// | scheduled    | the loop will begin the work | Timer::start                  | opening      |
+/// |              |                              | ... with no lease, or unclean | idle         |
+/// | opening      | the lease source is asked,   | both agree                    | active       |
+/// |              | and then the keeper          | one of them does not          | idle         |
+/// | opening_hook | as `opening`, but for a run  | both agree                    | stopping     |
+/// |              | of only the last hook        | one of them does not          | idle         |
+/// | active       | the Service runs             | the lease is revoked, gone or | stopping     |
+/// |              |                              | low, or the keeper is lost    |              |
+/// | stopping     | all programs end, and then   | the keeper reports the end    | idle         |
+/// |              | the last hook runs           | ... with an interrupted hook  | opening_hook |
 class Supervisor {
  public:
   /// The process has started. With `has_orphans`, programs of an earlier run may still live.
@@ -42,7 +45,7 @@ class Supervisor {
   struct LeaseChanged {};   ///< The lease or the state of the keeper may have changed.
   struct AboutToSave {};    ///< This process will wait for its disk, and needs its watchdog then.
   struct ShuttingDown {};   ///< The process is about to stop, and takes no lease any more.
-  /// The answer to Effects::request. It comes before all other events.
+  /// The answer to Effects::request, which the supervisor gets before any other event.
   struct Response {
     Request request{};
     bool ok = false;  ///< The lease source agrees, or the keeper has got the message.
@@ -166,13 +169,14 @@ class Supervisor {
   /// True from the moment the lease source knows that a program may run here, until the last hook
   /// has ended. While it is true, no release is sent.
   bool holds_lease_ = false;
-  bool has_orphans_ = false;
-  bool is_unkillable_ = false;
-  bool is_shutting_down_ = false;
-  bool has_exited_ = false;   ///< Effects::exit was given, so no work begins any more.
+  bool has_orphans_ = false;       ///< Programs of an earlier run may still live.
+  bool is_unkillable_ = false;     ///< A program has survived SIGKILL for keeper::kill_timeout.
+  bool is_shutting_down_ = false;  ///< ShuttingDown has come.
+  bool has_exited_ = false;        ///< Effects::exit was given, so no work begins any more.
   bool is_first_run_ = true;  ///< Neither the work nor the last hook has begun in this process.
-  std::optional<Instant>
-      short_lease_;     ///< The end of a lease of which too little was left to begin.
+  /// The end of the lease when the work last tried to begin. If too little of the lease is left,
+  /// the work waits for a renewal beyond this time. None: the work has not tried with this lease.
+  std::optional<Instant> short_lease_;
   Effects::Stop stop_;  ///< The last order to stop, which Timer::stop sends again.
 };
 

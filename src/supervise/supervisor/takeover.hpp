@@ -14,9 +14,9 @@ namespace duckduckgoose::supervise {
 /// | state            | means                          | event               | next state       |
 /// |------------------|--------------------------------|---------------------|------------------|
 /// | keeper           | the keeper kills in time, or   | its hook begins     | keeper_hook      |
-/// |                  | else the watchdog thread does  | ... after that kill | keeper_hook_late |
+/// |                  | else the watchdog thread does  | ... watchdog fired  | keeper_hook_late |
 /// | keeper_hook      | the keeper runs the last hook  |                     |                  |
-/// | keeper_hook_late | the watchdog may kill the hook |                     |                  |
+/// | keeper_hook_late | the watchdog may have hit it   |                     |                  |
 /// | killing          | this process kills all         | run_hook()          | own_hook         |
 /// |                  |                                | finish(): no hook   | waiting          |
 /// | own_hook         | this process runs the hook     | the keeper is done  | own_hook_last    |
@@ -38,17 +38,21 @@ class Takeover {
     waiting
   };
 
-  /// Lets the work go on until the present lease ends. `is_at_work`: programs may run.
+  /// Lets the work go on until the present lease ends, and moves the watchdog to that end.
+  /// `is_at_work`: programs may run.
   void follow_lease(Step& step, bool is_at_work);
   /// True: the keeper should have killed all programs by now. False: Timer::takeover is set.
   [[nodiscard]] bool is_keeper_late(Step& step);
-  /// To be called when Timer::takeover expires. False: the timer is set again.
+  /// To be called when Timer::takeover expires. True: the loop has read all messages of the keeper
+  /// that were waiting. False: the timer is set again, for one more pass of the loop.
   [[nodiscard]] bool has_read_all(Step& step);
 
   void on_keeper_hook(Step& step);
+  /// This process takes over, and kills all programs.
   void begin(Step& step, ReleaseReason why);
   void run_hook(Step& step);
   void on_keeper_done() { state_ = State::own_hook_last; }
+  /// This process has done its part of the takeover.
   void finish() { state_ = State::waiting; }
   void reset(Step& step);
   void disarm_watchdog(Step& step);
