@@ -16,7 +16,7 @@ KeeperChannel::KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedL
       has_service_manager_{std::getenv("NOTIFY_SOCKET") != nullptr} {
   if (!fd) return;
   inspector_.emplace(getppid());
-  line_ = std::make_unique<net::Packets>(
+  socket_ = std::make_unique<net::Packets>(
       loop, *fd,
       net::Packets::Listener{.on_packet = [this](std::string_view packet) { on_packet(packet); },
                              .on_end =
@@ -29,43 +29,43 @@ KeeperChannel::KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedL
 }
 
 bool KeeperChannel::tell(const keeper::FromNode& message) {
-  return line_ && line_->send(keeper::encode(message));
+  return socket_ && socket_->send(keeper::encode(message));
 }
 
-/// The shared memory is empty before the keeper hears that this node is a duck. So it never takes
-/// an older word of the goose for a newer one.
+/// The shared memory is cleared before the keeper hears that this node is a duck. Otherwise the
+/// keeper could take an old lease in that memory for a new one.
 void KeeperChannel::beat() {
-  if (!line_) return;
+  if (!socket_) return;
   const keeper::Beat beat = listener_.beat();
   is_goose_ = beat.lease_end.has_value();
   promise_ = beat.promise;
   if (!is_goose_) os::Liveness::set(liveness_->goose, {});
   tell(beat);
-  if (!is_told_) is_told_ = tell(told_);
-  say_that_it_lives(beat);
+  if (!is_proof_sent_) is_proof_sent_ = tell(proof_);
+  show_liveness(beat);
 }
 
 void KeeperChannel::keep_alive() {
-  if (!line_ || !is_goose_ || net::Loop::now() < rests_until_) return;
+  if (!socket_ || !is_goose_ || net::Loop::now() < keep_alive_after_) return;
   const keeper::Beat beat = listener_.beat();
   if (!beat.lease_end || beat.promise != promise_) return this->beat();
-  say_that_it_lives(beat);
+  show_liveness(beat);
 }
 
-void KeeperChannel::say_that_it_lives(const keeper::Beat& beat) {
+void KeeperChannel::show_liveness(const keeper::Beat& beat) {
   const Instant now = net::Loop::now();
   if (beat.lease_end) {
     os::Liveness::set(liveness_->lease_end, *beat.lease_end);
     os::Liveness::set(liveness_->goose, now);
   }
-  notice_silence(now, beat);
+  check_keeper(now, beat);
   const bool polls_often = is_goose_ || silent_;
   const Duration delay = polls_often ? keeper::beat_every(promise_) : keeper::beat_every_as_duck;
   timer_at_ = now + delay;
-  rests_until_ = now + delay / 2;
+  keep_alive_after_ = now + delay / 2;
   timer_ = loop_.timer_at(timer_at_, [this] {
     if (is_goose_) return keep_alive();
-    if (silent_) return say_that_it_lives(listener_.beat());
+    if (silent_) return show_liveness(listener_.beat());
     this->beat();
   });
 }
@@ -91,7 +91,7 @@ void KeeperChannel::report(const std::string& message) {
 /// Finds out whether the keeper hangs. If this node was held up itself, it cannot tell whether the
 /// keeper was silent, so it begins to count anew. Time in which the keeper waits for a core does
 /// not count either (docs/safety.md).
-void KeeperChannel::notice_silence(Instant now, const keeper::Beat& beat) {
+void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
   const std::uint64_t heard = liveness_->keeper_passes;
   if (std::exchange(heard_, heard) != heard) {
     silence_.emplace(now);
@@ -114,16 +114,16 @@ void KeeperChannel::notice_silence(Instant now, const keeper::Beat& beat) {
 }
 
 void KeeperChannel::on_packet(std::string_view packet) const {
-  const auto reply = keeper::decode_from_keeper(packet);
-  if (!reply) return;
-  if (std::holds_alternative<keeper::StopRequested>(*reply)) return listener_.on_stop();
-  listener_.on_work(*reply);
+  const auto message = keeper::decode_from_keeper(packet);
+  if (!message) return;
+  if (std::holds_alternative<keeper::StopRequested>(*message)) return listener_.on_stop();
+  listener_.on_work(*message);
 }
 
 void KeeperChannel::arm(keeper::Proof proof) {
-  if (!line_ || proof == told_) return;
-  told_ = std::move(proof);
-  is_told_ = tell(told_);
+  if (!socket_ || proof == proof_) return;
+  proof_ = std::move(proof);
+  is_proof_sent_ = tell(proof_);
 }
 
 }  // namespace duckduckgoose::supervise

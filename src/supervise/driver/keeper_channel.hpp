@@ -14,22 +14,23 @@
 
 namespace duckduckgoose::supervise {
 
-/// The node's end of the connection to its keeper (docs/safety.md). Without a keeper it does
-/// nothing.
+/// The connection from a node or a runner to its keeper (docs/safety.md). This class also
+/// finds out whether the keeper hangs. Without a keeper it does nothing.
 class KeeperChannel {
  public:
   struct Listener {
-    std::function<keeper::Beat()> beat;  ///< What the node is now.
+    std::function<keeper::Beat()> beat;  ///< Returns the present promise and lease of the node.
     std::function<void()> on_stop;       ///< An operator wants the node to stop.
-    std::function<void(const keeper::FromKeeper&)> on_work;  ///< About the command and the hooks.
+    /// Gets each message of the keeper about the programs and the addresses.
+    std::function<void(const keeper::FromKeeper&)> on_work;
     std::function<void()> on_silent;  ///< The keeper does not answer, but lives.
     std::function<void()> on_dead;    ///< The keeper is dead.
     /// The keeper answers again, after on_silent. May be empty.
     std::function<void()> on_alive{};
   };
 
-  /// `fd`: of a socketpair (SOCK_SEQPACKET), taken over; none: there is no keeper, and no
-  /// `liveness`.
+  /// `fd` is one end of a socketpair (SOCK_SEQPACKET), which this object closes. None: there is no
+  /// keeper, and `liveness` is not used.
   KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedLiveness liveness,
                 Listener listener);
   KeeperChannel(const KeeperChannel&) = delete;
@@ -37,19 +38,19 @@ class KeeperChannel {
 
   /// True if a keeper watches this node and answers. When this node dies, such a keeper proves it
   /// to the voters, so that they need not wait for the end of their promises.
-  [[nodiscard]] bool guards() const { return line_ && !silent_; }
+  [[nodiscard]] bool guards() const { return socket_ && !silent_; }
 
   /// True if there is a keeper, and it does not answer.
-  [[nodiscard]] bool is_silent() const { return line_ && silent_; }
+  [[nodiscard]] bool is_silent() const { return socket_ && silent_; }
 
-  /// Tells the keeper what this node is now. From now on the node says as often as the keeper
-  /// expects it that it lives.
+  /// Sends the keeper the present promise and lease. From then on this object shows that the node
+  /// lives, as often as the keeper expects.
   void beat();
 
-  /// To be called after each event. The loop takes everything that is ready in its order. So if a
-  /// thousand links end at once, the timer for the next word comes after all of them. On a busy
-  /// machine that takes so long that the keeper would kill this node, as one that hangs. So this
-  /// node says in between that it lives.
+  /// Shows that the goose lives. To be called after each event, because the loop handles all that
+  /// is ready in its order. If a thousand links end at once, the timer of the next beat comes after
+  /// all of them. On a busy machine that takes so long that the keeper would kill this node as one
+  /// that hangs.
   void keep_alive();
 
   /// To be called whenever this node may have become the goose, or stopped being the goose, before
@@ -58,47 +59,49 @@ class KeeperChannel {
   void leader_changed();
 
   /// To be called before and after each write of the record, because the node cannot beat while it
-  /// waits for the disk. A duck mostly tells the keeper nothing: the keeper waits much longer for a
-  /// duck.
+  /// waits for the disk. A duck mostly sends nothing then, because its keeper has a much longer
+  /// timeout.
   void saving(std::optional<Instant> lease_end);
   void saved();
 
-  /// Says in one sentence what this node is or waits for. The keeper passes it on to the service
-  /// manager, if there is one.
+  /// Sends one sentence on what this node is or waits for. The keeper passes the sentence on to the
+  /// service manager, if there is one.
   void report(const std::string& message);
 
-  /// False if the keeper has not got the message, or if there is no keeper.
+  /// Sends a message. False: the keeper has not got the message, or there is no keeper.
   bool tell(const keeper::FromNode& message);
 
   /// Tells the keeper of a hold, so that it releases nothing before `until`. False if the keeper
   /// could not be told: then the node must not give the hold.
-  bool tell_hold(Instant until) { return !line_ || tell(keeper::Held{until}); }
+  bool tell_hold(Instant until) { return !socket_ || tell(keeper::Held{until}); }
 
   /// Gives the keeper this proof of the death of this process, unless it has it already.
   void arm(keeper::Proof proof);
 
  private:
   void on_packet(std::string_view packet) const;
-  void notice_silence(Instant now, const keeper::Beat& beat);
-  void say_that_it_lives(const keeper::Beat& beat);
+  void check_keeper(Instant now, const keeper::Beat& beat);
+  void show_liveness(const keeper::Beat& beat);
 
   net::Loop& loop_;
   Listener listener_;
-  std::unique_ptr<net::Packets> line_;
+  std::unique_ptr<net::Packets> socket_;  ///< Null: there is no keeper.
   os::SharedLiveness liveness_;
-  net::Timer timer_;
-  Instant timer_at_;                               ///< When the next word is due.
-  Instant rests_until_;                            ///< It need not come earlier than this.
-  std::optional<os::ProcessInspector> inspector_;  ///< Looks at the keeper's process.
-  std::uint64_t heard_ = 0;                 ///< The turns of the keeper when it was looked at.
-  std::optional<keeper::Silence> silence_;  ///< Since then.
-  bool silent_ = false;
-  bool has_service_manager_;
-  bool is_goose_ = false;  ///< As the keeper was told last. The same for `promise_`.
-  Duration promise_ = promise_default;
-  bool is_saving_ = false;  ///< As the keeper was told last.
-  keeper::Proof told_;      ///< How to prove this node's death, and to which voters.
-  bool is_told_ = true;     ///< The keeper has got `told_`.
+  net::Timer timer_;                               ///< Gives the next sign of life.
+  Instant timer_at_;                               ///< When `timer_` is due.
+  Instant keep_alive_after_;                       ///< keep_alive() does nothing before this time.
+  std::optional<os::ProcessInspector> inspector_;  ///< Samples the process of the keeper.
+  std::uint64_t heard_ = 0;  ///< The last value of os::Liveness::keeper_passes that was read.
+  /// The silence of the keeper since `heard_` has changed.
+  std::optional<keeper::Silence> silence_;
+  bool silent_ = false;                 ///< The keeper has exceeded its timeout, or is dead.
+  bool has_service_manager_;            ///< $NOTIFY_SOCKET is set.
+  bool is_goose_ = false;               ///< The last Beat had a lease.
+  Duration promise_ = promise_default;  ///< The promise in the last Beat.
+  bool is_saving_ = false;              ///< The keeper has got Saving, and Saved has to follow.
+  keeper::Proof proof_;                 ///< The argument of the last arm().
+  bool is_proof_sent_ =
+      true;  ///< The keeper has got `proof_`. If not, the next beat() sends it again.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -48,8 +48,8 @@ void KeeperFallback::kill() {
                           [this] { kill(); });
 }
 
-/// The connections to the addresses are reset when another machine has them, so nothing waits for
-/// it.
+/// The connections to the addresses are reset when another machine has the addresses. So the
+/// takeover does not wait for that reset.
 void KeeperFallback::close_addresses() {
   const Instant now = net::Loop::now();
   vip_release_.resume(now);

@@ -20,24 +20,26 @@ namespace duckduckgoose::supervise {
 /// process. The loop waits for none of that, so the lease is renewed meanwhile.
 class KeeperFallback {
  public:
-  /// `job` outlives this object.
+  /// `job` outlives this object. `on_event` gets the results, as events for the Supervisor.
   KeeperFallback(net::Loop& loop, Log& log, const JobSettings& job, std::string owner,
                  std::function<void(const Supervisor::Event&)> on_event);
 
-  /// A thread kills all processes then, also while this process waits for its disk.
+  /// The watchdog thread kills all processes at `at`, also while this process waits for its disk.
   void arm(Instant at) { watchdog_.arm(at); }
+  /// Disarms the watchdog thread, and ends the tries of kill().
   void disarm();
-  /// The thread has begun to kill since disarm() was last called.
+  /// The watchdog thread has begun to kill since disarm() was last called.
   [[nodiscard]] bool has_killed() const { return watchdog_.has_killed(); }
 
   /// Kills all processes and closes the addresses, and tries again until that is done. Then
   /// Supervisor::AllKilled follows. The lease is not given back before that, so all other machines
   /// wait.
   void kill();
-  /// Supervisor::HookExited follows.
+  /// Runs the on-duck hook with these variables. Supervisor::HookExited follows.
   void run_hook(const std::vector<std::string>& variables);
 
-  /// The addresses are the keeper's now, so this process must not remove them any more.
+  /// To be called before the keeper takes the addresses again. Finishes their release at once,
+  /// because this process must not remove them later.
   void leave_addresses() {
     if (vip_release_.is_going_on()) static_cast<void>(vip_release_.finish());
   }
@@ -45,7 +47,7 @@ class KeeperFallback {
   /// The connections to the addresses are not reset yet, so this process must not end.
   [[nodiscard]] bool releases_addresses() const { return vip_release_.is_going_on(); }
 
-  /// A process that was killed is mostly dead by then.
+  /// The wait before the first check whether the killed processes are dead. Mostly they are.
   static constexpr Duration first_poll_delay = std::chrono::milliseconds{1};
 
  private:
@@ -56,7 +58,7 @@ class KeeperFallback {
   net::Loop& loop_;
   Log& log_;
   const JobSettings& job_;
-  std::string owner_;  ///< LogVocabulary::owner.
+  std::string owner_;  ///< The owner of the programs in the log: LogVocabulary::owner.
   std::function<void(const Supervisor::Event&)> on_event_;
   os::WatchdogThread watchdog_;
   os::VipRelease vip_release_;

@@ -12,10 +12,10 @@ namespace duckduckgoose::supervise {
 
 namespace {
 
-/// The topic of these lines in the log.
+/// The topic of the warning that another machine has an address, too (Log::repeat).
 const std::string topic = "address elsewhere";
 
-/// Empty: the machines in its network reach the address.
+/// Why other machines do not reach this address, in a sentence. Empty: they do.
 std::string why_unreachable(const os::VirtualAddress& it) {
   const int usual = it.family == AF_INET ? 24 : 64;
   const int whole = it.family == AF_INET ? 32 : 128;
@@ -47,16 +47,16 @@ std::string why_unreachable(const os::VirtualAddress& it) {
 struct VipMonitor::KernelReport {
   std::string set_by_others{};
   std::vector<std::string> unreachable{};
-  std::atomic<bool> is_there = false;
+  std::atomic<bool> is_complete = false;
 
-  void ask(const std::vector<os::VirtualAddress>& addresses) {
+  void query(const std::vector<os::VirtualAddress>& addresses) {
     for (const os::VirtualAddress& it : addresses) {
       const auto free = os::check_that_none_else_has_set(it);
       if (!free && set_by_others.empty()) set_by_others = free.error();
       if (std::string why = why_unreachable(it); !why.empty())
         unreachable.push_back(std::move(why));
     }
-    is_there = true;
+    is_complete = true;
   }
 };
 
@@ -67,28 +67,28 @@ VipMonitor::VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listen
 void VipMonitor::poll() {
   if (!answer_) {
     answer_ = std::make_shared<KernelReport>();
-    const auto ask = [answer = answer_, addresses = settings_.job.addresses] {
-      answer->ask(addresses);
+    const auto query = [answer = answer_, addresses = settings_.job.addresses] {
+      answer->query(addresses);
     };
-    if (!net::Loop::run_beside(ask)) ask();
+    if (!net::Loop::run_beside(query)) query();
   }
-  const bool is_there = answer_->is_there;
-  timer_ = loop_.timer_at(net::Loop::now() + (is_there ? poll_interval : kernel_answers_in),
+  const bool is_complete = answer_->is_complete;
+  timer_ = loop_.timer_at(net::Loop::now() + (is_complete ? poll_interval : answer_poll_interval),
                           [this] { poll(); });
-  if (is_there) apply(*std::exchange(answer_, nullptr));
+  if (is_complete) apply(*std::exchange(answer_, nullptr));
 }
 
 void VipMonitor::poll_now() {
-  answer_.reset();  // it was asked before
+  answer_.reset();  // an answer to an earlier request is out of date
   KernelReport answer;
-  answer.ask(settings_.job.addresses);
+  answer.query(settings_.job.addresses);
   apply(answer);
 }
 
 void VipMonitor::taken() {
-  answer_.reset();  // it was asked before
+  answer_.reset();  // an answer to an earlier request is out of date
   elsewhere_.clear();
-  is_reach_told_ = false;
+  is_reach_logged_ = false;
   poll();
 }
 
@@ -96,7 +96,7 @@ void VipMonitor::apply(const KernelReport& answer) {
   const std::string before = std::exchange(set_by_others_, answer.set_by_others);
   const bool is_here = listener_.has_addresses();
   unreachable_ = is_here && !answer.unreachable.empty() ? answer.unreachable.front() : "";
-  if (is_here && !std::exchange(is_reach_told_, true)) {
+  if (is_here && !std::exchange(is_reach_logged_, true)) {
     for (const std::string& why : answer.unreachable) log_.warn("address", why);
   }
   if (set_by_others_ == before) return;
@@ -112,14 +112,14 @@ void VipMonitor::apply(const KernelReport& answer) {
 
 /// If another machine has an address too, both answer there. So each client reaches one or the
 /// other.
-void VipMonitor::on_probe(const keeper::AddressProbed& asked) {
+void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
   if (!listener_.has_addresses()) return;
   const std::string before = std::exchange(elsewhere_, {});
-  if (asked.other && asked.other->index < settings_.job.addresses.size()) {
+  if (probe.other && probe.other->index < settings_.job.addresses.size()) {
     elsewhere_ = fmt::format(
         "another machine, with the hardware address {:02x}, has {} too, and some clients reach "
         "that one: remove the address there",
-        fmt::join(asked.other->machine, ":"), settings_.job.addresses[asked.other->index].text);
+        fmt::join(probe.other->machine, ":"), settings_.job.addresses[probe.other->index].text);
     log_.repeat(LogLevel::warn, "address", topic, elsewhere_, net::Loop::now());
   } else if (!before.empty()) {
     log_.forget(topic);

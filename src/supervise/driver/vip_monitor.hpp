@@ -16,30 +16,33 @@ namespace duckduckgoose::supervise {
 class VipMonitor {
  public:
   struct Listener {
-    std::function<bool()> has_addresses;  ///< This machine has them now.
-    std::function<void()> on_free;        ///< No other program has set one of them here any more.
+    std::function<bool()> has_addresses;  ///< Returns whether this machine has the addresses now.
+    std::function<void()> on_free;        ///< No other program has set an address here any more.
     std::function<void()> on_change;      ///< trouble() has changed.
   };
   /// `job` outlives this object.
   VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listener listener);
 
-  /// Asks the kernel now, and again and again. It may need seconds for its answer, while a driver
-  /// starts anew or a container ends, so a thread waits for it.
+  /// Asks the kernel about the addresses, now and after each `poll_interval`. A thread waits for
+  /// the answer, because the kernel may need seconds while a driver restarts or a container ends.
   void poll();
-  /// Waits for the answer.
+  /// Asks the kernel once, and blocks until it has answered.
   void poll_now();
 
   /// This machine has taken the addresses.
   void taken();
-  void on_probe(const keeper::AddressProbed& asked);
+  /// The keeper has probed whether another machine has one of the addresses, too.
+  void on_probe(const keeper::AddressProbed& probe);
 
   /// Another program, such as keepalived, has set one of the addresses here.
   [[nodiscard]] bool are_set_by_others() const { return !set_by_others_.empty(); }
-  /// In a sentence. Empty: no such reason is known.
+  /// Why clients may not reach this machine at an address, in a sentence. Empty: no such reason is
+  /// known.
   [[nodiscard]] const std::string& trouble() const;
 
   static constexpr Duration poll_interval = std::chrono::seconds{2};
-  static constexpr Duration kernel_answers_in = std::chrono::milliseconds{20};
+  /// How often poll() checks whether the thread has the answer of the kernel.
+  static constexpr Duration answer_poll_interval = std::chrono::milliseconds{20};
 
  private:
   struct KernelReport;
@@ -49,11 +52,13 @@ class VipMonitor {
   Log& log_;
   const JobSettings& settings_;
   Listener listener_;
-  std::string elsewhere_;      ///< A sentence: another machine has an address too.
-  std::string set_by_others_;  ///< A sentence: another program has set one on this machine.
-  std::string unreachable_;    ///< A sentence: this machine cannot answer at one.
-  bool is_reach_told_ = true;  ///< The log has these sentences since it has the addresses.
-  std::shared_ptr<KernelReport> answer_;  ///< Set while the kernel has not answered.
+  // Each of these three troubles is a sentence, which is empty while the trouble does not exist.
+  std::string elsewhere_;        ///< Another machine has an address, too.
+  std::string set_by_others_;    ///< Another program has set an address on this machine.
+  std::string unreachable_;      ///< Other machines have no route to an address.
+  bool is_reach_logged_ = true;  ///< The unreachable addresses were logged since the last taken().
+  /// The report that the thread fills. Null: no request is under way.
+  std::shared_ptr<KernelReport> answer_;
   net::Timer timer_;
 };
 

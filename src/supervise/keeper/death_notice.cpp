@@ -32,7 +32,7 @@ Descriptor connected_to(const std::string& place) {
 
 }  // namespace
 
-void DeathNotice::set(keeper::Proof proof) {
+void DeathNotice::set(Proof proof) {
   std::erase_if(proof.voters, [](const auto& places) { return places.empty(); });
   proof_ = std::move(proof);
 }

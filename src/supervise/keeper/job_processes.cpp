@@ -10,52 +10,52 @@
 
 namespace duckduckgoose::keeper {
 
-std::vector<std::string> JobProcesses::words_of(keeper::ProgramKind part) const {
+std::vector<std::string> JobProcesses::argv_of(ProgramKind part) const {
   switch (part) {
-    case keeper::ProgramKind::on_goose:
+    case ProgramKind::on_goose:
       return os::by_shell(job_.on_goose);
-    case keeper::ProgramKind::command:
+    case ProgramKind::command:
       return job_.command;
-    case keeper::ProgramKind::on_duck:
+    case ProgramKind::on_duck:
       return os::by_shell(job_.on_duck);
-    case keeper::ProgramKind::health:
+    case ProgramKind::health:
       return os::by_shell(job_.health);
   }
   std::unreachable();
 }
 
-std::expected<void, std::string> JobProcesses::start(keeper::ProgramKind part) {
+std::expected<void, std::string> JobProcesses::start(ProgramKind part) {
   if (process(part) != 0) return {};
   const auto started = job_.containment.start(
-      {.words = words_of(part),
+      {.words = argv_of(part),
        .environment = os::environment_with(environment_),
-       .kill_mode = part == keeper::ProgramKind::command ? job_.kill_mode : os::KillMode::group});
+       .kill_mode = part == ProgramKind::command ? job_.kill_mode : os::KillMode::group});
   if (!started) return std::unexpected{started.error()};
   process(part) = *started;
-  if (part == keeper::ProgramKind::command) last_command_ = *started;
+  if (part == ProgramKind::command) last_command_ = *started;
   return {};
 }
 
 std::expected<void, std::string> JobProcesses::start_standby(std::vector<std::string> environment) {
   kills_standby_ = false;
   std::swap(environment, environment_);
-  auto started = start(keeper::ProgramKind::command);
+  auto started = start(ProgramKind::command);
   std::swap(environment, environment_);
   return started;
 }
 
 void JobProcesses::terminate(pid_t program) const {
-  const bool is_command = program == process(keeper::ProgramKind::command);
+  const bool is_command = program == process(ProgramKind::command);
   if (is_command && job_.kill_mode == os::KillMode::mixed) return signal(SIGTERM);
   os::Containment::signal(program, SIGTERM);
 }
 
 Duration JobProcesses::end_standby() const {
-  terminate(process(keeper::ProgramKind::command));
+  terminate(process(ProgramKind::command));
   return *job_.warm;
 }
 
-void JobProcesses::halt(keeper::ProgramKind part) const {
+void JobProcesses::kill_program(ProgramKind part) const {
   const pid_t running = process(part);
   if (running != 0) os::Containment::signal(running, SIGKILL);
 }
@@ -67,15 +67,15 @@ void JobProcesses::end() {
 }
 
 void JobProcesses::signal(int number) const {
-  const pid_t command = process(keeper::ProgramKind::command);
+  const pid_t command = process(ProgramKind::command);
   if (command != 0) kill(command, number);
 }
 
-std::optional<keeper::ProgramKind> JobProcesses::reaped(pid_t child) {
+std::optional<ProgramKind> JobProcesses::reaped(pid_t child) {
   const auto found = std::ranges::find(processes_, child);
   if (child == 0 || found == processes_.end()) return std::nullopt;
   last_reaped_ = std::exchange(*found, 0);
-  return static_cast<keeper::ProgramKind>(found - processes_.begin());
+  return static_cast<ProgramKind>(found - processes_.begin());
 }
 
 bool JobProcesses::runs_any() const {
@@ -83,7 +83,7 @@ bool JobProcesses::runs_any() const {
 }
 
 bool JobProcesses::has_rest_of_command() const {
-  return last_command_ != 0 && process(keeper::ProgramKind::command) == 0 &&
+  return last_command_ != 0 && process(ProgramKind::command) == 0 &&
          os::Containment::has_group(last_command_);
 }
 
@@ -110,7 +110,7 @@ bool JobProcesses::clear(pid_t node) {
   }
   if (has_rest_of_command()) {
     os::Containment::signal(last_command_, SIGKILL);
-  } else if (process(keeper::ProgramKind::command) == 0) {
+  } else if (process(ProgramKind::command) == 0) {
     // The kernel may use its id again, even while another process survives SIGKILL for hours.
     last_command_ = 0;
   }

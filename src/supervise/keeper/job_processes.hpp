@@ -21,15 +21,15 @@ class JobProcesses {
 
   [[nodiscard]] bool has_command() const { return !job_.command.empty(); }
 
-  // The standby: the command of --warm, which also runs without the work. Only kill_standby() and
-  // end_standby() end it. No other call here means it.
+  // The standby is the command of --warm, which also runs without the work. Only kill_standby() and
+  // end_standby() end it: end(), clear() and runs_any() leave it out.
   [[nodiscard]] bool is_warm() const { return job_.warm.has_value(); }
-  [[nodiscard]] bool has_standby() const { return is_warm() && runs(keeper::ProgramKind::command); }
+  [[nodiscard]] bool has_standby() const { return is_warm() && runs(ProgramKind::command); }
   [[nodiscard]] std::expected<void, std::string> start_standby(
       std::vector<std::string> environment);
-  /// Sends SIGTERM to it, and returns how long it may take.
+  /// Sends SIGTERM to the standby, and returns how long the standby may take to end.
   Duration end_standby() const;
-  /// From now on clear() kills it too, until it is dead.
+  /// From now on clear() kills the standby too, until a new one starts.
   void kill_standby() { kills_standby_ = true; }
 
   /// Programs that start from now on have these entries in their environment.
@@ -39,9 +39,9 @@ class JobProcesses {
   }
 
   /// Starts a program, if it does not run yet. Error: why it cannot be started.
-  [[nodiscard]] std::expected<void, std::string> start(keeper::ProgramKind part);
+  [[nodiscard]] std::expected<void, std::string> start(ProgramKind part);
   /// Sends SIGKILL to the program and its group.
-  void halt(keeper::ProgramKind part) const;
+  void kill_program(ProgramKind part) const;
 
   /// Sends SIGTERM to all programs that run, as their os::KillMode says.
   void end();
@@ -50,15 +50,15 @@ class JobProcesses {
 
   /// Notes that a child of this process has ended, and returns which program it was. None if it was
   /// none of these programs.
-  [[nodiscard]] std::optional<keeper::ProgramKind> reaped(pid_t child);
-  [[nodiscard]] bool runs(keeper::ProgramKind part) const { return process(part) != 0; }
+  [[nodiscard]] std::optional<ProgramKind> reaped(pid_t child);
+  [[nodiscard]] bool runs(ProgramKind part) const { return process(part) != 0; }
   [[nodiscard]] bool runs_any() const;
   /// The command has ended, and processes that it has started are left in its group. They got the
   /// SIGTERM of end() too.
   [[nodiscard]] bool has_stopping_rest() const;
 
-  /// The program that reaped() has returned last has left living processes behind. They are
-  /// none of these programs, and not `node`.
+  /// The program that reaped() has returned last has left living processes behind. The other
+  /// programs and `node` do not count.
   [[nodiscard]] bool has_others(pid_t node) const;
   /// To be called when reaped() has just returned a health check, or a hook beside a standby. Kills
   /// the processes that it has left in its group, because clear() comes much later. True: there
@@ -69,29 +69,29 @@ class JobProcesses {
   /// left, and none can come any more. Otherwise call it again soon.
   [[nodiscard]] bool clear(pid_t node);
 
-  void give_back() const { job_.containment.end(); }
+  /// Removes the containment, such as the control group. To be called when all programs are dead.
+  void remove_containment() const { job_.containment.end(); }
 
  private:
   void terminate(pid_t program) const;
   [[nodiscard]] bool has_rest_of_command() const;
-  [[nodiscard]] std::vector<std::string> words_of(keeper::ProgramKind part) const;
-  [[nodiscard]] pid_t& process(keeper::ProgramKind part) {
-    return processes_.at(std::size_t(part));
-  }
-  [[nodiscard]] pid_t process(keeper::ProgramKind part) const {
-    return processes_.at(std::size_t(part));
-  }
-  /// 0: no process is spared.
+  [[nodiscard]] std::vector<std::string> argv_of(ProgramKind part) const;
+  [[nodiscard]] pid_t& process(ProgramKind part) { return processes_.at(std::size_t(part)); }
+  [[nodiscard]] pid_t process(ProgramKind part) const { return processes_.at(std::size_t(part)); }
+  /// The standby that end() and clear() leave alive. 0: no process is spared.
   [[nodiscard]] pid_t spared() const {
-    return has_standby() && !kills_standby_ ? process(keeper::ProgramKind::command) : 0;
+    return has_standby() && !kills_standby_ ? process(ProgramKind::command) : 0;
   }
 
   os::Job job_;
   std::vector<std::string> environment_;
-  std::array<pid_t, keeper::program_kinds> processes_{};  ///< 0 if the program does not run.
-  pid_t last_command_ = 0;                                ///< Also after its end.
-  pid_t last_reaped_ = 0;
-  bool kills_standby_ = false;
+  /// The process of each ProgramKind. 0: that program does not run.
+  std::array<pid_t, program_kinds> processes_{};
+  /// The process of the last command, which is also the id of its group. The id stays after the end
+  /// of the command, so that clear() can kill the rest of the group. 0: there is no such group.
+  pid_t last_command_ = 0;
+  pid_t last_reaped_ = 0;       ///< The process of the program that reaped() has returned last.
+  bool kills_standby_ = false;  ///< kill_standby() was called since the standby started.
 };
 
 }  // namespace duckduckgoose::keeper

@@ -14,16 +14,16 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-constexpr Duration clear_every = std::chrono::milliseconds{1};
-constexpr Duration say_again_after = std::chrono::seconds{1};
+constexpr Duration kill_poll_interval = std::chrono::milliseconds{1};
+constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 
 /// The host of a virtual machine may take its core away for 100 ms. With a short promise the keeper
 /// takes that for a node that hangs, and the operator looks for a fault in the program.
-std::string advice_after(const std::optional<keeper::Beat>& last) {
-  const bool is_impatient = last && last->lease_end && last->promise < promise_default;
-  if (!is_impatient) return {};
+std::string advice_after(const std::optional<Beat>& last) {
+  const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
+  if (!is_promise_short) return {};
   return "; with a promise of " + to_text(last->promise) + " a goose may be silent for " +
-         to_text(keeper::leader_hang_timeout(last->promise)) +
+         to_text(leader_hang_timeout(last->promise)) +
          " only: if this machine stands still for a moment now and then, choose a longer one with "
          "`duckduckgoose set promise`";
 }
@@ -39,27 +39,27 @@ Keeper::Keeper(Host& host, pid_t node, std::optional<os::Job> job, LogNames word
 }
 
 void Keeper::run_once() {
-  // Look at the node before its messages are read. If it sleeps at this moment, all that it had to
-  // say has been sent, and is read now.
-  const auto node_seen = inspector_.sample();
+  // Sample the node before its messages are read. If it sleeps at this moment, it has sent all
+  // its messages, and they are read now.
+  const auto node_sample = inspector_.sample();
   read_signals();
   read_messages();
   reap();
   if (node_ == 0 && !std::exchange(node_was_over_, true)) {
     read_messages();  // the messages that it sent before it died
-    step(keeper::NodeEnded{});
+    step(NodeEnded{});
   }
-  clear_up();
+  kill_leftovers();
   end_standby();
-  deliver();
+  poll_release();
   service_manager_.resume();
-  step(keeper::Tick{node_seen});
+  step(Tick{node_sample});
 }
 
 int Keeper::end() {
-  if (job_processes_) job_processes_->give_back();
+  if (job_processes_) job_processes_->remove_containment();
   if (addresses_) addresses_->end();
-  say_how_it_ended();
+  log_exit();
   // This process ends even if the node still lives, because it can do nothing more about that.
   return forced_by_signal_ ? exit_code::signalled + *forced_by_signal_ : exit_code_;
 }
@@ -70,17 +70,17 @@ void Keeper::read_signals() {
     if (has_command &&
         std::ranges::find(signals_of_the_command, *number) != signals_of_the_command.end()) {
       job_processes_->signal(*number);
-    } else if (std::exchange(is_told_to_stop_, true) && *number == SIGINT) {
+    } else if (std::exchange(stop_requested_, true) && *number == SIGINT) {
       forced_by_signal_ = number;
-      step(keeper::EndNow{});
+      step(EndNow{});
     } else {
       service_manager_.tell_stopping();
-      host_.tell(keeper::StopRequested{});
+      host_.tell(StopRequested{});
     }
   }
 }
 
-/// A goose says in the shared memory that it lives. It sends a Beat only when more has changed.
+/// A goose shows in the shared memory that it lives. It sends a Beat only when more has changed.
 std::optional<Instant> Keeper::read_liveness() {
   os::Liveness& liveness = host_.liveness();
   ++liveness.keeper_passes;
@@ -90,7 +90,7 @@ std::optional<Instant> Keeper::read_liveness() {
   inspector_.mark();
   const Instant lease_end = os::Liveness::get(liveness.lease_end);
   if (last_beat_ && last_beat_->lease_end) {
-    on(keeper::Beat{.promise = last_beat_->promise, .lease_end = lease_end, .at = at});
+    on(Beat{.promise = last_beat_->promise, .lease_end = lease_end, .at = at});
   }
   return lease_end;
 }
@@ -99,9 +99,9 @@ std::optional<Instant> Keeper::read_liveness() {
 /// although the last one has renewed it. So each beat counts with the newest lease.
 void Keeper::read_messages() {
   std::optional<Instant> newest = read_liveness();
-  std::vector<keeper::FromNode> messages;
+  std::vector<FromNode> messages;
   while (const auto bytes = host_.next_message()) {
-    auto message = keeper::decode_from_node(*bytes);
+    auto message = decode_from_node(*bytes);
     if (!message) continue;
     inspector_.mark();
     messages.push_back(*std::move(message));
@@ -110,33 +110,33 @@ void Keeper::read_messages() {
     newest = lease_end ? std::max(lease_end, newest) : std::nullopt;
     lease_end = newest;
   };
-  for (keeper::FromNode& it : messages | std::views::reverse) {
-    if (auto* const beat = std::get_if<keeper::Beat>(&it)) renew(beat->lease_end);
-    if (auto* const saving = std::get_if<keeper::Saving>(&it)) renew(saving->lease_end);
+  for (FromNode& it : messages | std::views::reverse) {
+    if (auto* const beat = std::get_if<Beat>(&it)) renew(beat->lease_end);
+    if (auto* const saving = std::get_if<Saving>(&it)) renew(saving->lease_end);
   }
-  for (keeper::FromNode& message : messages) {
+  for (FromNode& message : messages) {
     std::visit([this](auto& it) { on(it); }, message);
   }
   start_what_is_due();
   keep_addresses();
 }
 
-void Keeper::on(const keeper::Beat& beat) {
+void Keeper::on(const Beat& beat) {
   last_beat_ = beat;
   step(beat);
 }
-void Keeper::on(keeper::Proof& proof) { step(keeper::Voters{host_.prepare(std::move(proof))}); }
-void Keeper::on(keeper::StopWork& end) {
-  why_it_ends_ = std::move(end.why);
-  step(end.work);
+void Keeper::on(Proof& proof) { step(Voters{host_.prepare(std::move(proof))}); }
+void Keeper::on(StopWork& stop) {
+  why_it_ends_ = std::move(stop.why);
+  step(stop.work);
 }
-void Keeper::on(keeper::StatusText& says) { service_manager_.tell_status(std::move(says.message)); }
+void Keeper::on(StatusText& status) { service_manager_.tell_status(std::move(status.message)); }
 
-void Keeper::deliver() {
+void Keeper::poll_release() {
   const Host::Told told = host_.told();
-  answers_ += told.taken;
-  for (std::size_t i = 0; i < told.taken; ++i) step(keeper::VoterAcked{});
-  for (std::size_t i = 0; i < told.settled; ++i) step(keeper::VoterSettled{});
+  acks_ += told.taken;
+  for (std::size_t i = 0; i < told.taken; ++i) step(VoterAcked{});
+  for (std::size_t i = 0; i < told.settled; ++i) step(VoterSettled{});
 }
 
 void Keeper::reap() {
@@ -144,15 +144,15 @@ void Keeper::reap() {
     if (dead->process == node_) {
       node_ = 0;
       exit_code_ = dead->exit_code;
-      signal_ = dead->signal;
+      node_signal_ = dead->signal;
     } else if (const auto part =
                    job_processes_ ? job_processes_->reaped(dead->process) : std::nullopt) {
-      ended(*part, dead->exit_code);
+      on_program_exit(*part, dead->exit_code);
     }
   }
 }
 
-void Keeper::on(const keeper::BeginWork& begin) {
+void Keeper::on(const BeginWork& begin) {
   if (!job_processes_ || node_ == 0 || core_.has_work()) return;
   why_it_ends_ = begin.why_it_ends;
   hook_time_ = begin.work.last_hook;
@@ -160,12 +160,12 @@ void Keeper::on(const keeper::BeginWork& begin) {
   job_processes_->set_environment(begin.environment);
   step(begin.work);
 }
-void Keeper::on(const keeper::TakeAddresses& take) {
-  if (may_start()) addresses_->want(take);
+void Keeper::on(const TakeAddresses& request) {
+  if (may_start()) addresses_->want(request);
 }
-void Keeper::on(const keeper::StartProgram& start) { due_.push_back(start.part); }
-void Keeper::on(const keeper::KillProgram& halt) {
-  if (job_processes_) job_processes_->halt(halt.part);
+void Keeper::on(const StartProgram& start) { due_.push_back(start.part); }
+void Keeper::on(const KillProgram& request) {
+  if (job_processes_) job_processes_->kill_program(request.part);
 }
 
 /// Before the first Beat an earlier run of the node may still be at work on this machine. Then
@@ -176,34 +176,34 @@ void Keeper::keep_addresses() {
   const auto kept = addresses_->maintain(*last_beat_);
   if (!kept) host_.say(kept.error());
   const bool has_changed = !kept || (!were_here && addresses_->are_here());
-  if (has_changed) host_.tell(keeper::AddressResult{kept.has_value()});
-  if (const auto asked = addresses_->neighbours_asked()) host_.tell(*asked);
+  if (has_changed) host_.tell(AddressResult{kept.has_value()});
+  if (const auto probe = addresses_->probe_result()) host_.tell(*probe);
 }
 
 /// Runs after all messages are read, because a later message may say that the work has to end.
-/// Then nothing is started in vain.
+/// Then no program starts only to be killed.
 void Keeper::start_what_is_due() {
-  for (const keeper::ProgramKind part : std::exchange(due_, {})) {
-    const bool would_be_swept = is_clearing_ && part == keeper::ProgramKind::health;
+  for (const ProgramKind part : std::exchange(due_, {})) {
+    const bool would_be_swept = is_clearing_ && part == ProgramKind::health;
     if (may_start() && !would_be_swept) start(part);
   }
   start_standby();
 }
 
-/// Waits until the rest of the last one is dead.
+/// A new warm command waits until the rest of the last one is dead.
 void Keeper::start_standby() {
   if (!standby_due_ || !job_processes_ || node_ == 0 || is_clearing_) return;
   const auto started = job_processes_->start_standby(std::exchange(standby_due_, {})->environment);
   if (started) return;
   host_.say(started.error());
-  ended(keeper::ProgramKind::command, exit_code::not_executable);
+  on_program_exit(ProgramKind::command, exit_code::not_executable);
 }
 
 /// A standby ends with its node. It has as much time as for a planned move.
 void Keeper::end_standby() {
   if (node_ != 0 || core_.has_work() || !job_processes_) return;
   const bool runs = job_processes_->has_standby();
-  if (!runs && !over_) return standby_killed_at_.reset();
+  if (!runs && !pending_exit_) return standby_killed_at_.reset();
   if (runs && !standby_killed_at_) {
     standby_killed_at_ = host_.now() + job_processes_->end_standby();
   }
@@ -212,65 +212,61 @@ void Keeper::end_standby() {
   is_clearing_ = true;
 }
 
-void Keeper::start(keeper::ProgramKind part) {
+void Keeper::start(ProgramKind part) {
   const auto started = job_processes_->start(part);
   if (started) return;
   host_.say(started.error());
-  ended(part, exit_code::not_executable);
+  on_program_exit(part, exit_code::not_executable);
 }
 
 /// Kills what the program has left behind, before the node hears that the program has ended.
-void Keeper::ended(keeper::ProgramKind part, int exit_code) {
+void Keeper::on_program_exit(ProgramKind part, int exit_code) {
   // A check that was killed together with a command says nothing about the health.
-  if (part == keeper::ProgramKind::health && is_clearing_) return;
-  if (part == keeper::ProgramKind::health) {
-    is_clearing_ = core_.ends_work() && !over_ && !job_processes_->runs_any();
+  if (part == ProgramKind::health && is_clearing_) return;
+  if (part == ProgramKind::health) {
+    is_clearing_ = core_.ends_work() && !pending_exit_ && !job_processes_->runs_any();
     // If the check was killed, all of its group die now, but perhaps a little later.
     const bool was_killed = exit_code == exit_code::signalled + SIGKILL;
     const bool left_others = job_processes_->kill_rest(node_) && !was_killed;
-    return host_.tell(keeper::ProgramExited{part, exit_code, left_others});
+    return host_.tell(ProgramExited{part, exit_code, left_others});
   }
-  if (over_ && over_->part == keeper::ProgramKind::command && is_clearing_)
+  if (pending_exit_ && pending_exit_->part == ProgramKind::command && is_clearing_)
     return;  // killed with it
   const bool has_standby = job_processes_->has_standby();
-  if (part == keeper::ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
+  if (part == ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
     // The command may not know that its machine has no work any more, so it has to end.
-    host_.tell(keeper::ProgramExited{part, exit_code});
+    host_.tell(ProgramExited{part, exit_code});
     static_cast<void>(job_processes_->end_standby());
     return;
   }
-  if (part == keeper::ProgramKind::command && job_processes_->runs(keeper::ProgramKind::on_duck) &&
-      !is_clearing_) {
-    return host_.tell(
-        keeper::ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
+  if (part == ProgramKind::command && job_processes_->runs(ProgramKind::on_duck) && !is_clearing_) {
+    return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
   }
   const bool left_others = has_standby ? job_processes_->kill_rest(node_)
                                        : !core_.ends_work() && job_processes_->has_others(node_);
-  over_ = keeper::ProgramExited{part, exit_code, left_others};
+  pending_exit_ = ProgramExited{part, exit_code, left_others};
   // Nothing else is left when the last hook runs. So it is killed only because its time is over.
-  const bool was_late = part == keeper::ProgramKind::on_duck && is_clearing_ && !forced_by_signal_;
-  if (was_late) over_->killed_after = hook_time_;
-  const bool may_finish =
-      part == keeper::ProgramKind::command && (core_.ends_work() || standby_killed_at_);
+  const bool was_late = part == ProgramKind::on_duck && is_clearing_ && !forced_by_signal_;
+  if (was_late) pending_exit_->killed_after = hook_time_;
+  const bool may_finish = part == ProgramKind::command && (core_.ends_work() || standby_killed_at_);
   is_clearing_ = is_clearing_ || !may_finish;
 }
 
 /// A shell dies of SIGTERM at once. The programs that it has started got the signal as well, and
-/// need their time to finish. They have it until the guard has them killed.
-void Keeper::clear_up() {
-  is_clearing_ = is_clearing_ || (over_ && !job_processes_->has_stopping_rest());
+/// need their time to finish. They have it until the core has them killed.
+void Keeper::kill_leftovers() {
+  is_clearing_ = is_clearing_ || (pending_exit_ && !job_processes_->has_stopping_rest());
   if (!is_clearing_) return;
   if (!clears_since_) clears_since_ = host_.now();
   if (!job_processes_->clear(node_) || (core_.ends_work() && !addresses_->leave()))
-    return say_that_it_lives();
+    return report_unkillable();
   is_clearing_ = false;
   clears_since_.reset();
-  said_that_it_lives_at_.reset();
-  auto over = std::exchange(over_, std::nullopt);
+  unkillable_sent_at_.reset();
+  auto over = std::exchange(pending_exit_, std::nullopt);
   if (over) over->at = host_.now();
   // A standby that is dead needs no hook.
-  const bool has_failed = over && over->part == keeper::ProgramKind::on_duck &&
-                          over->exit_code != 0 &&
+  const bool has_failed = over && over->part == ProgramKind::on_duck && over->exit_code != 0 &&
                           job_processes_->is_warm() == job_processes_->has_standby();
   if (over) host_.tell(*over);
   if (has_failed && node_ == 0) {
@@ -282,22 +278,22 @@ void Keeper::clear_up() {
 
 /// Tells the node that a process cannot be killed, or that an address cannot be removed. This is
 /// repeated, because it may last for ever, and the node may miss a message.
-void Keeper::say_that_it_lives() {
+void Keeper::report_unkillable() {
   const Instant now = host_.now();
-  if (now < *clears_since_ + keeper::kill_timeout) return;
-  if (said_that_it_lives_at_ && now < *said_that_it_lives_at_ + say_again_after) return;
-  if (!std::exchange(said_that_it_lives_at_, now)) {
+  if (now < *clears_since_ + kill_timeout) return;
+  if (unkillable_sent_at_ && now < *unkillable_sent_at_ + unkillable_resend_interval) return;
+  if (!std::exchange(unkillable_sent_at_, now)) {
     host_.say("a process or an address of " + words_.owner +
               " cannot be removed here: no release is sent");
   }
-  host_.tell(keeper::WorkUnkillable{});
+  host_.tell(WorkUnkillable{});
 }
 
-void Keeper::step(const keeper::Event& event) {
-  const keeper::Effects effects = core_.step(host_.now(), event);
+void Keeper::step(const Event& event) {
+  const Effects effects = core_.step(host_.now(), event);
   if (effects.kill_node && node_ != 0) kill_node();
   if (effects.end_work) {
-    host_.tell(keeper::WorkStopping{});
+    host_.tell(WorkStopping{});
     job_processes_->end();
     is_clearing_ = is_clearing_ || !job_processes_->runs_any();
   }
@@ -308,12 +304,12 @@ void Keeper::step(const keeper::Event& event) {
   // just before the end of the lease. That may also hit a keeper that is merely late.
   if (kill_timer_) kill_timer_->set(effects.dead_by);
   if (effects.last_hook) start_standby();
-  const bool has_nobody_to_tell =
+  const bool skips_hook =
       effects.last_hook && job_processes_->is_warm() && !job_processes_->has_standby();
-  if (effects.last_hook && !has_nobody_to_tell) {
-    host_.tell(keeper::LastHookBegan{});
+  if (effects.last_hook && !skips_hook) {
+    host_.tell(LastHookBegan{});
     job_processes_->set_variable("DUCK_CAUSE", node_ == 0 ? "its node died" : why_it_ends_);
-    start(keeper::ProgramKind::on_duck);
+    start(ProgramKind::on_duck);
   }
   if (effects.over) host_.tell(*effects.over);
   if (effects.release) {
@@ -321,8 +317,8 @@ void Keeper::step(const keeper::Event& event) {
     host_.release();
   }
   if (effects.end && !ended_at_) ended_at_ = host_.now();
-  set_alarm(effects.wake_at);
-  if (has_nobody_to_tell) step(keeper::WorkEnded{});
+  schedule_wakeup(effects.wake_at);
+  if (skips_hook) step(WorkEnded{});
 }
 
 void Keeper::kill_node() {
@@ -333,31 +329,31 @@ void Keeper::kill_node() {
   host_.say(words_.child + " does not answer and is killed: " + why + advice_after(last_beat_));
 }
 
-void Keeper::set_alarm(std::optional<Instant> at) {
+void Keeper::schedule_wakeup(std::optional<Instant> at) {
   const auto also_at = [&at](std::optional<Instant> next) {
     if (next) at = std::min(at.value_or(*next), *next);
   };
   also_at(service_manager_.wake_at());
   if (addresses_) also_at(addresses_->wake_at());
-  if (is_clearing_) also_at(host_.now() + clear_every);
+  if (is_clearing_) also_at(host_.now() + kill_poll_interval);
   if (!is_clearing_) also_at(standby_killed_at_);
   host_.wake_at(at);
 }
 
-void Keeper::say_how_it_ended() {
+void Keeper::log_exit() {
   if (is_clearing_) {
     host_.say("a process or an address of " + words_.owner +
               " could not be removed here: no release was sent");
   }
-  if (!signal_) return;
+  if (!node_signal_) return;
   std::string text = words_.child;
   text += hung_ ? " did not answer and was killed" : " was killed";
-  text += " (signal " + std::to_string(*signal_) + ")";
+  text += " (signal " + std::to_string(*node_signal_) + ")";
   if (released_at_) {
     const auto milliseconds = [](Duration time) {
       return std::to_string(time / std::chrono::milliseconds{1}) + " ms";
     };
-    text += "; " + (answers_ > 0 ? words_.told + " within " : words_.not_told + " in ");
+    text += "; " + (acks_ > 0 ? words_.told + " within " : words_.not_told + " in ");
     text += milliseconds(ended_at_.value_or(host_.now()) - *released_at_);
     const Instant lease_end =
         last_beat_ ? last_beat_->lease_end.value_or(Instant::max()) : Instant::max();

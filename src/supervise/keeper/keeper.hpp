@@ -20,34 +20,35 @@
 
 namespace duckduckgoose::keeper {
 
-/// The names in the log of the child of a keeper, and of those who hear of its death.
+/// The words of the keeper's log that differ between a node and a runner.
 struct LogNames {
-  std::string child = "the node";
-  std::string owner = "the goose";  ///< To whom the processes belong.
-  std::string told = "other voters were told";
-  std::string not_told = "no other voter was reached";
+  std::string child = "the node";                       ///< The process that the keeper watches.
+  std::string owner = "the goose";                      ///< The owner of the programs.
+  std::string told = "other voters were told";          ///< The Release was accepted.
+  std::string not_told = "no other voter was reached";  ///< The Release has reached nobody.
 };
 
-/// One keeper, from the start to the end of its node. keeper::KeeperCore decides, and this class
-/// does what it orders. The simulator runs it on pretended machines.
+/// One keeper, from the start to the end of its node. KeeperCore decides, and this class carries
+/// out its effects through a Host. The simulator runs this class on fake machines.
 class Keeper {
  public:
   /// Signals that go on to the command. Without a command the first two stop the node.
   static constexpr std::array signals_of_the_command{SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
 
-  /// `job`: what the node may start while it is the goose.
+  /// `job` has the programs that the node may start while it is the goose. None: it starts none.
   Keeper(Host& host, pid_t node, std::optional<os::Job> job, LogNames words = {});
 
-  /// Does all that is due. To be called when something has happened, and when Host::wake_at() says.
+  /// Does all that is due. To be called when something has happened, and at the time of the last
+  /// Host::wake_at().
   void run_once();
 
-  /// Nothing is left to do. An operator who does not want to wait leaves the connections to the
-  /// goose's addresses as they are.
+  /// Nothing is left to do. After a second signal to stop, the keeper waits neither for a warm
+  /// command nor for the reset of the connections to the addresses.
   [[nodiscard]] bool has_ended() const {
     const bool are_leaving = addresses_ && addresses_->are_leaving();
     const bool ends_standby = job_processes_ && job_processes_->is_warm() &&
-                              (job_processes_->has_standby() || is_clearing_ || over_) &&
-                              !said_that_it_lives_at_;
+                              (job_processes_->has_standby() || is_clearing_ || pending_exit_) &&
+                              !unkillable_sent_at_;
     return ended_at_ && ((!are_leaving && !ends_standby) || forced_by_signal_);
   }
 
@@ -59,64 +60,75 @@ class Keeper {
   [[nodiscard]] std::optional<Instant> read_liveness();
   void read_messages();
   void reap();
-  void on(const keeper::Beat& beat);
-  void on(keeper::Proof& proof);
-  void on(keeper::StopWork& end);
-  void on(keeper::StatusText& says);
-  void on(const keeper::BeginWork& begin);
-  void on(const keeper::TakeAddresses& take);
-  void on(const keeper::StartProgram& start);
-  void on(keeper::StartWarmCommand& standby) { standby_due_ = std::move(standby); }
-  void on(const keeper::KillProgram& halt);
+  void on(const Beat& beat);
+  void on(Proof& proof);
+  void on(StopWork& stop);
+  void on(StatusText& status);
+  void on(const BeginWork& begin);
+  void on(const TakeAddresses& request);
+  void on(const StartProgram& start);
+  void on(StartWarmCommand& standby) { standby_due_ = std::move(standby); }
+  void on(const KillProgram& request);
   void on(const auto& message) { step(message); }
   /// Nothing is started for a dead node, or when the work has to end.
   [[nodiscard]] bool may_start() const {
     return node_ != 0 && core_.has_work() && !core_.ends_work();
   }
-  void deliver();
+  void poll_release();
   void keep_addresses();
   void start_what_is_due();
-  void start(keeper::ProgramKind part);
+  void start(ProgramKind part);
   void start_standby();
   void end_standby();
-  void ended(keeper::ProgramKind part, int exit_code);
-  void clear_up();
-  void say_that_it_lives();
-  void step(const keeper::Event& event);
+  void on_program_exit(ProgramKind part, int exit_code);
+  void kill_leftovers();
+  void report_unkillable();
+  void step(const Event& event);
   void kill_node();
-  void set_alarm(std::optional<Instant> at);
-  void say_how_it_ended();
+  void schedule_wakeup(std::optional<Instant> at);
+  void log_exit();
 
   Host& host_;
   LogNames words_;
-  pid_t node_;  ///< 0 if it is dead.
-  bool node_was_over_ = false;
-  std::optional<JobProcesses> job_processes_;
-  std::optional<VipHolder> addresses_;  ///< Set if job_processes_ is.
-  std::optional<keeper::Beat> last_beat_;
-  Instant liveness_at_;  ///< The time of the last word of a goose.
-  std::vector<keeper::ProgramKind> due_;
-  std::optional<keeper::StartWarmCommand> standby_due_;
-  std::optional<Instant> standby_killed_at_;  ///< The node is dead, so the standby has to end.
-  std::string why_it_ends_;                   ///< The node's reason.
-  std::optional<Duration> hook_time_;         ///< For the last hook.
-  bool is_clearing_ = false;                  ///< The processes that are left are being killed.
-  std::optional<Instant> clears_since_;       ///< When this killing began.
-  std::optional<os::KillTimer> kill_timer_;   ///< Kills this process.
-  std::optional<Instant> said_that_it_lives_at_;
-  std::optional<keeper::ProgramExited> over_;  ///< The node is told this when the processes that
-                                               ///< are left are dead.
-  os::ProcessInspector inspector_;             ///< Of the node.
-  keeper::KeeperCore core_;
+  pid_t node_;                                 ///< The process of the node. 0: the node is dead.
+  bool node_was_over_ = false;                 ///< The core has got NodeEnded.
+  std::optional<JobProcesses> job_processes_;  ///< None: the node has no job.
+  std::optional<VipHolder> addresses_;         ///< Set if `job_processes_` is.
+  std::optional<Beat> last_beat_;              ///< None: the node has not sent a Beat yet.
+  Instant liveness_at_;           ///< The last value of os::Liveness::goose that was read.
+  std::vector<ProgramKind> due_;  ///< The programs that start when all waiting messages are read.
+  /// A start of the warm command that waits until the rest of the last one is dead.
+  std::optional<StartWarmCommand> standby_due_;
+  /// When the warm command gets SIGKILL. Set when it gets SIGTERM because the node is dead.
+  std::optional<Instant> standby_killed_at_;
+  std::string why_it_ends_;  ///< DUCK_CAUSE of the last hook, from BeginWork or StopWork.
+  /// The time limit of the last hook. None: there is no such hook.
+  std::optional<Duration> hook_time_;
+  /// All processes of the job are being killed, again and again until none is left.
+  bool is_clearing_ = false;
+  std::optional<Instant> clears_since_;  ///< When the present killing began. None: there is none.
+  /// Makes the kernel kill the keeper at Effects::dead_by, and all programs with it. Set only with
+  /// --contain pidns.
+  std::optional<os::KillTimer> kill_timer_;
+  /// When WorkUnkillable was sent last. None: the present killing has not exceeded kill_timeout.
+  std::optional<Instant> unkillable_sent_at_;
+  /// The exit of a program, which the node gets only when all that the program has left behind is
+  /// dead.
+  std::optional<ProgramExited> pending_exit_;
+  os::ProcessInspector inspector_;  ///< Samples the process of the node.
+  KeeperCore core_;
   ServiceManager service_manager_;
+  /// When the keeper began to send the Release. None: not yet.
   std::optional<Instant> released_at_;
-  std::optional<int> signal_;  ///< The signal that killed the node.
+  /// The signal that killed the node. None: the node lives, or has exited.
+  std::optional<int> node_signal_;
+  /// The second signal to stop (SIGINT), which kills everything at once. None: none has come.
   std::optional<int> forced_by_signal_;
-  bool is_told_to_stop_ = false;
-  int exit_code_ = 0;
-  std::size_t answers_ = 0;
-  bool hung_ = false;
-  std::optional<Instant> ended_at_;  ///< When the guard had nothing left to do.
+  bool stop_requested_ = false;      ///< A signal to stop has come.
+  int exit_code_ = 0;                ///< The exit code of the node, as in a shell.
+  std::size_t acks_ = 0;             ///< The number of voters that have accepted the Release.
+  bool hung_ = false;                ///< The keeper has killed the node because it did not answer.
+  std::optional<Instant> ended_at_;  ///< When the core gave Effects::end. None: not yet.
 };
 
 }  // namespace duckduckgoose::keeper

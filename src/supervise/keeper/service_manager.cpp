@@ -38,50 +38,50 @@ ServiceManager::ServiceManager() : address_{address_of_service_manager()} {
 
 void ServiceManager::tell_status(std::string message) {
   if (is_stopping_) return;
-  owes_ready_ = owes_ready_ || !std::exchange(is_ready_, true);
-  owed_status_ = std::move(message);
-  tell();
+  is_ready_pending_ = is_ready_pending_ || !std::exchange(is_ready_, true);
+  pending_status_ = std::move(message);
+  flush_anew();
 }
 
 void ServiceManager::tell_stopping() {
   if (std::exchange(is_stopping_, true)) return;
-  owes_stopping_ = true;
-  owed_status_.reset();
-  tell();
+  is_stopping_pending_ = true;
+  pending_status_.reset();
+  flush_anew();
 }
 
 void ServiceManager::resume() {
-  if (again_at_ && *again_at_ <= os::now()) try_to_tell();
+  if (retry_at_ && *retry_at_ <= os::now()) flush();
 }
 
-void ServiceManager::tell() {
+void ServiceManager::flush_anew() {
   if (!socket_.is_open()) return;
   tries_ = 0;
-  try_to_tell();
+  flush();
 }
 
 /// READY and STOPPING go in two messages, in this order: of both in one message systemd sees only
 /// the last.
-void ServiceManager::try_to_tell() {
-  again_at_.reset();
-  if (owes_ready_ || owed_status_) {
-    std::string lines = owes_ready_ ? "READY=1\n" : "";
-    if (owed_status_) lines += "STATUS=" + *owed_status_;
-    if (!send(lines)) return try_again_later();
-    owes_ready_ = false;
-    owed_status_.reset();
+void ServiceManager::flush() {
+  retry_at_.reset();
+  if (is_ready_pending_ || pending_status_) {
+    std::string lines = is_ready_pending_ ? "READY=1\n" : "";
+    if (pending_status_) lines += "STATUS=" + *pending_status_;
+    if (!send(lines)) return schedule_retry();
+    is_ready_pending_ = false;
+    pending_status_.reset();
   }
-  if (owes_stopping_) {
-    if (!send("STOPPING=1")) return try_again_later();
-    owes_stopping_ = false;
+  if (is_stopping_pending_) {
+    if (!send("STOPPING=1")) return schedule_retry();
+    is_stopping_pending_ = false;
   }
 }
 
-void ServiceManager::try_again_later() {
+void ServiceManager::schedule_retry() {
   constexpr int doublings_max = 10;
   const Duration backoff =
       std::min(backoff_min * (1 << std::min(tries_, doublings_max)), backoff_max);
-  if (++tries_ < tries_max) again_at_ = os::now() + backoff;
+  if (++tries_ < tries_max) retry_at_ = os::now() + backoff;
 }
 
 /// Only a full socket is worth another try. Any other error would come again, so the lines count as

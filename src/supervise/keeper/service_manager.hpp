@@ -19,38 +19,38 @@ class ServiceManager {
  public:
   ServiceManager();
 
-  /// Tells the state of the node, in one sentence. The first call also says that the service is
-  /// ready.
+  /// Sends the state of the node as STATUS=, in one sentence. The first call also sends READY=1.
   void tell_status(std::string message);
-  /// Tells that the process is about to end. After that no state is told any more.
+  /// Sends STOPPING=1. After that no state is sent any more.
   void tell_stopping();
 
-  /// Sends what could not be sent before.
+  /// Sends the messages that did not fit into the socket before.
   void resume();
   /// When resume() has to be called; none if all was sent, or has failed too often.
-  [[nodiscard]] std::optional<Instant> wake_at() const { return again_at_; }
+  [[nodiscard]] std::optional<Instant> wake_at() const { return retry_at_; }
 
   static constexpr Duration backoff_min = std::chrono::milliseconds{10};
   static constexpr Duration backoff_max = std::chrono::seconds{1};
-  /// Some five minutes. The next new message begins again, with all that was kept.
+  /// The tries end after some five minutes. The next new message begins them again, with all
+  /// messages that were kept.
   static constexpr int tries_max = 300;
 
  private:
-  void tell();
-  void try_to_tell();
-  void try_again_later();
+  void flush_anew();
+  void flush();
+  void schedule_retry();
   /// False if the socket is full.
   [[nodiscard]] bool send(std::string_view lines) const;
 
   std::string address_;  ///< A sockaddr_un; empty if there is no service manager.
   Descriptor socket_;
-  bool is_ready_ = false;
-  bool is_stopping_ = false;
-  bool owes_ready_ = false;
-  bool owes_stopping_ = false;
-  std::optional<std::string> owed_status_;
-  int tries_ = 0;  ///< How many have failed since the last new message.
-  std::optional<Instant> again_at_;
+  bool is_ready_ = false;                      ///< READY=1 was sent, or is pending.
+  bool is_stopping_ = false;                   ///< STOPPING=1 was sent, or is pending.
+  bool is_ready_pending_ = false;              ///< READY=1 is pending.
+  bool is_stopping_pending_ = false;           ///< STOPPING=1 is pending.
+  std::optional<std::string> pending_status_;  ///< The pending STATUS=. None: no status is pending.
+  int tries_ = 0;                    ///< The tries that have failed since the last new message.
+  std::optional<Instant> retry_at_;  ///< When the next try is due. None: no try is planned.
 };
 
 }  // namespace duckduckgoose::keeper

@@ -33,7 +33,7 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-/// The signals that this process reads from a descriptor, in turn, so that they interrupt nothing.
+/// The signals that this process reads from a signalfd, so that they interrupt nothing.
 sigset_t own_signals(bool has_command, bool ignores) {
   sigset_t set;
   sigemptyset(&set);
@@ -51,27 +51,27 @@ using Say = std::function<void(const std::string& message)>;
 using Ignore = std::function<void(int signal)>;
 
 /// The system calls of one keeper.
-class System final : public Host {
+class SystemHost final : public Host {
  public:
-  System(pid_t node, const Say& say, const Ignore& ignore, os::Liveness& liveness, Descriptor line,
-         Descriptor signals, Descriptor clock)
+  SystemHost(pid_t node, const Say& say, const Ignore& ignore, os::Liveness& liveness,
+             Descriptor keeper_end, Descriptor signals, Descriptor clock)
       : node_{node},
         say_{say},
         ignore_{ignore},
         liveness_{liveness},
-        line_{std::move(line)},
+        socket_{std::move(keeper_end)},
         signals_{std::move(signals)},
         clock_{std::move(clock)} {}
 
-  /// Waits until something has happened, or until the keeper wants its next turn.
+  /// Waits until something has happened, or until the time of the last wake_at().
   void wait() {
     set_clock();
     waits_.clear();
-    for (const Descriptor* it : {&line_, &signals_, &clock_}) {
+    for (const Descriptor* it : {&socket_, &signals_, &clock_}) {
       if (it->is_open()) waits_.push_back({.fd = it->get(), .events = POLLIN, .revents = 0});
     }
     death_notice_.add_to(waits_);
-    poll(waits_.data(), waits_.size(), -1);  // EINTR is only a turn without an event
+    poll(waits_.data(), waits_.size(), -1);  // EINTR is only a pass without an event
     std::uint64_t expirations = 0;
     // The timer may go off a moment early. Then it must be set again for the same time.
     if (is_ready(clock_) && read(clock_.get(), &expirations, sizeof expirations) > 0) {
@@ -99,15 +99,15 @@ class System final : public Host {
   }
 
   [[nodiscard]] std::optional<std::string_view> next_message() override {
-    static std::array<char, keeper::message_bytes_max> bytes;
-    while (line_.is_open()) {
-      const ssize_t got = recv(line_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    static std::array<char, message_bytes_max> bytes;
+    while (socket_.is_open()) {
+      const ssize_t got = recv(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
       if (got > 0) return std::string_view{bytes.data(), static_cast<std::size_t>(got)};
       // If the node dies and leaves messages of its keeper unread, recv() reports that once, before
       // the last messages of the node.
       if (got < 0 && (errno == ECONNRESET || errno == EINTR)) continue;
       if (got < 0 && errno == EAGAIN) break;
-      line_.close();
+      socket_.close();
     }
     return std::nullopt;
   }
@@ -124,15 +124,15 @@ class System final : public Host {
 
   [[nodiscard]] os::Liveness& liveness() override { return liveness_; }
 
-  void tell(const keeper::FromKeeper& message) override {
-    const std::string bytes = keeper::encode(message);
-    static_cast<void>(send(line_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+  void tell(const FromKeeper& message) override {
+    const std::string bytes = encode(message);
+    static_cast<void>(send(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   }
 
   void kill_node() override { kill(node_, SIGKILL); }
   void say(const std::string& message) override { say_(message); }
 
-  std::size_t prepare(keeper::Proof proof) override {
+  std::size_t prepare(Proof proof) override {
     death_notice_.set(std::move(proof));
     return death_notice_.size();
   }
@@ -152,7 +152,7 @@ class System final : public Host {
     timerfd_settime(clock_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
   }
 
-  /// The last wait() has found something to read there.
+  /// The last wait() has found something to read at this descriptor.
   [[nodiscard]] bool is_ready(const Descriptor& it) const {
     return std::ranges::any_of(
         waits_, [&it](const pollfd& wait) { return wait.fd == it.get() && wait.revents != 0; });
@@ -162,13 +162,13 @@ class System final : public Host {
   const Say& say_;
   const Ignore& ignore_;
   os::Liveness& liveness_;
-  Descriptor line_;
+  Descriptor socket_;
   Descriptor signals_;
   Descriptor clock_;
   DeathNotice death_notice_;
   std::vector<pollfd> waits_;
   std::optional<Instant> wake_at_;
-  std::optional<Instant> armed_;
+  std::optional<Instant> armed_;  ///< The time to which `clock_` is set. None: it is not set.
   bool has_dead_child_ = false;
 };
 
@@ -187,7 +187,7 @@ int keep(std::optional<os::Job> job, const Say& say, const BeNode& be_node, cons
   }
   const auto liveness = os::make_shared_memory<os::Liveness>();
   if (!liveness) return refused(say, "mmap");
-  Descriptor line{ends[0]};
+  Descriptor keeper_end{ends[0]};
   Descriptor node_end{ends[1]};
   // If SIGCHLD was ignored when this process was started, the kernel would reap the node itself,
   // and this keeper could not prove the node's death.
@@ -195,16 +195,16 @@ int keep(std::optional<os::Job> job, const Say& say, const BeNode& be_node, cons
   const sigset_t signals = own_signals(job && !job->command.empty(), ignore != nullptr);
   sigset_t before;
   pthread_sigmask(SIG_BLOCK, &signals, &before);
-  Descriptor signal_line{signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
+  Descriptor signal_fd{signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
   Descriptor clock{timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)};
-  if (!signal_line.is_open() || !clock.is_open()) return refused(say, "signalfd or timerfd_create");
+  if (!signal_fd.is_open() || !clock.is_open()) return refused(say, "signalfd or timerfd_create");
 
   if (job) os::adopt_orphans();
   const pid_t node = fork();
   if (node < 0) return refused(say, "fork");
   if (node == 0) {
-    line.close();
-    signal_line.close();
+    keeper_end.close();
+    signal_fd.close();
     clock.close();
     pthread_sigmask(SIG_SETMASK, &before, nullptr);
     setpgid(0, 0);             // Ctrl-C reaches the keeper alone
@@ -219,8 +219,8 @@ int keep(std::optional<os::Job> job, const Say& say, const BeNode& be_node, cons
   node_end.close();
   static_cast<void>(os::keep_code_in_memory(false));  // the node says so if it cannot be done
   signal(SIGTSTP, SIG_IGN);                           // a stopped keeper is as bad as none
-  System system{
-      node, say, ignore, *liveness, std::move(line), std::move(signal_line), std::move(clock)};
+  SystemHost system{
+      node, say, ignore, *liveness, std::move(keeper_end), std::move(signal_fd), std::move(clock)};
   Keeper keeper{system, node, std::move(job), std::move(words)};
   while (!keeper.has_ended()) {
     system.wait();

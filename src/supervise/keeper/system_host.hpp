@@ -9,15 +9,16 @@
 #include "os/liveness.hpp"
 #include "supervise/keeper/keeper.hpp"
 
-/// The process that watches a node. keeper::KeeperCore decides, Keeper does what it orders, and
+/// The process that watches a node. KeeperCore decides, Keeper carries out its effects, and
 /// keep() makes the system calls. The keeper has no threads, resolves no names and speaks no
 /// protocol. See docs/safety.md.
 namespace duckduckgoose::keeper {
 
-using BeNode = std::function<int(int line, os::SharedLiveness liveness)>;
+/// The main function of the child process. `socket` is its end of the socketpair to the keeper.
+using BeNode = std::function<int(int socket, os::SharedLiveness liveness)>;
 
 /// Starts a node in a child process, and becomes its keeper. The child calls `be_node` with its end
-/// of the line to the keeper, and exits with the code that `be_node` returns. The parent returns
+/// of the socket to the keeper, and exits with the code that `be_node` returns. The parent returns
 /// when the node is dead, all that the goose has started is dead, and the voters have been told. It
 /// returns the exit code of the node, or 128 and the number of the signal that killed it.
 ///

@@ -18,11 +18,11 @@ constexpr std::array<Duration, 4> announce_after{
 
 /// How long after the arrival the neighbours are first asked who else has the address. Until then a
 /// message of the last goose's machine may still be on its way, and means nothing.
-constexpr Duration ask_after = std::chrono::seconds{1};
-constexpr Duration ask_every = std::chrono::seconds{10};
+constexpr Duration first_probe_delay = std::chrono::seconds{1};
+constexpr Duration probe_interval = std::chrono::seconds{10};
 /// How long answers may take, and how long they mostly take.
-constexpr Duration answer_time = std::chrono::milliseconds{500};
-constexpr Duration quick_answer_time = std::chrono::milliseconds{20};
+constexpr Duration probe_timeout = std::chrono::milliseconds{500};
+constexpr Duration quick_probe_timeout = std::chrono::milliseconds{20};
 
 }  // namespace
 
@@ -38,7 +38,7 @@ void VipHolder::end() const {
   for (const os::AddressGuard& it : guards_) it.remove();
 }
 
-std::expected<void, std::string> VipHolder::maintain(const keeper::Beat& beat) {
+std::expected<void, std::string> VipHolder::maintain(const Beat& beat) {
   if (beat.promise != guards_promise_) set_guards(beat.promise);
   if (!wanted_) {
     static_cast<void>(leave());  // if that fails, the next call tries again
@@ -48,20 +48,20 @@ std::expected<void, std::string> VipHolder::maintain(const keeper::Beat& beat) {
   if (!here_since_ && !are_free(now)) return {};
   if (auto renewed = renew(beat, now); !renewed) return renewed;
   announce(now);
-  if (here_since_ && now >= ask_at_) {
-    ask(now, answer_time);
-    ask_at_ = now + ask_every;
+  if (here_since_ && now >= probe_at_) {
+    send_probes(now, probe_timeout);
+    probe_at_ = now + probe_interval;
   }
   return {};
 }
 
-/// Early, because a failover must not wait for it.
+/// The rules are set while the node is still a duck, because a failover must not wait for them.
 void VipHolder::set_guards(Duration promise) {
   guards_promise_ = promise;
   guards_.clear();
   if (!are_guarded_) return;
   for (const os::VirtualAddress& it : addresses_) {
-    static_cast<void>(guards_.emplace_back(it, keeper::address_open_for(promise)).set());
+    static_cast<void>(guards_.emplace_back(it, address_open_for(promise)).set());
   }
 }
 
@@ -70,21 +70,21 @@ void VipHolder::set_guards(Duration promise) {
 bool VipHolder::are_free(Instant now) {
   if (now >= wanted_->surely_free_at) return true;
   if (!probes_.empty()) {
-    if (now < heard_at_) return false;
-    if (!other() && now >= wanted_->free_at) return true;
+    if (now < probe_deadline_) return false;
+    if (!read_probes() && now >= wanted_->free_at) return true;
   }
-  if (now >= wanted_->free_at - quick_answer_time) ask(now, quick_answer_time);
+  if (now >= wanted_->free_at - quick_probe_timeout) send_probes(now, quick_probe_timeout);
   return false;
 }
 
-std::expected<void, std::string> VipHolder::renew(const keeper::Beat& beat, Instant now) {
+std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now) {
   const Duration left = beat.lease_end ? *beat.lease_end - now : Duration{0};
-  const Duration until_last = left - keeper::lease_at_last_renewal(beat.promise, are_guarded_);
+  const Duration until_last = left - lease_at_last_renewal(beat.promise, are_guarded_);
   const bool is_last = now >= last_renewal_at_ && until_last <= Duration{0};
   last_renewal_at_ = until_last > Duration{0} ? now + until_last : Instant::max();
   if (here_since_ && now < open_at_ && !is_last) return {};
-  open_at_ = now + keeper::open_address_every(beat.promise);
-  if (left < keeper::lease_needed_to_renew(beat.promise, are_guarded_) || is_forbidden()) return {};
+  open_at_ = now + open_address_every(beat.promise);
+  if (left < lease_needed_to_renew(beat.promise, are_guarded_) || is_forbidden()) return {};
   const bool is_due = now >= renew_at_ || is_last;
   // An address that is still leaving gets a new lifetime, but this machine would not receive
   // anything for it. So it has to go first.
@@ -105,13 +105,13 @@ std::expected<void, std::string> VipHolder::renew(const keeper::Beat& beat, Inst
     guards_[i].open();
   }
   if (is_due) {
-    if (auto kept = keep(left); !kept) return kept;
-    renew_at_ = now + keeper::renew_address_after(are_guarded_);
+    if (auto kept = renew_lifetime(left); !kept) return kept;
+    renew_at_ = now + renew_address_after(are_guarded_);
   }
   if (!here_since_) {
     here_since_ = now;
     announced_ = 0;
-    ask_at_ = now + ask_after;
+    probe_at_ = now + first_probe_delay;
   }
   // If this process stood still just now, the lease may be over. Then the kernel or the node had
   // removed the addresses already, and this process has brought them back.
@@ -119,9 +119,9 @@ std::expected<void, std::string> VipHolder::renew(const keeper::Beat& beat, Inst
   return {};
 }
 
-std::expected<void, std::string> VipHolder::keep(Duration left) {
+std::expected<void, std::string> VipHolder::renew_lifetime(Duration left) {
   may_be_here_ = true;
-  const auto lifetime = keeper::address_lifetime(left, are_guarded_);
+  const auto lifetime = address_lifetime(left, are_guarded_);
   for (const os::VirtualAddress& it : addresses_) {
     if (auto kept = os::keep_address(it, lifetime); !kept) {
       static_cast<void>(leave());
@@ -143,35 +143,35 @@ std::optional<Instant> VipHolder::announce_at() const {
 }
 
 /// The kernel keeps the answers until they are read, all at once.
-void VipHolder::ask(Instant now, Duration time) {
-  heard_at_ = now + time;
+void VipHolder::send_probes(Instant now, Duration time) {
+  probe_deadline_ = now + time;
   probes_.clear();
   for (const os::VirtualAddress& it : addresses_) probes_.emplace_back(it).ask();
 }
 
-std::optional<keeper::AddressElsewhere> VipHolder::other() {
+std::optional<AddressElsewhere> VipHolder::read_probes() {
   const std::vector<os::ArpNdpProbe> probes = std::exchange(probes_, {});
   for (std::size_t i = 0; i < probes.size(); ++i) {
     if (const auto machine = probes[i].next()) {
-      return keeper::AddressElsewhere{.index = i, .machine = *machine};
+      return AddressElsewhere{.index = i, .machine = *machine};
     }
   }
   return std::nullopt;
 }
 
-std::optional<keeper::AddressProbed> VipHolder::neighbours_asked() {
-  if (!here_since_ || probes_.empty() || host_.now() < heard_at_) return std::nullopt;
-  return keeper::AddressProbed{other()};
+std::optional<AddressProbed> VipHolder::probe_result() {
+  if (!here_since_ || probes_.empty() || host_.now() < probe_deadline_) return std::nullopt;
+  return AddressProbed{read_probes()};
 }
 
 std::optional<Instant> VipHolder::wake_at() const {
   if (are_leaving()) return host_.now() + os::VipRelease::every;
   if (!wanted_) return std::nullopt;
-  const Instant asked_at = probes_.empty() ? ask_at_ : heard_at_;
+  const Instant probed_at = probes_.empty() ? probe_at_ : probe_deadline_;
   const Instant renewed_at = std::min(std::max(renew_at_, open_at_), last_renewal_at_);
-  if (here_since_) return std::min({asked_at, renewed_at, announce_at().value_or(asked_at)});
+  if (here_since_) return std::min({probed_at, renewed_at, announce_at().value_or(probed_at)});
   if (host_.now() >= wanted_->surely_free_at) return std::nullopt;  // the next beat brings them
-  return probes_.empty() ? wanted_->free_at - quick_answer_time : heard_at_;
+  return probes_.empty() ? wanted_->free_at - quick_probe_timeout : probe_deadline_;
 }
 
 bool VipHolder::leave() {

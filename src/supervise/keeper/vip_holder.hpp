@@ -16,49 +16,51 @@
 
 namespace duckduckgoose::keeper {
 
-/// The addresses that this machine has only while its node is the goose (docs/address.md). The
-/// kernel closes each address, or removes it, if this class does not say in time that the goose may
-/// go on. So no other process is needed for that.
+/// Holds the addresses that this machine has only while its node is the goose (docs/address.md).
+/// The kernel closes or removes each address unless this class renews it in time. So the addresses
+/// go even if no process is left.
 class VipHolder {
  public:
   VipHolder(const Host& host, const os::Job& job);
 
-  void want(const keeper::TakeAddresses& when) { wanted_ = when; }
+  /// maintain() takes the addresses as soon as `when` allows it, and keeps them until leave().
+  void want(const TakeAddresses& when) { wanted_ = when; }
+  /// This machine has the addresses.
   [[nodiscard]] bool are_here() const { return here_since_.has_value(); }
 
   /// Adds or renews the addresses if they are wanted and enough is left of the lease, and takes
   /// them off this machine if they are not wanted. `beat` is the node's last one. Error: the kernel
   /// refuses an address; then none is wanted any longer.
-  [[nodiscard]] std::expected<void, std::string> maintain(const keeper::Beat& beat);
+  [[nodiscard]] std::expected<void, std::string> maintain(const Beat& beat);
 
-  /// The answer of the neighbours, once after each question. They are asked again and again
-  /// who else has one of the addresses. None: there is no new answer.
-  [[nodiscard]] std::optional<keeper::AddressProbed> neighbours_asked();
+  /// The result of a probe, once for each probe. While this machine has the addresses, it probes
+  /// again and again whether another machine has one, too. None: there is no new result.
+  [[nodiscard]] std::optional<AddressProbed> probe_result();
 
-  /// From now on this machine receives nothing for the addresses, and wants none of them. False:
-  /// one may still be here.
+  /// Closes the addresses, so that this machine receives nothing for them, and stops wanting them.
+  /// False: an address may still be here.
   [[nodiscard]] bool leave();
 
-  /// This machine receives nothing for the addresses any more, but the connections to them are not
-  /// reset yet. Then this process must not end.
+  /// The addresses are closed, but the connections to them are not reset yet. Until they are, this
+  /// process must not end.
   [[nodiscard]] bool are_leaving() const { return vip_release_.is_going_on(); }
 
   /// To be called last. If this process is killed, the rules of the guards stay, and have no effect
   /// any more after 10 s.
   void end() const;
 
-  /// When maintain() has something to do; none: only if something happens.
+  /// When maintain() has something to do. None: only if something happens.
   [[nodiscard]] std::optional<Instant> wake_at() const;
 
  private:
   void set_guards(Duration promise);
   [[nodiscard]] bool are_free(Instant now);
-  [[nodiscard]] std::expected<void, std::string> renew(const keeper::Beat& beat, Instant now);
-  [[nodiscard]] std::expected<void, std::string> keep(Duration left);
+  [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
+  [[nodiscard]] std::expected<void, std::string> renew_lifetime(Duration left);
   void announce(Instant now);
-  void ask(Instant now, Duration time);
+  void send_probes(Instant now, Duration time);
   [[nodiscard]] std::optional<Instant> announce_at() const;
-  [[nodiscard]] std::optional<keeper::AddressElsewhere> other();
+  [[nodiscard]] std::optional<AddressElsewhere> read_probes();
 
   /// True: the node has taken over, so this process must not bring the addresses back.
   [[nodiscard]] bool is_forbidden() const { return containment_.forbids(host_.id()); }
@@ -66,21 +68,24 @@ class VipHolder {
   const Host& host_;
   std::vector<os::VirtualAddress> addresses_;
   os::Containment containment_;
-  bool are_guarded_;
+  bool are_guarded_;  ///< Rules of nftables close the addresses in time: see vip_timing.hpp.
   os::VipRelease vip_release_;
   std::vector<os::AddressGuard> guards_;  ///< One for each address, if they are guarded.
-  Duration guards_promise_{0};
-  std::optional<keeper::TakeAddresses> wanted_;
-  /// True at the start, because an earlier run may have left an address behind.
+  Duration guards_promise_{0};            ///< The promise for which `guards_` were made.
+  /// The request of the node. None: the addresses must not be here.
+  std::optional<TakeAddresses> wanted_;
+  /// This machine may have one of the addresses. True at the start, because an earlier run may have
+  /// left an address behind.
   bool may_be_here_ = true;
-  std::optional<Instant> here_since_;
-  Instant open_at_;
-  Instant renew_at_;
-  /// The last renewal, unless the lease gets longer. Instant::max(): none is to come.
+  std::optional<Instant> here_since_;  ///< When the addresses were taken. None: they are not here.
+  Instant open_at_;   ///< When the guards are opened next. No regular renewal comes earlier.
+  Instant renew_at_;  ///< When the lifetime of the addresses is renewed next.
+  /// The time of the last renewal before the lease ends, unless the lease gets longer.
+  /// Instant::max(): no such renewal is to come.
   Instant last_renewal_at_ = Instant::max();
-  std::size_t announced_ = 0;  ///< How often the neighbours were told since then.
-  Instant ask_at_;             ///< When the neighbours are asked who else has the addresses.
-  Instant heard_at_;           ///< When they have had time to answer.
+  std::size_t announced_ = 0;            ///< The number of announcements since `here_since_`.
+  Instant probe_at_;                     ///< When the next regular probe is sent.
+  Instant probe_deadline_;               ///< When the answers to the present probe are read.
   std::vector<os::ArpNdpProbe> probes_;  ///< One for each address, while answers are awaited.
 };
 

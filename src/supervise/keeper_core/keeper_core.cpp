@@ -12,14 +12,14 @@ Effects KeeperCore::step(Instant now, const Event& event) {
   now_ = now;
   // A keeper that was held up itself cannot know whether its node was silent, so it begins to count
   // anew (docs/safety.md).
-  const bool was_late = woken_at_ && now_ > *woken_at_ + late_after(promise_);
+  const bool was_late = wake_at_ && now_ > *wake_at_ + late_after(promise_);
   if (was_late && silence_) silence_.emplace(now_);
   std::visit([this](const auto& it) { on(it); }, event);
   watch_work();
   release_when_free();
   Effects effects = std::exchange(out_, {});
-  woken_at_ = effects.end ? std::nullopt : wake_at();
-  effects.wake_at = woken_at_;
+  wake_at_ = effects.end ? std::nullopt : wake_at();
+  effects.wake_at = wake_at_;
   effects.dead_by = work_is_dead_by();
   return effects;
 }
@@ -29,18 +29,18 @@ void KeeperCore::on(const Beat& beat) {
   saving_ = false;
   promise_ = beat.promise;
   grace_ = std::min(grace_, grace_max(promise_));
-  learn(beat.lease_end);
+  set_lease_end(beat.lease_end);
 }
 
 void KeeperCore::on(const Saving& saving) {
   silence_.emplace(now_);
   saving_ = true;
-  learn(saving.lease_end);
+  set_lease_end(saving.lease_end);
 }
 
 /// A goose that is deposed is still bound by its own promise until its last lease ends. Its command
 /// may live until then, and no longer.
-void KeeperCore::learn(std::optional<Instant> lease_end) {
+void KeeperCore::set_lease_end(std::optional<Instant> lease_end) {
   lease_end_ = lease_end;
   if (lease_end) work_may_live_until_ = *lease_end;
 }
@@ -107,7 +107,7 @@ void KeeperCore::end_work(Instant limit) {
 }
 
 /// When a silent node is killed. A goose is killed soon, because its proven death lets the next
-/// goose come early. Where no voter can be told of the death, that would gain nothing. A node that
+/// goose come early. Where no voter can get the Release, that would gain nothing. A node that
 /// saves gets more time, too, because its save may end before its lease does.
 std::optional<Instant> KeeperCore::node_hangs_at() const {
   if (!silence_ || node_killed_ || node_ended_) return {};
@@ -166,17 +166,17 @@ void KeeperCore::watch_work() {
   }
 }
 
-/// Lets the voters know of the death when three things are true: the node is dead, all that the
+/// Sends the Release when three things are true: the node is dead, all that the
 /// goose has started is dead, and every hold is over, in whatever tenure it was given. Nothing else
 /// ends a promise early.
 void KeeperCore::release_when_free() {
   const bool never_dies = work_ == Stage::is_killed && now_ >= work_killed_at_ + kill_timeout;
   if (node_ended_ && never_dies) out_.end = true;
   if (!node_ended_ || work_ != Stage::none) return;
-  const bool is_heard = answers_ > 0 && settled_ >= voters_;
+  const bool is_acked = acks_ > 0 && settled_ >= voters_;
   const bool is_held = !release_began_ && held_until_ > now_;
   const bool is_too_late = release_began_ && now_ >= *release_began_ + release_time(promise_);
-  if (!owes_ || voters_ == 0 || is_heard || is_too_late || (is_held && is_forced_)) {
+  if (!needs_release_ || voters_ == 0 || is_acked || is_too_late || (is_held && is_forced_)) {
     out_.end = true;
   } else if (!release_began_ && !is_held) {
     release_began_ = now_;

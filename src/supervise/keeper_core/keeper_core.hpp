@@ -12,15 +12,15 @@
 /// goose, and when it may tell the voters of a death. See docs/safety.md.
 namespace duckduckgoose::keeper {
 
-/// The node lives. A goose says so every few milliseconds: see beat_every().
+/// The node lives. A goose shows that every few milliseconds: see beat_every().
 struct Beat {
   Duration promise = promise_default;
-  /// When its lease ends, as far as it knows now. None if it is no goose.
+  /// The end of the node's lease, as far as the node knows now. None: the node is not the goose.
   std::optional<Instant> lease_end{};
-  Instant at{};  ///< When the node has said this. 0: now.
+  Instant at{};  ///< When the node has shown that it lives. 0: now.
 };
-/// The node is about to save its record, and says nothing until that is done. `lease_end` as in
-/// Beat.
+/// The node is about to save its record, and sends nothing until the save is over. `lease_end`
+/// means the same as in Beat.
 struct Saving {
   std::optional<Instant> lease_end{};
 };
@@ -30,15 +30,15 @@ struct Saved {};
 struct Held {
   Instant until{};
 };
-/// How many voters can be told of the node's death.
+/// The number of voters to which the keeper can send the Release if the node dies.
 struct Voters {
   std::size_t count = 0;
 };
 /// The goose starts something: a command or a hook.
 struct WorkBegan {
-  Duration grace{0};  ///< From SIGTERM to SIGKILL, if the lease lasts for so long.
-  /// How long the last hook (--on-duck) may take. It starts when all else is dead, and may run
-  /// after the end of the lease. None if there is no such hook.
+  Duration grace{0};  ///< The time from SIGTERM to SIGKILL, if the lease lasts so long.
+  /// How long the last hook (--on-duck) may take. The hook starts when all other programs are dead,
+  /// and may run after the end of the lease. None: there is no such hook.
   std::optional<Duration> last_hook{};
   /// The command runs also before and after the work (--warm). Only the last hook ends its work, so
   /// that hook must succeed before the lease ends, or the command dies.
@@ -54,21 +54,21 @@ struct EndWork {
 struct WorkEnded {
   bool ok = true;
 };
-/// The node ends by itself, and its death need not be told: it has released its lease, or never had
-/// one.
+/// The node exits by itself, and the voters need no Release, because the node has released its
+/// lease or never had one.
 struct CleanExit {};
 /// The node is dead, and not merely stopped: waitid() has said so.
 struct NodeEnded {};
-/// One more voter has taken the Release.
+/// One more voter has accepted the Release.
 struct VoterAcked {};
-/// One more voter has answered, or will not answer any more.
+/// One more voter is done: it has accepted the Release, or cannot be reached.
 struct VoterSettled {};
-/// An operator does not want to wait: all must end now.
+/// An operator has sent a second signal to stop, so all processes are killed now.
 struct EndNow {};
 /// Time has passed. Before this event the KeeperCore gets all messages that have arrived.
 struct Tick {
-  /// The state of the node just before these messages were read, as the kernel shows it. None if it
-  /// shows nothing.
+  /// The state of the node's process just before the messages were read, as the kernel shows it.
+  /// None: the kernel shows nothing.
   std::optional<ProcessSample> node{};
 };
 
@@ -81,34 +81,37 @@ struct Effects {
   /// Send SIGTERM to the command, and tell the node that its tenure is over.
   bool end_work = false;
   bool kill_work = false;            ///< Send SIGKILL to the command and to all that it started.
-  bool kill_standby = false;         ///< Also to a command that goes on after the work (--warm).
+  bool kill_standby = false;         ///< Send SIGKILL also to the command of --warm.
   bool last_hook = false;            ///< Start the last hook.
   std::optional<WorkEnded> over{};   ///< Tell the node that all of its work is dead.
   bool release = false;              ///< Tell every voter of the node's death.
   bool end = false;                  ///< Nothing is left to do, and the keeper ends.
   std::optional<Instant> wake_at{};  ///< When the next Tick is due. An earlier one does no harm.
   /// All processes of the goose must be dead by then, even if the keeper stands still. None: there
-  /// are none, or they got SIGKILL, or the last hook runs, which may take longer than the lease.
+  /// are no such processes, or they got SIGKILL, or the last hook runs, which may take longer than
+  /// the lease.
   std::optional<Instant> dead_by{};
 };
 
-/// How often a goose speaks to its keeper: with each heartbeat, and once between two of them. So
-/// the keeper notices within a quarter of a promise that the goose hangs, even if beats are late.
+/// How often a goose shows its keeper that it lives: with each heartbeat, and once between two of
+/// them. So the keeper notices within a quarter of a promise that the goose hangs, even if beats
+/// are late.
 [[nodiscard]] constexpr Duration beat_every(Duration promise) { return promise / 20; }
 inline constexpr Duration beat_every_as_duck = std::chrono::seconds{2};
 
 /// A goose hangs when so much of its silence counts (see Silence). On a busy machine a process may
-/// wait 25 ms for its turn, so it is never less than that.
+/// wait 25 ms for a core, so the timeout is never shorter than that.
 [[nodiscard]] constexpr Duration leader_hang_timeout(Duration promise) {
   constexpr Duration shortest = std::chrono::milliseconds{25};
   return std::max<Duration>(promise / 4, shortest);
 }
-/// A duck harms nobody, so it hangs only when so much of its silence counts. The same holds for a
-/// node that saves: if a save outlives the lease, only the tenure is lost, and the node may live.
+/// A duck hangs when so much of its silence counts. The timeout is long, because a silent duck does
+/// no harm. A node that saves gets this timeout, too: if a save outlives the lease, only the tenure
+/// is lost, and the node may live.
 inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
 
-/// How often a keeper looks at a silent goose. If the machine stood still meanwhile, the keeper
-/// wakes late, and knows by that that the silence proves nothing.
+/// How often a keeper samples a silent goose. If the machine stood still meanwhile, the keeper
+/// wakes late, and so knows that the silence proves nothing.
 [[nodiscard]] constexpr Duration poll_interval(Duration promise) { return promise / 10; }
 
 /// SIGKILL is sent so long before the lease ends, because it takes time until all is dead.
@@ -118,10 +121,11 @@ inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
   return std::clamp<Duration>(promise / 20, shortest, longest);
 }
 
-/// A keeper that wakes later than this may have missed the node's words, so it begins to wait anew.
+/// A keeper that wakes later than planned by this much was stalled itself. The node may have been
+/// stalled with it, so the keeper counts the silence anew.
 [[nodiscard]] constexpr Duration late_after(Duration promise) { return promise / 20; }
 
-/// How long the keeper tries to tell the voters: several round trips, and a packet that is lost.
+/// How long the keeper tries to send the Release: enough for several round trips and a lost packet.
 [[nodiscard]] constexpr Duration release_time(Duration promise) {
   constexpr Duration shortest = std::chrono::milliseconds{50};
   constexpr Duration longest = std::chrono::seconds{1};
@@ -132,13 +136,32 @@ inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
 /// no longer, and releases nothing.
 inline constexpr Duration kill_timeout = std::chrono::seconds{10};
 
-/// From SIGTERM to SIGKILL, if --grace does not say otherwise.
+/// The time from SIGTERM to SIGKILL, if --grace does not set it.
 [[nodiscard]] constexpr Duration grace_default(Duration promise) { return promise / 4; }
 
-/// A longer grace would not fit into the lease of a goose that no voter answers any more.
+/// The longest grace. A longer one would not fit into the lease of a goose that no voter answers
+/// any more.
 [[nodiscard]] constexpr Duration grace_max(Duration promise) { return promise / 2; }
 
-/// The keeper of one node, from its start to its end.
+/// The decisions of the keeper of one node, from its start to its end. The work, which is all
+/// programs of the goose, has these stages:
+///
+/// | stage     | means              | event                                        | next stage |
+/// |-----------|--------------------|----------------------------------------------|------------|
+/// | none      | there is no work   | WorkBegan                                    | runs       |
+/// | runs      | programs may start | EndWork, EndNow, the node is killed or dead, | ends       |
+/// |           |                    | or the lease is gone or runs low             |            |
+/// | ends      | the programs got   | WorkEnded, and the last hook is due          | last_hook  |
+/// |           | SIGTERM            | WorkEnded, and no hook is due                | none       |
+/// |           |                    | SIGKILL, early to leave time for the hook    | ends       |
+/// |           |                    | SIGKILL at any other time                    | is_killed  |
+/// | last_hook | the last hook runs | WorkEnded                                    | none       |
+/// |           |                    | its time is over, or EndNow                  | is_killed  |
+/// | is_killed | all got SIGKILL    | WorkEnded, and the last hook is still due    | last_hook  |
+/// |           |                    | WorkEnded, and no hook is due                | none       |
+///
+/// No hook is due after EndNow, or for a warm command whose node is gone. A Release is sent only in
+/// the stage `none`.
 class KeeperCore {
  public:
   /// `now` never goes back.
@@ -146,7 +169,7 @@ class KeeperCore {
 
   /// Programs of the goose may run: from WorkBegan until Effects::over.
   [[nodiscard]] bool has_work() const { return work_ != Stage::none; }
-  /// These programs have to end, or the last hook runs.
+  /// The programs of the goose have to end, or the last hook runs.
   [[nodiscard]] bool ends_work() const { return has_work() && work_ != Stage::runs; }
   /// The command goes on after the work, if the last hook succeeds in time.
   [[nodiscard]] bool is_warm() const { return has_work() && is_warm_; }
@@ -162,14 +185,14 @@ class KeeperCore {
   void on(const WorkBegan& began);
   void on(const EndWork& ending);
   void on(const WorkEnded& ended);
-  void on(const CleanExit& /*farewell*/) { owes_ = false; }
+  void on(const CleanExit& /*exit*/) { needs_release_ = false; }
   void on(const NodeEnded& /*ended*/) { node_ended_ = true; }
-  void on(const VoterAcked& /*answered*/) { ++answers_; }
+  void on(const VoterAcked& /*answered*/) { ++acks_; }
   void on(const VoterSettled& /*settled*/) { ++settled_; }
   void on(const EndNow& now);
   void on(const Tick& tick);
 
-  void learn(std::optional<Instant> lease_end);
+  void set_lease_end(std::optional<Instant> lease_end);
   void kill_node();
   void end_work(Instant limit);
   void watch_work();
@@ -181,34 +204,43 @@ class KeeperCore {
   [[nodiscard]] std::optional<Instant> wake_at() const;
   [[nodiscard]] std::optional<Instant> work_is_dead_by() const;
 
-  Instant now_;
-  std::optional<Instant> woken_at_;  ///< When the Tick of this step was due.
+  Instant now_;  ///< The time of the present step.
+  /// The last Effects::wake_at. A much later step shows a stall.
+  std::optional<Instant> wake_at_;
 
-  std::optional<Silence> silence_;  ///< None while the node starts, and has said nothing yet.
-  Duration promise_ = promise_default;
-  std::optional<Instant> lease_end_;
-  bool saving_ = false;
-  bool node_killed_ = false;
-  bool node_ended_ = false;
-  bool owes_ = true;  ///< The voters have to be told of the node's death.
+  /// The silence of the node since its last sign of life. None: the node starts, and has sent
+  /// nothing yet.
+  std::optional<Silence> silence_;
+  Duration promise_ = promise_default;  ///< The promise in the node's last Beat.
+  std::optional<Instant> lease_end_;    ///< The end of the node's lease. None: the node is a duck.
+  bool saving_ = false;       ///< The node waits for its disk: from Saving until Saved or a Beat.
+  bool node_killed_ = false;  ///< Effects::kill_node was given. The node may still live.
+  bool node_ended_ = false;   ///< The death of the node is proven: NodeEnded has come.
+  bool needs_release_ =
+      true;  ///< The voters need a Release if the node dies. CleanExit clears this.
 
   Stage work_ = Stage::none;
-  Duration grace_{0};
-  std::optional<Duration> last_hook_;  ///< How long the last hook may take. None once it has begun.
+  Duration grace_{0};  ///< WorkBegan::grace, cut to grace_max() at each Beat.
+  /// How long the last hook may take. None: no hook is due, or the hook has begun.
+  std::optional<Duration> last_hook_;
   bool is_warm_ = false;     ///< The command goes on after the last hook, which must end in time.
   bool makes_room_ = false;  ///< The command was killed early, to leave time for the last hook.
   Instant work_limit_;       ///< When a command that has to end, or the last hook, is killed.
   Instant work_killed_at_;   ///< When SIGKILL was sent for the last time.
-  Instant work_may_live_until_;  ///< The end of the last lease that the node has told.
+  /// The end of the last lease that the node has reported. Unlike `lease_end_`, this time stays
+  /// when the node becomes a duck.
+  Instant work_may_live_until_;
 
+  /// No Release is sent before this time: the end of the latest hold, or of the wait after a last
+  /// hook that has failed.
   Instant held_until_;
-  std::size_t voters_ = 0;
-  std::size_t answers_ = 0;
-  std::size_t settled_ = 0;
-  bool is_forced_ = false;
-  std::optional<Instant> release_began_;
+  std::size_t voters_ = 0;                ///< The number of voters to which a Release can be sent.
+  std::size_t acks_ = 0;                  ///< The number of voters that have accepted the Release.
+  std::size_t settled_ = 0;               ///< The number of voters that are done: see VoterSettled.
+  bool is_forced_ = false;                ///< EndNow has come.
+  std::optional<Instant> release_began_;  ///< When Effects::release was given. None: not yet.
 
-  Effects out_;  ///< The orders of the present step so far.
+  Effects out_;  ///< The effects of the present step so far.
 };
 
 }  // namespace duckduckgoose::keeper

@@ -50,7 +50,7 @@ void put(std::string& to, const StopWork& end) {
   put(to, std::string_view{end.why});
 }
 
-void put(std::string& to, const StatusText& says) { put(to, std::string_view{says.message}); }
+void put(std::string& to, const StatusText& status) { put(to, std::string_view{status.message}); }
 
 template <Plain T>
 bool get(std::string_view& from, T& value) {
@@ -99,7 +99,7 @@ bool get(std::string_view& from, StopWork& end) {
   return get(from, end.work) && get(from, end.why);
 }
 
-bool get(std::string_view& from, StatusText& says) { return get(from, says.message); }
+bool get(std::string_view& from, StatusText& status) { return get(from, status.message); }
 
 /// The number of the alternative, then its value.
 template <class Variant>

@@ -15,12 +15,13 @@
 /// The messages between a node and its keeper. Each one is a datagram on a socketpair.
 namespace duckduckgoose::keeper {
 
-/// How to prove the node's death, and to whom. The keeper resolves no names and knows no protocol,
-/// so the node prepares the request to the last byte. A newer Proof replaces the older one.
+/// The request that proves the node's death, and the voters that get it. The keeper resolves no
+/// names and knows no protocol, so the node prepares the request to the last byte. A newer Proof
+/// replaces the older one.
 struct Proof {
   std::string request;  ///< The bytes that are sent to each voter.
-  std::string answer;   ///< Stands in the answer of a voter that has taken the proof.
-  /// The places where each voter may be reached: sockaddrs, as connect(2) takes them.
+  std::string answer;   ///< The response of a voter that has accepted the proof contains this text.
+  /// The addresses at which each voter may be reached: sockaddrs, as connect(2) takes them.
   std::vector<std::vector<std::string>> voters;
   bool operator==(const Proof&) const = default;
 };
@@ -45,19 +46,20 @@ inline constexpr std::size_t program_kinds = 4;
 /// The goose is about to start programs. From here on the keeper watches them.
 struct BeginWork {
   WorkBegan work;
-  /// Tells the last hook why the tenure ends, unless StopWork has another reason.
+  /// The reason for the end of the work, which the last hook gets in DUCK_CAUSE. A StopWork
+  /// replaces this reason.
   std::string why_it_ends;
-  std::vector<std::string> environment;  ///< "NAME=value" each, for all programs.
+  std::vector<std::string> environment;  ///< The variables of all programs, each as "NAME=value".
 };
-/// Starts this program.
+/// The keeper is to start this program, unless the work has to end.
 struct StartProgram {
   ProgramKind part{};
 };
-/// Starts the command as a standby, also if there is no work (--warm).
+/// The keeper is to start the command of --warm with these variables, also if there is no work.
 struct StartWarmCommand {
   std::vector<std::string> environment;
 };
-/// Kills this program if it runs, because it takes too long.
+/// The keeper is to kill this program if it runs, because it takes too long.
 struct KillProgram {
   ProgramKind part{};
 };
@@ -65,27 +67,27 @@ struct KillProgram {
 /// The command has to end, and the last hook to run.
 struct StopWork {
   EndWork work;
-  std::string why;  ///< Tells the last hook why the tenure ends.
+  std::string why;  ///< The reason for the end, which the last hook gets in DUCK_CAUSE.
 };
 
-/// All messages of a node.
+/// All messages from a node to its keeper.
 using FromNode =
     std::variant<Beat, Saving, Saved, Held, Proof, StatusText, BeginWork, TakeAddresses,
                  StartProgram, StartWarmCommand, KillProgram, StopWork, CleanExit>;
 
 /// An operator wants the node to stop.
 struct StopRequested {};
-/// This machine has the addresses. `ok` is false if the kernel has refused one; then it has none
-/// of them.
+/// The answer to TakeAddresses: this machine has the addresses. If `ok` is false, the kernel has
+/// refused one, and this machine has none of them. That may also happen at a later renewal.
 struct AddressResult {
   bool ok = true;
 };
 /// Another machine of the network says that it has one of the addresses, too.
 struct AddressElsewhere {
-  std::size_t index = 0;                  ///< Of the address, in the order of --vip.
-  std::array<std::uint8_t, 6> machine{};  ///< Its hardware address.
+  std::size_t index = 0;                  ///< The position of the address in --vip, from 0.
+  std::array<std::uint8_t, 6> machine{};  ///< The hardware address of the other machine.
 };
-/// The neighbours were asked who else has the addresses, and had time to answer.
+/// The result of an ARP or NDP probe for the addresses, after the time for answers is over.
 struct AddressProbed {
   std::optional<AddressElsewhere> other{};  ///< None: no other machine has one.
 };
@@ -93,10 +95,10 @@ struct AddressProbed {
 struct ProgramExited {
   ProgramKind part{};
   int exit_code = 0;  ///< As in a shell: 128 and the signal's number, if a signal has ended it.
-  bool left_others = false;  ///< Processes that it had started still lived, and were killed.
-  /// The last hook was killed, because it took so long.
+  bool left_others = false;  ///< The program has left living processes behind, which were killed.
+  /// The time limit of the last hook, if that hook was killed for exceeding it. None otherwise.
   std::optional<Duration> killed_after{};
-  Instant at{};  ///< When all of it was dead.
+  Instant at{};  ///< When the program and all that it started were dead.
 };
 /// The tenure is over, and the command has to end. Either the node has asked for that, or the
 /// keeper has decided it.
@@ -105,17 +107,18 @@ struct WorkStopping {};
 struct LastHookBegan {};
 /// A process was sent SIGKILL again and again, and still lives.
 struct WorkUnkillable {};
-/// All messages of a keeper. The node may release its lease only when it has read WorkEnded.
+/// All messages from a keeper to its node. The node may release its lease only when it has read
+/// WorkEnded.
 using FromKeeper = std::variant<StopRequested, AddressResult, AddressProbed, ProgramExited,
                                 WorkStopping, LastHookBegan, WorkUnkillable, WorkEnded>;
 
-/// No message is longer. The longest ones have the environment of a command.
+/// The size limit of a message. The longest messages carry the environment of a command.
 inline constexpr std::size_t message_bytes_max = 128U * 1024U;
 
 [[nodiscard]] std::string encode(const FromNode& message);
 [[nodiscard]] std::string encode(const FromKeeper& message);
 
-/// None if `bytes` are nothing that encode() makes.
+/// Both functions return none if `bytes` are not a result of encode().
 [[nodiscard]] std::optional<FromNode> decode_from_node(std::string_view bytes);
 [[nodiscard]] std::optional<FromKeeper> decode_from_keeper(std::string_view bytes);
 

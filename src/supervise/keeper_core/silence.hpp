@@ -7,18 +7,19 @@
 
 namespace duckduckgoose::keeper {
 
-/// The silence of a process: how long it lasts, and how much of it counts.
+/// The silence of a process: how long it lasts, and how much of it counts towards a timeout.
 ///
-/// Only time in which the process could have spoken counts. A stopped or sleeping process could:
-/// nothing held it up. A process that waits for a core or for a disk could not. An endless loop has
-/// a core now and then, and says nothing, while a healthy process speaks as soon as it has one.
+/// Only time in which the process could have sent something counts. All time counts for a process
+/// that is stopped or sleeps. Time in which a process waits for a core or for a disk does not. An
+/// endless loop gets a core now and then and sends nothing, while a healthy process sends as soon
+/// as it has a core. So the processor time of a silent process counts, `rivals` times over.
 class Silence {
  public:
-  /// Begins when the process has spoken, or when the keeper was held up and cannot know whether it
-  /// has.
+  /// A silence begins at a sign of life of the process. It also begins anew when the observer was
+  /// stalled, and so cannot know whether the process could run.
   explicit Silence(Instant now) : began_{now}, seen_at_{now} {}
 
-  /// The process has said nothing until `now`. Without a `sample` all of that time counts.
+  /// The process was silent until `now`. Without a `sample` all of that time counts.
   void advance(Instant now, const std::optional<ProcessSample>& sample);
 
   /// The earliest time at which `timeout` of the silence can have counted. If that time has not
@@ -28,15 +29,17 @@ class Silence {
   /// If up to so many processes share a core, an endless loop among them is found as fast as on an
   /// idle machine.
   static constexpr int rivals = 8;
-  /// A process that waits for a core is not looked at more often than this.
+  /// The shortest time between two samples of a process that waits for a core.
   static constexpr Duration delay_min = std::chrono::milliseconds{1};
+  /// A silence of this length is a hang, whatever the process waits for.
   static constexpr Duration longest = std::chrono::minutes{1};
 
  private:
-  Instant began_;
-  Instant seen_at_;
-  std::optional<Duration> on_core_;  ///< At `seen_at_`.
-  Duration counted_{0};
+  Instant began_;    ///< When the silence began.
+  Instant seen_at_;  ///< The time of the last advance().
+  /// The processor time of the process in its last sample. None: there was no sample.
+  std::optional<Duration> on_core_;
+  Duration counted_{0};  ///< The part of the silence that counts so far.
 };
 
 }  // namespace duckduckgoose::keeper

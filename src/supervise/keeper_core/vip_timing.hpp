@@ -9,11 +9,12 @@
 /// How long a machine answers at the address of the goose (--vip) if no process is left to remove
 /// it. See docs/address.md.
 ///
-/// A guarded address is closed before the lease ends. Any other one goes at the end of a lifetime,
-/// which the keeper renews.
+/// An address is guarded if rules of nftables (os::AddressGuard) close it before the lease ends.
+/// The kernel removes any other address at the end of a lifetime, which the keeper renews.
 namespace duckduckgoose::keeper {
 
-/// A kernel counts lifetimes in whole seconds, and is mostly late by not more than this.
+/// A kernel counts lifetimes in whole seconds, and mostly removes an address at most so much too
+/// late.
 inline constexpr Duration kernel_is_late = std::chrono::milliseconds{1250};
 inline constexpr std::chrono::seconds lifetime_min{1};
 inline constexpr std::chrono::seconds lifetime_if_guarded{3};
@@ -36,8 +37,8 @@ inline constexpr std::chrono::seconds lifetime_if_guarded{3};
   return std::min(promise * 4 / 5, needed);
 }
 
-/// When so much is left of the lease, the keeper renews the address once more, out of turn. So the
-/// address stays almost until the command is killed, even if the keeper wakes a little late.
+/// When so much is left of the lease, the keeper renews the address once more, ahead of time. So
+/// the address stays almost until the command is killed, even if the keeper wakes a little late.
 [[nodiscard]] constexpr Duration lease_at_last_renewal(Duration promise, bool is_guarded) {
   return lease_needed_to_renew(promise, is_guarded) +
          std::min<Duration>(promise / 50, std::chrono::milliseconds{100});
@@ -63,18 +64,20 @@ inline constexpr std::chrono::seconds lifetime_if_guarded{3};
 [[nodiscard]] constexpr Duration address_outlives_lease(Duration promise) {
   return std::max<Duration>(Duration{0}, lifetime_min + kernel_is_late - promise * 4 / 5);
 }
-/// The longest time that a kernel has ever needed.
+/// The longest time for which a kernel was ever seen to keep an address after the lease.
 inline constexpr Duration address_outlives_lease_max = std::chrono::seconds{6};
 
 /// Gives this machine the addresses of the goose (--vip), as soon as no other one has them.
 struct TakeAddresses {
-  /// Before this time another machine may have them, even if no process is left there.
+  /// Before this time another machine may have the addresses, even if no process is left there.
   Instant free_at{};
-  /// After that time, and before this one, the neighbours say if one has them.
+  /// Between `free_at` and this time the keeper takes the addresses only if no other machine
+  /// answers a probe for them. From this time on the keeper takes them without a probe.
   Instant surely_free_at{};
 };
 
-/// For a machine that fell silent: its lease ended at `lease_end`, and its promise was `promise`.
+/// The times at which the addresses of a machine that fell silent are free. The lease of that
+/// machine ended at `lease_end`, and its promise was `promise`.
 [[nodiscard]] constexpr TakeAddresses take_addresses_after(Instant lease_end, Duration promise) {
   return {.free_at = lease_end + address_outlives_lease(promise),
           .surely_free_at = lease_end + address_outlives_lease_max};

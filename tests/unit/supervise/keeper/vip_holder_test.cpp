@@ -111,7 +111,7 @@ TEST_F(AddressesOfKeeper, stay_here_also_with_a_long_promise) {
   maintain(addresses, 0s, 59s, 60s);
   for (int turn = 0; turn < 100; ++turn) {
     maintain(addresses, *addresses.wake_at() - began, 59s, 60s);
-    world.call(keeper, [&] { static_cast<void>(addresses.neighbours_asked()); });
+    world.call(keeper, [&] { static_cast<void>(addresses.probe_result()); });
   }
   EXPECT_GT(clock.time, began + 30s);
   EXPECT_THAT(had_it, ElementsAre(true));
@@ -128,7 +128,7 @@ struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Dur
     addresses.want({});
     for (Duration at{0}; at < promise;) {
       maintain(addresses, at, promise - at, promise);
-      world.call(keeper, [&] { static_cast<void>(addresses.neighbours_asked()); });
+      world.call(keeper, [&] { static_cast<void>(addresses.probe_result()); });
       at = std::min(*addresses.wake_at() - began, at + keeper::poll_interval(promise));
     }
     world.run_until(began + promise + 10s);
