@@ -112,9 +112,11 @@ file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/runner/*.cpp)
 ddg_add_mutated(runner_tests ${tests})
 target_link_libraries(mutated_runner_tests PRIVATE ddg_mutated_runner)
 file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/node/*.cpp)
-list(FILTER tests INCLUDE REGEX "/(restart_policy_test|name_history_test|test_cluster|runner_server_test)\\.cpp$")
+list(FILTER tests INCLUDE REGEX "/(name_history_test|test_cluster|runner_server_test)\\.cpp$")
 ddg_add_mutated(node_tests ${tests})
-foreach(name runner node)
+ddg_add_mutated(supervisor_tests
+  ${PROJECT_SOURCE_DIR}/tests/unit/supervise/supervisor/restart_policy_test.cpp)
+foreach(name runner node supervisor)
   target_link_libraries(mutated_${name}_tests PRIVATE ddg_mutated_node ddg_cluster)
 endforeach()
 
@@ -142,7 +144,7 @@ ddg_add_partly_mutated(cli_tests cli ${PROJECT_SOURCE_DIR}/tests/unit/cli/findin
 ddg_add_partly_mutated(duckduckgoose cli ${PROJECT_SOURCE_DIR}/src/cli/main.cpp ${commands})
 target_link_libraries(mutated_duckduckgoose PRIVATE ddg_mutated_node)
 
-foreach(name elector runner node os net cli)
+foreach(name elector runner node supervisor os net cli)
   ddg_use_googletest(mutated_${name}_tests)
   add_test(NAME mutants.none.${name} COMMAND mutated_${name}_tests --gtest_brief=1)
   set_tests_properties(mutants.none.${name} PROPERTIES TIMEOUT 600 LABELS quick)

@@ -61,7 +61,11 @@ SupervisedNode::Run::Run(SupervisedNode& node)
                      driver->take_over(ReleaseReason::keeper_dead);
                      node.stop();
                    },
-               .on_alive = [this] { driver->reconcile(); }}},
+               .on_alive =
+                   [this, &node] {
+                     if (!node.keeper) node.checker_.fail("order", "a dead keeper seems to answer");
+                     driver->reconcile();
+                   }}},
       renew_at{net::Loop::now() + election_time} {}
 
 void SupervisedNode::begin() {

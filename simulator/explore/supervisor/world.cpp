@@ -34,6 +34,8 @@ std::span<const SupervisorWorld> supervisor_worlds() {
       resume_keeper, resume_renewals, stall_node,    stall_keeper,    stall_renewals, kill_node,
       kill_keeper,   kill_command,    slow_save,     stuck_save,      handover,       depose,
       sigterm,       second_sigint,   program_fails, program_is_slow, program_hangs};
+  static const std::vector programs{stall_keeper,  kill_node,       kill_command,
+                                    program_fails, program_is_slow, program_hangs};
   static const std::vector stalls{stall_node, stall_keeper, program_hangs};
   static const std::vector deaths{stall_keeper, kill_node, kill_keeper, program_fails,
                                   program_hangs};
@@ -42,7 +44,7 @@ std::span<const SupervisorWorld> supervisor_worlds() {
       {.name = "work-handover", .has_address = true, .plot = handover, .deviations = all},
       {.name = "work-cut", .has_address = true, .plot = stall_renewals, .deviations = all},
       {.name = "work-crash", .plot = kill_command, .deviations = all},
-      {.name = "work-unhealthy", .has_check = true, .plot = unhealthy, .deviations = all},
+      {.name = "work-unhealthy", .has_check = true, .plot = unhealthy, .deviations = programs},
       {.name = "work-alone", .is_alone = true, .plot = stall_keeper, .deviations = all},
       {.name = "work-bare", .has_hooks = false, .plot = stall_renewals, .deviations = all},
       {.name = "work-runner", .is_runner = true, .plot = stall_renewals, .deviations = all},

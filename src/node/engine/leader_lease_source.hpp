@@ -7,7 +7,7 @@
 
 namespace duckduckgoose::node {
 
-/// The permit of a node: it has one while it leads, and until its lease ends.
+/// The lease source of a node. The node may work while it leads, and until its lease ends.
 class LeaderLeaseSource final : public supervise::LeaseSource {
  public:
   LeaderLeaseSource(Engine& engine, const Names& names) : engine_{engine}, names_{names} {}

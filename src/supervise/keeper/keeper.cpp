@@ -273,7 +273,7 @@ void Keeper::kill_leftovers() {
     host_.say("the on-duck hook failed (" +
               os::why_hook_failed(over->exit_code, over->killed_after) + "): check this host");
   }
-  if (core_.ends_work()) step(keeper::WorkEnded{!has_failed});
+  if (core_.ends_work()) step(WorkEnded{!has_failed});
 }
 
 /// Tells the node that a process cannot be killed, or that an address cannot be removed. This is

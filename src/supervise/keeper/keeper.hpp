@@ -71,9 +71,7 @@ class Keeper {
   void on(const KillProgram& request);
   void on(const auto& message) { step(message); }
   /// Nothing is started for a dead node, or when the work has to end.
-  [[nodiscard]] bool may_start() const {
-    return node_ != 0 && core_.has_work() && !core_.ends_work();
-  }
+  [[nodiscard]] bool may_start() const { return node_ != 0 && core_.may_start(host_.now()); }
   void poll_release();
   void keep_addresses();
   void start_what_is_due();

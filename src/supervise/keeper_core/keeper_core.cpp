@@ -154,7 +154,7 @@ std::optional<Instant> KeeperCore::work_is_dead_by() const {
 void KeeperCore::watch_work() {
   if (!lease_end_ || node_is_gone()) end_work(now_ + grace_);
   if (is_warm_ && node_is_gone()) last_hook_.reset();  // the standby dies with its node
-  if (work_ == Stage::runs && now_ >= work_limit() - grace_) end_work(work_limit());
+  if (work_ == Stage::runs && !may_start(now_)) end_work(work_limit());
   if (work_ == Stage::runs || !work_is_killed_at() || now_ < *work_is_killed_at()) return;
   out_.kill_work = true;
   if (last_hook_ && now_ < work_limit()) {

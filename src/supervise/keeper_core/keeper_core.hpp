@@ -171,6 +171,11 @@ class KeeperCore {
   [[nodiscard]] bool has_work() const { return work_ != Stage::none; }
   /// The programs of the goose have to end, or the last hook runs.
   [[nodiscard]] bool ends_work() const { return has_work() && work_ != Stage::runs; }
+  /// A step at `now` would not end the work. A keeper that stood still has to ask this before it
+  /// starts a program, because its last step may be older than the lease.
+  [[nodiscard]] bool may_start(Instant now) const {
+    return work_ == Stage::runs && now < work_limit() - grace_;
+  }
   /// The command goes on after the work, if the last hook succeeds in time.
   [[nodiscard]] bool is_warm() const { return has_work() && is_warm_; }
 

@@ -13,10 +13,6 @@ namespace {
 
 constexpr int exit_of_killed = exit_code::signalled + SIGKILL;
 
-bool has_time_to_kill(const Inputs& in) {
-  return in.lease && in.now < in.lease->until - in.kill_margin();
-}
-
 /// The first thing that happens when the work ends, for the log.
 std::string_view how_it_stops(const JobSettings& job) {
   if (job.has_command()) return "stopping the command";
@@ -184,15 +180,16 @@ void Supervisor::on_acquired(Step& step, bool ok) {
 /// Without a lease the keeper ends the work as soon as it begins, and so runs the last hook.
 void Supervisor::on_begun(Step& step) {
   takeover_.follow_lease(step, holds_lease_);
-  state_ = state_ == State::opening ? State::active : State::stopping;
-  if (state_ == State::active) {
-    last_hook_.require(step);
-    service_.start(step);
-    watch_keeper(step);
-  } else if (holds_lease_ && has_time_to_kill(step.in)) {
+  const State opening = std::exchange(state_, State::stopping);
+  if (opening == State::opening_hook) return;
+  if (opening == State::reopening) {
     send_stop(step, {step.in.now});
-    watch_keeper(step);
+    return watch_keeper(step);
   }
+  state_ = State::active;
+  last_hook_.require(step);
+  watch_keeper(step);
+  if (state_ == State::active) service_.start(step);
 }
 
 void Supervisor::abort_opening(Step& step) {
@@ -315,9 +312,10 @@ void Supervisor::try_last_hook(Step& step) {
 /// is given back, if enough time is left. Otherwise the next machine could begin its work first.
 bool Supervisor::open_for_hook(Step& step) {
   const Inputs& in = step.in;
-  const bool uses_lease = has_time_to_kill(in) && last_hook_.is_interrupted();
+  const bool has_time = in.lease && in.now < in.lease->until - in.kill_margin();
+  const bool uses_lease = has_time && last_hook_.is_interrupted();
   if (state_ != State::idle || !in.keeper_answers || (in.lease && !uses_lease)) return false;
-  state_ = State::opening_hook;
+  state_ = uses_lease ? State::reopening : State::opening_hook;
   const bool acquires = uses_lease && !std::exchange(holds_lease_, true);
   step.out.request = acquires ? Request::acquire_for_hook : Request::prepare_hook;
   return true;

@@ -31,10 +31,12 @@ namespace duckduckgoose::supervise {
 /// |              | and then the keeper          | one of them does not          | idle         |
 /// | opening_hook | as `opening`, but for a run  | both agree                    | stopping     |
 /// |              | of only the last hook        | one of them does not          | idle         |
+/// | reopening    | as `opening_hook`, while the | both agree                    | stopping     |
+/// |              | lease is still held          | one of them does not          | idle         |
 /// | active       | the Service runs             | the lease is revoked, gone or | stopping     |
 /// |              |                              | low, or the keeper is lost    |              |
 /// | stopping     | all programs end, and then   | the keeper reports the end    | idle         |
-/// |              | the last hook runs           | ... with an interrupted hook  | opening_hook |
+/// |              | the last hook runs           | ... with an interrupted hook  | reopening    |
 class Supervisor {
  public:
   /// The process has started. With `has_orphans`, programs of an earlier run may still live.
@@ -112,7 +114,15 @@ class Supervisor {
   static constexpr Duration resend_interval = std::chrono::milliseconds{20};
 
  private:
-  enum class State : std::uint8_t { idle, scheduled, opening, opening_hook, active, stopping };
+  enum class State : std::uint8_t {
+    idle,
+    scheduled,
+    opening,
+    opening_hook,
+    reopening,
+    active,
+    stopping
+  };
 
   void on(Step& step, Timer timer);
   void on(Step& step, const Started& started);

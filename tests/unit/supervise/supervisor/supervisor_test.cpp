@@ -98,6 +98,15 @@ TEST_F(Supervised, starts_nothing_if_the_keeper_has_become_silent_meanwhile) {
   EXPECT_FALSE(step(Supervisor::KeeperLost{ReleaseReason::keeper_silent}).kill_all);
 }
 
+TEST_F(Supervised, starts_nothing_if_it_has_stood_still_since_it_told_the_keeper) {
+  get_lease();
+  ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
+  ASSERT_TRUE(supervisor.step(in, Supervisor::Response{Request::acquire, true}).begin);
+  in.now += 2s;
+  EXPECT_TRUE(step(Supervisor::Response{Request::begin, true}).kill_all);
+  EXPECT_TRUE(started.empty());
+}
+
 /// The keeper had run the last hook well, but came so late with this news that the node ran it
 /// again.
 class LateKeeper : public Supervised, public ::testing::WithParamInterface<bool> {};
