@@ -14,7 +14,7 @@ constexpr std::uint16_t asked_port = 4001;
 constexpr Duration asked_for = std::chrono::seconds{10};
 
 std::string word_of(ClusterAction action) {
-  constexpr std::array<std::string_view, pond_actions> words{
+  constexpr std::array<std::string_view, cluster_actions> words{
       "start",       "kill",        "cut power", "stop",           "freeze",
       "isolate",     "cut one way", "heal",      "change weather", "wipe",
       "wipe voters", "back up",     "restore",   "move",           "ask",
@@ -81,7 +81,7 @@ void ClusterChaos::take(ClusterAction action) {
     case ClusterAction::isolate:
     case ClusterAction::cut_one_way:
     case ClusterAction::heal:
-    case ClusterAction::change_weather:
+    case ClusterAction::change_faults:
       return take_on_network(action);
     case ClusterAction::ask:
     case ClusterAction::confirm:
@@ -117,8 +117,8 @@ void ClusterChaos::take_on_network(ClusterAction action) {
   const std::size_t b = any_place();
   if (action == ClusterAction::heal) {
     world.heal_all();
-  } else if (action == ClusterAction::change_weather) {
-    set_weather(make_pond_weather(prng_, plan_.promise));
+  } else if (action == ClusterAction::change_faults) {
+    set_faults(make_cluster_faults(prng_, plan_.promise));
     if (plan_.has_bad_names) spoil_name(b);
   } else if (action == ClusterAction::cut_one_way) {
     world.cut(cluster_[a].machine, cluster_[b].machine);

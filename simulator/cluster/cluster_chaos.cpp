@@ -48,7 +48,7 @@ constexpr int promises_of_peace = 6;
 ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
     : prng_{seed * 0x9e3779b97f4a7c15U + 1},
       programs_chance_{~seed},
-      plan_{make_pond_plan(prng_)},
+      plan_{make_cluster_plan(prng_)},
       programs_{checker_, plan_.nodes},
       changes_{checker_},
       longest_promise_{plan_.promise},
@@ -111,7 +111,7 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
 ChaosResult ClusterChaos::run() {
   ChaosResult result;
   found();
-  if (!is_over()) bad_weather();
+  if (!is_over()) many_faults();
   if (!is_over()) clear_sky(result);
   if (!is_over()) drill();
   result.violation = checker_.violation();
@@ -163,7 +163,7 @@ void ClusterChaos::look_at_all() { checker_.look(all_statuses(), cluster_.world.
 
 void ClusterChaos::found() {
   if (plan_.foundings_in_vain > 0) found_in_vain();
-  if (plan_.is_founded_in_storm) set_weather(plan_.faults);
+  if (plan_.is_founded_in_storm) set_faults(plan_.faults);
   for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
     if (prng_.below(2) == 0) cluster_.run_for(prng_.up_to(plan_.promise));
     static_cast<void>(cluster_.start(place));
@@ -199,7 +199,7 @@ void ClusterChaos::found_in_vain() {
   }
 }
 
-void ClusterChaos::set_weather(const fake::FaultProfile& faults) {
+void ClusterChaos::set_faults(const fake::FaultProfile& faults) {
   cluster_.world.faults = faults;
   if (plan_.late_packets > 0 && prng_.below(2) == 0) {
     cluster_.world.faults.late = plan_.late_packets;
@@ -209,8 +209,8 @@ void ClusterChaos::set_weather(const fake::FaultProfile& faults) {
   had_slow_answers_ = had_slow_answers_ || now.slow_saves > 0 || now.late > 0;
 }
 
-void ClusterChaos::bad_weather() {
-  set_weather(plan_.faults);
+void ClusterChaos::many_faults() {
+  set_faults(plan_.faults);
   for (std::size_t i = 0; i < plan_.actions && !is_over(); ++i) {
     cluster_.run_for(prng_.up_to(plan_.gap_max));
     act();

@@ -33,8 +33,8 @@ class ClusterChaos {
  private:
   void found();
   void found_in_vain();
-  void set_weather(const fake::FaultProfile& faults);
-  void bad_weather();
+  void set_faults(const fake::FaultProfile& faults);
+  void many_faults();
   void clear_sky(ChaosResult& result);
   void expect_goose();
   void expect_peace();

@@ -14,14 +14,14 @@ T choose(Prng& prng, const std::array<T, N>& choices) {
 }
 
 /// How often an action is taken in a seed that takes it.
-constexpr std::array<std::uint32_t, pond_actions> pond_weights{
+constexpr std::array<std::uint32_t, cluster_actions> cluster_weights{
     20, 8, 4, 5, 6, 6, 5, 10, 4, 2, 1, 4, 3, 2,  // start to move
     6,  6, 6, 4, 2, 2, 4,                        // ask to set_limits
     6,  3, 5, 2};                                // with keepers
 
 }  // namespace
 
-fake::FaultProfile make_pond_weather(Prng& prng, Duration promise) {
+fake::FaultProfile make_cluster_faults(Prng& prng, Duration promise) {
   fake::FaultProfile faults;
   switch (prng.below(4)) {
     case 0:
@@ -42,7 +42,7 @@ fake::FaultProfile make_pond_weather(Prng& prng, Duration promise) {
   return faults;
 }
 
-ClusterPlan make_pond_plan(Prng& prng) {
+ClusterPlan make_cluster_plan(Prng& prng) {
   ClusterPlan plan;
   plan.nodes = choose(prng, std::array<std::size_t, 12>{1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 7, 9});
   const std::size_t founders = choose(prng, std::array<std::size_t, 4>{1, 3, 3, 5});
@@ -55,11 +55,11 @@ ClusterPlan make_pond_plan(Prng& prng) {
     plan.promise = milliseconds{1000};
     plan.gap_max = milliseconds{5000};
   }
-  plan.faults = make_pond_weather(prng, plan.promise);
+  plan.faults = make_cluster_faults(prng, plan.promise);
   plan.is_founded_in_storm = prng.below(4) == 0;
   if (plan.is_founded_in_storm && prng.below(2) == 0) plan.mistaken = 1 + prng.below(plan.nodes);
-  plan.weights = pond_weights;
-  for (std::size_t action = 0; action < pond_actions_without_keeper; ++action) {
+  plan.weights = cluster_weights;
+  for (std::size_t action = 0; action < cluster_actions_without_keeper; ++action) {
     const bool is_needed = action == std::to_underlying(ClusterAction::start) ||
                            action == std::to_underlying(ClusterAction::heal);
     if (!is_needed && prng.below(2) == 0) plan.weights.at(action) = 0;
@@ -72,7 +72,7 @@ void add_keepers(ClusterPlan& plan, Prng prng) {
   plan.has_programs = plan.has_keepers && prng.below(4) > 0;
   if (prng.below(2) == 0) plan.bad_programs = 100;
   if (prng.below(3) == 0) plan.late_keepers = static_cast<std::uint32_t>(prng.below(200));
-  for (std::size_t action = pond_actions_without_keeper; action < pond_actions; ++action) {
+  for (std::size_t action = cluster_actions_without_keeper; action < cluster_actions; ++action) {
     if (!plan.has_keepers || prng.below(3) == 0) plan.weights.at(action) = 0;
   }
   plan.has_vip = plan.has_programs && prng.below(2) == 0;

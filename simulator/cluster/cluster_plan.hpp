@@ -22,7 +22,7 @@ enum class ClusterAction : std::uint8_t {
   isolate,
   cut_one_way,
   heal,
-  change_weather,
+  change_faults,
   wipe,         ///< One disk is lost.
   wipe_voters,  ///< The disks of all voters are lost at once, and with them the cluster.
   back_up,      ///< An operator copies the data of a node.
@@ -41,8 +41,8 @@ enum class ClusterAction : std::uint8_t {
   freeze_keeper,
   interrupt,  ///< Ctrl-C, twice: an operator does not want to wait.
 };
-inline constexpr std::size_t pond_actions = 25;
-inline constexpr std::size_t pond_actions_without_keeper = 21;
+inline constexpr std::size_t cluster_actions = 25;
+inline constexpr std::size_t cluster_actions_without_keeper = 21;
 
 /// The options and abilities of one node in a run.
 struct NodeDuty {
@@ -71,7 +71,8 @@ struct ClusterPlan {
   fake::FaultProfile faults{};
   /// The thousandths of packets that are late, in half of all fault profiles.
   std::uint32_t late_packets = 0;
-  std::array<std::uint32_t, pond_actions> weights{};  ///< How often each action is taken. 0: never.
+  std::array<std::uint32_t, cluster_actions>
+      weights{};  ///< How often each action is taken. 0: never.
   bool has_keepers = false;
   bool has_programs = false;       ///< The goose runs a command and hooks. Only with keepers.
   bool has_vip = false;            ///< The goose has an address of its own. Only with programs.
@@ -81,7 +82,7 @@ struct ClusterPlan {
   std::vector<NodeDuty> parts{};  ///< One entry for each node.
 };
 
-[[nodiscard]] ClusterPlan make_pond_plan(Prng& prng);
+[[nodiscard]] ClusterPlan make_cluster_plan(Prng& prng);
 /// Chooses the keepers and programs of a run. It has a Prng of its own, so seeds without keepers
 /// play as if there were no keepers at all.
 void add_keepers(ClusterPlan& plan, Prng prng);
@@ -93,6 +94,6 @@ void add_guards(ClusterPlan& plan, Prng prng);
 /// Makes half of the runs much harder: ten times as many faults, packets that are late by more than
 /// a promise, and clocks of different speed. Most bugs of the core need that.
 void add_storm(ClusterPlan& plan, Prng prng);
-[[nodiscard]] fake::FaultProfile make_pond_weather(Prng& prng, Duration promise);
+[[nodiscard]] fake::FaultProfile make_cluster_faults(Prng& prng, Duration promise);
 
 }  // namespace duckduckgoose::sim

@@ -87,7 +87,7 @@ Chaos::Chaos(std::uint64_t seed, bool with_names)
 
 ChaosResult Chaos::run() {
   ChaosResult result;
-  bad_weather();
+  many_faults();
   if (!world_.violation()) clear_sky(result);
   result.violation = world_.violation();
   result.counts = world_.counts();
@@ -98,7 +98,7 @@ ChaosResult Chaos::run() {
   return result;
 }
 
-void Chaos::bad_weather() {
+void Chaos::many_faults() {
   for (PlaceIndex place = 0; place < clones_place_; ++place) world_.start(place);
   const TrueTime end = world_.now() + plan_.promise * 400;
   while (world_.counts().events < plan_.events && world_.now() < end && !world_.violation()) {

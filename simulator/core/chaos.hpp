@@ -52,7 +52,7 @@ class Chaos {
   };
 
   // chaos.cpp
-  void bad_weather();
+  void many_faults();
   void clear_sky(ChaosResult& result);
   void long_calm(Duration promise);
   void expect_right_voters(Duration promise);

@@ -77,7 +77,7 @@ void Chaos::take(Action action) {
     case Action::flap:
     case Action::heal:
     case Action::break_link:
-    case Action::change_weather:
+    case Action::change_faults:
       return take_on_network(action);
     case Action::fail_host:
       return fail_host();
@@ -111,8 +111,8 @@ void Chaos::take_on_network(Action action) {
     split();
   } else if (action == Action::heal) {
     world_.heal_all();
-  } else if (action == Action::change_weather) {
-    world_.faults = make_weather(prng_, plan_.promise);
+  } else if (action == Action::change_faults) {
+    world_.faults = make_faults(prng_, plan_.promise);
   } else if (a == b) {
     return;
   } else if (action == Action::cut_one_way) {

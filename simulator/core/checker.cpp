@@ -161,7 +161,7 @@ void Checker::after(PlaceIndex place, const Raft& core, const Event& event, cons
     std::erase_if(stale_, [down](const Stale& it) { return it.who.id == down->who; });
   }
   watch.hands_over =
-      std::ranges::find(effects.trace, TraceKind::released, &Trace::turn) != effects.trace.end();
+      std::ranges::find(effects.trace, TraceKind::released, &Trace::kind) != effects.trace.end();
   if (std::exchange(watch.last_unreleased, core.last_unreleased()) != core.last_unreleased()) {
     watch.unreleased_noted = now;
   }

@@ -177,7 +177,7 @@ void Checker::announces(PlaceIndex place, const Effects& effects, TrueTime now) 
   for (const Trace& trace : effects.trace) {
     // The Release counts even if no other node was there to get it, because a vote request may
     // carry it later.
-    if (trace.turn == TraceKind::released && watch.data == Data::own) {
+    if (trace.kind == TraceKind::released && watch.data == Data::own) {
       check_release(place, {watch.who, trace.term, ReleaseReason::handover, {}}, now);
     }
   }

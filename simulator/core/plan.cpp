@@ -17,13 +17,13 @@ T one_of(Prng& prng, const std::array<T, N>& choices) {
 
 /// How often an action is taken in a seed that takes it.
 constexpr std::array<std::uint32_t, actions> usual_weights{
-    30, 10, 8, 8, 2,  4, 3, 3, 6, 3, 8, 12, 4, 3,        // start to change_weather
+    30, 10, 8, 8, 2,  4, 3, 3, 6, 3, 8, 12, 4, 3,        // start to change_faults
     6,  4,  4, 3, 15, 8, 4, 4, 3, 2, 2, 1,  1, 1, 2, 4,  // add_voter to clone, stand_aside, remove
     4,  3};                                              // fail_host, cordon
 
 }  // namespace
 
-FaultProfile make_weather(Prng& prng, Duration promise) {
+FaultProfile make_faults(Prng& prng, Duration promise) {
   FaultProfile faults;
   switch (prng.below(5)) {
     case 0:
@@ -75,7 +75,7 @@ Plan make_plan(Prng& prng) {
     plan.disk_speed.slow_max = one_of(
         prng, std::array{milliseconds{5}, milliseconds{50}, milliseconds{300}, milliseconds{5000}});
   }
-  plan.faults = make_weather(prng, plan.promise);
+  plan.faults = make_faults(prng, plan.promise);
   plan.work_ends_within = prng.up_to(plan.promise * 2);
   plan.weights = usual_weights;
   for (std::size_t action = 0; action < actions; ++action) {

@@ -25,7 +25,7 @@ enum class Action : std::uint8_t {
   flap,
   heal,
   break_link,
-  change_weather,
+  change_faults,
   add_voter,
   drop_voter,
   set_promise,
@@ -83,6 +83,6 @@ struct Plan {
 };
 
 [[nodiscard]] Plan make_plan(Prng& prng);
-[[nodiscard]] FaultProfile make_weather(Prng& prng, Duration promise);
+[[nodiscard]] FaultProfile make_faults(Prng& prng, Duration promise);
 
 }  // namespace duckduckgoose::sim

@@ -255,7 +255,7 @@ class World {
   void talk_about_name(PlaceIndex place, std::size_t name);
   void check_turn(PlaceIndex place, std::size_t name);
   [[nodiscard]] bool has_name(PlaceIndex place, std::size_t name) const;
-  void obey_ledger(PlaceIndex place);
+  void obey_allocator(PlaceIndex place);
   void send_names(PlaceIndex from, const Holders::Mail& mail);
   void read_names(PlaceIndex place, std::size_t which);
   void lose_names(PlaceIndex place);

@@ -61,7 +61,7 @@ void World::beat_names(PlaceIndex index) {
       send_names(index, {place.process->self(), who.id, std::move(*answer)});
     }
   }
-  obey_ledger(index);
+  obey_allocator(index);
 }
 
 /// Brings the parts of this process up to date, and lets its runners speak to it. False: no process
@@ -149,7 +149,7 @@ bool World::has_name(PlaceIndex place, std::size_t name) const {
   return until && places_[place].clock.at(now_) < *until;
 }
 
-void World::obey_ledger(PlaceIndex index) {
+void World::obey_allocator(PlaceIndex index) {
   const Place& place = places_[index];
   names::NameAllocator& allocator = *holders_->machines.at(index).allocator;
   const Instant now = place.clock.at(now_);
@@ -202,7 +202,7 @@ void World::read_names(PlaceIndex index, std::size_t which) {
   } else if (machine.allocator) {
     machine.allocator->on_request(now, mail.from, std::get<names::RenewRequest>(mail.content),
                                   mail.way);
-    obey_ledger(index);
+    obey_allocator(index);
   }
 }
 

@@ -95,7 +95,7 @@ void HolderSearch::add(const State& state) {
 
 std::uint64_t HolderSearch::print_of_state(const State& state) {
   const HolderTally& left = state.left;
-  return print_of(state.machines, state.mail, state.allocator, state.old_ledger, state.tokens,
+  return print_of(state.machines, state.mail, state.allocator, state.old_allocator, state.tokens,
                   left.time, left.questions, left.repeats, left.elections, left.crashes,
                   left.machines, left.ends, left.handovers, state.step, state.term, state.goose,
                   state.old_goose, state.old_term, state.renewed, state.are_free, state.can_prove,

@@ -60,7 +60,7 @@ void HolderSearch::go_on_from(Index index) {
     const bool is_up = machine.agent.has_value();
     const bool may_ask = is_up && left.questions > 0;
     if (may_ask && is_led) try_move(index, Kind::ask, place);
-    if (may_ask && state.old_ledger != none) try_move(index, Kind::ask_old, place);
+    if (may_ask && state.old_allocator != none) try_move(index, Kind::ask_old, place);
     if (is_up && !is_led && state.are_free && left.elections > 0) {
       try_move(index, Kind::lead, place);
     }
@@ -126,10 +126,10 @@ void HolderSearch::make(State& state, Move move) {
       --left.ends;
       return move_machine(state, move.place, {HolderEvent::Kind::end, move.detail});
     case Move::Kind::want_shorter: {
-      names::NameAllocator allocator = ledgers_[state.allocator];
+      names::NameAllocator allocator = allocators_[state.allocator];
       static_cast<void>(allocator.next_promise(now_at(state, state.goose), holder_promise));
       const std::uint64_t print = print_of(allocator);
-      state.allocator = ledgers_.keep(std::move(allocator), print);
+      state.allocator = allocators_.keep(std::move(allocator), print);
       state.promise = Promise::gets_shorter;
       return;
     }
@@ -184,7 +184,7 @@ void HolderSearch::pass(State& state, bool renews) {
   if (state.allocator == none) return;
   if (now_at(state, state.goose) >= authority(state, false).lease_end) {
     if (world_.hears_the_old) {
-      state.old_ledger = state.allocator;
+      state.old_allocator = state.allocator;
       state.old_goose = state.goose;
       state.old_term = state.term;
     }
@@ -194,7 +194,7 @@ void HolderSearch::pass(State& state, bool renews) {
     state.renewed = state.step;
     state.are_free = false;
   }
-  step_ledger(state, none, false);
+  step_allocator(state, none, false);
 }
 
 void HolderSearch::read(State& state, Index index) {
@@ -204,41 +204,42 @@ void HolderSearch::read(State& state, Index index) {
     if (is_up) move_machine(state, mail.node, {HolderEvent::Kind::read, index});
     return;
   }
-  if (state.allocator != none) step_ledger(state, index, false);
-  if (state.old_ledger != none) step_ledger(state, index, true);
+  if (state.allocator != none) step_allocator(state, index, false);
+  if (state.old_allocator != none) step_allocator(state, index, true);
 }
 
 /// The goose reads a question, or only looks at the time. Its answers are sent. Each step of a
 /// NameAllocator is computed only once.
-void HolderSearch::step_ledger(State& state, Index question, bool is_old) {
-  Index& kept = is_old ? state.old_ledger : state.allocator;
+void HolderSearch::step_allocator(State& state, Index question, bool is_old) {
+  Index& kept = is_old ? state.old_allocator : state.allocator;
   const std::uint8_t goose = is_old ? state.old_goose : state.goose;
   const std::uint64_t key =
       print_of(kept, question, is_old, machines_[state.machines.at(goose)].is_fast, state.step,
                state.renewed, state.promise);
-  auto known = step_of_ledger_.find(key);
+  auto known = step_of_allocator_.find(key);
   if (!known) {
-    known = static_cast<std::uint32_t>(ledger_steps_.size());
-    step_of_ledger_.add(key, *known);
-    ledger_steps_.push_back(computed(state, question, is_old));
+    known = static_cast<std::uint32_t>(allocator_steps_.size());
+    step_of_allocator_.add(key, *known);
+    allocator_steps_.push_back(computed(state, question, is_old));
   }
-  const LedgerStep& step = ledger_steps_[*known];
+  const AllocatorStep& step = allocator_steps_[*known];
   kept = step.next;
   for (const Index answer : step.answers) {
     if (answer != none) post(state, answer);
   }
 }
 
-HolderSearch::LedgerStep HolderSearch::computed(const State& state, Index question, bool is_old) {
+HolderSearch::AllocatorStep HolderSearch::computed(const State& state, Index question,
+                                                   bool is_old) {
   const Instant now = now_at(state, is_old ? state.old_goose : state.goose);
-  names::NameAllocator allocator = ledgers_[is_old ? state.old_ledger : state.allocator];
+  names::NameAllocator allocator = allocators_[is_old ? state.old_allocator : state.allocator];
   if (question != none) {
     const HolderMail& mail = mails_[question];
     const auto& asked = std::get<names::RenewRequest>(mail.content);
     const Incarnation from{.id = id_of(mail.node, 0), .starts = asked.number >> 32U};
     allocator.on_request(now, from, asked, names::Transport::own_frame);
   }
-  LedgerStep step;
+  AllocatorStep step;
   std::size_t count = 0;
   for (auto& [to, answer] : allocator.effects(now, authority(state, is_old)).answers) {
     HolderMail mail{static_cast<std::uint8_t>(place_of(to.id)), state.step, std::move(answer)};
@@ -246,7 +247,7 @@ HolderSearch::LedgerStep HolderSearch::computed(const State& state, Index questi
     step.answers.at(count++) = mails_.keep(std::move(mail), print);
   }
   const std::uint64_t print = print_of(allocator);
-  step.next = ledgers_.keep(std::move(allocator), print);
+  step.next = allocators_.keep(std::move(allocator), print);
   return step;
 }
 
@@ -261,7 +262,7 @@ void HolderSearch::lead(State& state, std::size_t place) {
   const Tenure tenure{.who = {}, .term = Term{state.term}, .token = Token{state.term}};
   names::NameAllocator allocator{tenure, authority(state, false).promise, now_at(state, place)};
   const std::uint64_t print = print_of(allocator);
-  state.allocator = ledgers_.keep(std::move(allocator), print);
+  state.allocator = allocators_.keep(std::move(allocator), print);
 }
 
 void HolderSearch::end_tenure(State& state) { state.allocator = none; }
@@ -308,7 +309,7 @@ names::GrantAuthority HolderSearch::authority(const State& state, bool is_old) c
 
 bool HolderSearch::may_get_shorter(const State& state) const {
   if (state.promise != Promise::gets_shorter) return false;
-  names::NameAllocator allocator = ledgers_[state.allocator];
+  names::NameAllocator allocator = allocators_[state.allocator];
   return allocator.next_promise(now_at(state, state.goose), holder_promise).has_value();
 }
 

@@ -77,7 +77,7 @@ class HolderSearch {
     std::array<Index, mail_max> mail{none, none, none, none};
     Index allocator = none;  ///< The NameAllocator of the goose. None: there is no goose.
     /// The NameAllocator of a goose that does not know yet that its lease is over.
-    Index old_ledger = none;
+    Index old_allocator = none;
     /// The highest token under which a command has started, for each name.
     std::array<std::uint32_t, holder_names_max> tokens{};
     HolderTally left{};  ///< How often each kind of event may still happen.
@@ -94,7 +94,7 @@ class HolderSearch {
     Index parent = 0;
   };
 
-  struct LedgerStep {
+  struct AllocatorStep {
     Index next = none;
     std::array<Index, machines_max> answers{none, none, none};
   };
@@ -105,8 +105,8 @@ class HolderSearch {
   void move_machine(State& state, std::size_t place, HolderMachines::Event event);
   void pass(State& state, bool renews);
   void read(State& state, Index mail);
-  void step_ledger(State& state, Index question, bool is_old);
-  [[nodiscard]] LedgerStep computed(const State& state, Index question, bool is_old);
+  void step_allocator(State& state, Index question, bool is_old);
+  [[nodiscard]] AllocatorStep computed(const State& state, Index question, bool is_old);
   void lead(State& state, std::size_t place);
   void end_tenure(State& state);
   void crash(State& state, std::size_t place, bool whole_machine);
@@ -128,9 +128,9 @@ class HolderSearch {
   const HolderWorld& world_;
   Kept<HolderMail> mails_;
   HolderMachines machines_;
-  Kept<names::NameAllocator> ledgers_;
-  std::deque<LedgerStep> ledger_steps_;
-  Table step_of_ledger_;
+  Kept<names::NameAllocator> allocators_;
+  std::deque<AllocatorStep> allocator_steps_;
+  Table step_of_allocator_;
   std::deque<State> states_;
   Table seen_;
   Table hopeful_;   ///< States from which all names get holders.

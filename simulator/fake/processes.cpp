@@ -85,7 +85,7 @@ namespace {
 /// The state of a WatchdogThread. It does not lie in the WatchdogThread, because a timer may
 /// outlive that.
 fake::Programs::WatchdogThread& state_of(const Containment& containment) {
-  return World::the().programs.backstops[containment.run_id()];
+  return World::the().programs.watchdogs[containment.run_id()];
 }
 
 void kill_at(Instant at, const Containment& containment) {
@@ -135,7 +135,7 @@ bool WatchdogThread::has_killed() const {
 /// of a keeper at its node.
 ProcessInspector::ProcessInspector(pid_t process) : process_{process} {}
 
-std::optional<ProcessSample> ProcessInspector::sample() { return World::the().sight_of_partner(); }
+std::optional<ProcessSample> ProcessInspector::sample() { return World::the().sample_of_partner(); }
 
 std::string ProcessInspector::tell() const { return "nobody knows why"; }
 

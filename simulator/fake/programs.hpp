@@ -86,7 +86,7 @@ class Programs {
     std::optional<Instant> kills_at{};
   };
   /// The watchdog threads, by the run id of their os::Containment.
-  std::map<std::string, WatchdogThread> backstops;
+  std::map<std::string, WatchdogThread> watchdogs;
 
  private:
   void end(pid_t id, int exit_code);

@@ -164,7 +164,7 @@ void World::pair(ProcessId keeper, ProcessId node) {
 }
 
 /// A busy process counts as one that waits for its disk.
-std::optional<ProcessSample> World::sight_of_partner() const {
+std::optional<ProcessSample> World::sample_of_partner() const {
   using State = ProcessSample::State;
   const auto found = processes_.find(processes_.at(running_).partner);
   if (found == processes_.end()) return std::nullopt;

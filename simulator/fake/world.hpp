@@ -142,7 +142,7 @@ class World {
   }
   /// A sample of the partner of the running process, as the kernel would show it. None: the partner
   /// is dead.
-  [[nodiscard]] std::optional<ProcessSample> sight_of_partner() const;
+  [[nodiscard]] std::optional<ProcessSample> sample_of_partner() const;
   [[nodiscard]] bool is_frozen(ProcessId process) const { return processes_.at(process).is_frozen; }
   [[nodiscard]] bool lives(ProcessId process) const { return processes_.contains(process); }
   [[nodiscard]] MachineIndex machine_of(ProcessId process) const {

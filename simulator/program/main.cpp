@@ -14,7 +14,7 @@ namespace {
 constexpr int usage_error = 2;
 
 constexpr std::string_view help =
-    R"(duckduckgoose-sim: plays clusters of the real core in a pretended world, checks every step
+    R"(duckduckgoose-sim: plays clusters of the real core in a fake world, checks every step
 
   duckduckgoose-sim chaos [--seeds N] [--from S]  random worlds: N (1000) seeds from S (1) on;
                                                   --keep-going: also after a violation

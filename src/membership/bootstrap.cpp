@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/prng.hpp"
-#include "membership/words.hpp"
+#include "raft/text.hpp"
 
 namespace duckduckgoose::membership {
 

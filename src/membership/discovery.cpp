@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "membership/words.hpp"
+#include "raft/text.hpp"
 
 namespace duckduckgoose::membership {
 

@@ -5,10 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include "membership/words.hpp"
 #include "net/server.hpp"
 #include "node/context/preflight.hpp"
 #include "node/node_instance.hpp"
+#include "raft/text.hpp"
 #include "store/fresh.hpp"
 #include "store/system_files.hpp"
 #include "wire/ids.hpp"
@@ -119,13 +119,11 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
   log.set_node(wire::short_text(record.node.id), context.address);
   log.set_term(record.term);
   log.info("start", "duckduckgoose " + std::string{program_version} + " listens on " +
-                        membership::joined(server.addresses()) + "; its data are in " +
-                        directory.path());
+                        joined(server.addresses()) + "; its data are in " + directory.path());
   if (std::holds_alternative<membership::Resume>(start)) {
     log.info("resume", resuming(record));
   } else if (const auto* ask = std::get_if<membership::AskTargets>(&start)) {
-    log.info("joining",
-             "joins cluster " + ask->cluster + ": asks " + membership::joined(ask->targets));
+    log.info("joining", "joins cluster " + ask->cluster + ": asks " + joined(ask->targets));
   }
   if (const auto& job = context.settings.job) {
     log.info("containment", "processes that the goose starts are contained by " +

@@ -78,9 +78,9 @@ enum class TraceKind {
   refused,      ///< Refused a message of `other`, because of `refusal`.
   was_refused,  ///< `other` refused a message of this node, because of `refusal`.
 };
-/// One thing that a step did, for logs and traces. `turn` says which of the other members are set.
+/// One thing that a step did, for logs and traces. `kind` says which of the other members are set.
 struct Trace {
-  TraceKind turn = TraceKind::waits;
+  TraceKind kind = TraceKind::waits;
   Term term{};
   std::optional<NodeId> other{};
   std::optional<Refusal> refusal{};

@@ -374,7 +374,7 @@ void Raft::notify() {
 }
 
 Trace& Raft::trace(TraceKind kind, std::optional<NodeId> other) {
-  return effects_.trace.emplace_back(Trace{.turn = kind, .term = record_.term, .other = other});
+  return effects_.trace.emplace_back(Trace{.kind = kind, .term = record_.term, .other = other});
 }
 
 }  // namespace duckduckgoose

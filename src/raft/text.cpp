@@ -324,7 +324,7 @@ std::string to_text(const Event& event, const Names& names) {
 }
 
 std::string to_text(const Trace& trace, const Names& names) {
-  std::string text{to_text(trace.turn)};
+  std::string text{to_text(trace.kind)};
   if (trace.other) text += " " + names.name_of(*trace.other);
   if (trace.stamp) text += " " + to_text(*trace.stamp);
   if (trace.refusal) text += ": " + std::string{to_text(*trace.refusal)};

@@ -15,7 +15,6 @@
 #include "cli/config/ignored_settings.hpp"
 #include "cli/config/node_files.hpp"
 #include "net/address.hpp"
-#include "node/context/preflight.hpp"
 #include "os/text_file.hpp"
 #include "trust/secret.hpp"
 #include "wire/duration.hpp"
@@ -266,7 +265,7 @@ Expected<node::Settings> node_settings(const Values& values) {
         "there";
   }
   choose_listen(values, settings);
-  const auto secret_file = find_secret_file(values, node::is_loopback_only(settings));
+  const auto secret_file = find_secret_file(values, net::is_loopback(settings.listen));
   if (secret_file) {
     const std::string flaw = flaw_in_path(secret_file->text);
     std::error_code error;

@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "membership/words.hpp"
 #include "node/peers/keyring.hpp"
+#include "raft/text.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::node {
@@ -232,7 +232,7 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
       "the runner of " + runner.name + " was killed, and what it left behind ";
   if (const auto dead = runner.reaper ? runner.reaper->killed() : std::nullopt) {
     if (!dead->empty()) {
-      context_.log.warn("names", killed + "is dead now: " + membership::joined(*dead));
+      context_.log.warn("names", killed + "is dead now: " + joined(*dead));
     }
     runner.reaper.reset();
   }
@@ -241,7 +241,7 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
       runner.reaper ? runner.reaper->found() : std::vector<std::string>{};
   if (!found.empty() && backoff == poll_max) {
     const std::string before =
-        std::exchange(runner.report.trouble, killed + "still runs: " + membership::joined(found));
+        std::exchange(runner.report.trouble, killed + "still runs: " + joined(found));
     if (runner.report.trouble != before) {
       context_.log.repeat(LogLevel::warn, "names", "left by " + runner.name, runner.report.trouble);
     }

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "membership/words.hpp"
 #include "node/peers/peers.hpp"
+#include "raft/text.hpp"
 #include "trust/tls.hpp"
 
 /// Decides which of two links to a node is used, and finds out whether the node still answers.
@@ -105,7 +105,7 @@ void Peers::secrets_changed(const Names& names) {
   }
   if (!cut.empty()) {
     log_.warn("secret", "the secret file has lost a line that is still used by " +
-                            membership::joined(cut) +
+                            duckduckgoose::joined(cut) +
                             ". This node refuses their links now: put the line back until all "
                             "secret files have the new one");
   }

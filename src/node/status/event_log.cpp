@@ -100,8 +100,8 @@ void EventLog::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
 }
 
 void EventLog::trace(const Trace& trace) {
-  const bool by_us = trace.turn == TraceKind::refused;
-  if (!by_us && trace.turn != TraceKind::was_refused) {
+  const bool by_us = trace.kind == TraceKind::refused;
+  if (!by_us && trace.kind != TraceKind::was_refused) {
     if (log_.shows(LogLevel::debug)) log_.debug("core", to_text(trace, facts_.names));
     return;
   }

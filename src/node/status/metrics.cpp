@@ -29,9 +29,9 @@ std::int64_t minute_of(Instant now) {
 /// another goose at once: then it says why that one became the goose.
 std::string_view why_ended(const Effects& effects) {
   for (const Trace& trace : effects.trace) {
-    if (trace.turn == TraceKind::lapsed)
+    if (trace.kind == TraceKind::lapsed)
       return wire::code_of(Cause{.code = CauseCode::lost_majority});
-    if (trace.turn == TraceKind::deposed)
+    if (trace.kind == TraceKind::deposed)
       return wire::code_of(Cause{.code = CauseCode::newer_term});
   }
   return wire::code_of(effects.announce->cause);
@@ -70,11 +70,11 @@ void Metrics::stepped(const Effects& effects, const Raft& raft, Instant now) {
 }
 
 void Metrics::count(const Trace& trace, Instant now) {
-  if (trace.turn == TraceKind::asks) ++elections["pre_vote"];
-  if (trace.turn == TraceKind::campaigns) ++elections["vote"];
-  if (trace.turn == TraceKind::lapsed) see_slack(Duration{0}, now);
-  if (trace.turn == TraceKind::refused) ++refusals[wire::word_of(*trace.refusal)];
-  if (trace.turn == TraceKind::heard_release && hears_proof) ++keeper_releases;
+  if (trace.kind == TraceKind::asks) ++elections["pre_vote"];
+  if (trace.kind == TraceKind::campaigns) ++elections["vote"];
+  if (trace.kind == TraceKind::lapsed) see_slack(Duration{0}, now);
+  if (trace.kind == TraceKind::refused) ++refusals[wire::word_of(*trace.refusal)];
+  if (trace.kind == TraceKind::heard_release && hears_proof) ++keeper_releases;
 }
 
 /// Counts a change of the goose. The first goose that this node hears of is no change. Neither is

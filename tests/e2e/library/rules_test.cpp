@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "../unit/names/holder_cases.hpp"
+#include "../../unit/names/holder_cases.hpp"
 #include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::names {

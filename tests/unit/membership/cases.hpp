@@ -26,7 +26,7 @@ struct Case {
   const char* former = nullptr;  ///< The voters before the change in flight, if there is one.
 };
 
-inline TestCluster pond_of(const Case& line) {
+inline TestCluster cluster_of(const Case& line) {
   TestCluster made = cluster(line.voters, line.observers);
   made.config.limits.voters = line.limit;
   for (const NodeId id : ids(line.removed)) made.config.mark_removed(id, RemovedBy::upkeep);
@@ -48,7 +48,7 @@ inline std::string change_word(const std::optional<Reconciliation>& upkeep) {
 
 inline void expect_changes(std::initializer_list<Case> table) {
   for (const Case& line : table) {
-    const TestCluster made = pond_of(line);
+    const TestCluster made = cluster_of(line);
     EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), line.expected) << line.what;
   }
 }

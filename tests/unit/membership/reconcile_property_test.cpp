@@ -258,7 +258,7 @@ TEST(UpkeepProperty, every_small_cluster_comes_to_rest) {
   }
 }
 
-TestCluster random_pond(Prng& prng) {
+TestCluster random_cluster(Prng& prng) {
   std::vector<PeerView> peers;
   const std::uint64_t others = prng.below(9);
   for (std::uint64_t number = 2; number < 2 + others; ++number) {
@@ -285,7 +285,7 @@ TEST(UpkeepProperty, random_clusters_come_to_rest) {
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     Prng prng{seed};
     SCOPED_TRACE("seed " + std::to_string(seed));
-    expect_sound_until_rest(random_pond(prng));
+    expect_sound_until_rest(random_cluster(prng));
     if (HasFailure()) return;
   }
 }

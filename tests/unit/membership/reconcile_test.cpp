@@ -394,7 +394,7 @@ TEST(Reconciliation, does_nothing_about_a_change_that_cannot_be_undone) {
 // One line for people, with names and numbers.
 TEST(Reconciliation, says_why) {
   const auto line = [](const Case& it) {
-    const TestCluster made = pond_of(it);
+    const TestCluster made = cluster_of(it);
     return to_text(reconcile(made.config, made.leader_view).value(), made.config, made.leader_view,
                    Numbers{});
   };

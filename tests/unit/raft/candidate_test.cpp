@@ -179,7 +179,7 @@ TEST(Candidate, does_not_lead_on_promises_that_have_run_out) {
   Campaigning it;
   const Effects effects = answer_vote(it.raft, it.now + minus_clock_drift(1s), n2);
   EXPECT_FALSE(it.raft.leader());
-  EXPECT_TRUE(turned(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
 }
 
 // Rule 8: a candidate that has lost releases its voters.
@@ -200,7 +200,7 @@ TEST(Candidate, gives_up_at_once_when_the_linked_voters_cannot_elect_it) {
   Campaigning it;
   static_cast<void>(it.raft.step(it.now, LinkDown{n2}));
   const Effects effects = answer_vote(it.raft, it.now, n3, Ballot::vote_is_given);
-  EXPECT_TRUE(turned(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
 }
 
 TEST(PreCandidate, ignores_a_request_to_hand_over) {
@@ -218,7 +218,7 @@ TEST(PreCandidate, that_stands_aside_asks_no_more) {
 TEST(Candidate, gives_up_when_nobody_answers) {
   Campaigning it;
   const Effects effects = it.raft.step(it.effects.wake_at.value(), Tick{});
-  EXPECT_TRUE(turned(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
   EXPECT_EQ(sent<Release>(effects).size(), 2U);
 }
 
@@ -296,7 +296,7 @@ TEST(Candidate, gives_up_when_a_newer_configuration_comes) {
   Campaigning it;
   const Sender newer{.id = n2, .term = Term{2}, .config = voters({n1, n2, n3, n4}, {Term{1}, 5})};
   const Effects effects = it.raft.step(it.now, Received{message(newer, HeartbeatReply{}, true)});
-  EXPECT_TRUE(turned(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
   EXPECT_EQ(it.raft.record().config.stamp, (ConfigVersion{Term{1}, 5}));
 }
 

@@ -146,7 +146,7 @@ TEST(Hold, of_an_earlier_tenure_keeps_the_release_of_a_lost_candidate_back) {
   const Instant asks = wait_until_it_asks(raft, now + 1ms);
   static_cast<void>(answer_vote(raft, asks, n2));
   const Effects lost = answer_vote(raft, asks, n2, Ballot::vote_is_given);
-  EXPECT_TRUE(turned(lost, TraceKind::lost));
+  EXPECT_TRUE(has_trace(lost, TraceKind::lost));
   EXPECT_TRUE(sent<Release>(lost).empty());
   EXPECT_TRUE(sent<Release>(raft.step(held - 1us, LinkDown{n5})).empty());
   EXPECT_FALSE(sent<Release>(raft.step(held, LinkDown{n5})).empty());

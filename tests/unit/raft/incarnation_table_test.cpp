@@ -112,7 +112,7 @@ TEST(Link, of_an_old_copy_is_refused) {
   static_cast<void>(raft.step(now, LinkUp{life(n4, 3), 30, "localhost:4004", true}));
   static_cast<void>(raft.step(now, LinkDown{n2}));
   const Effects old = raft.step(now, LinkUp{life(n2, 2), 9, "localhost:4002", true});
-  EXPECT_TRUE(turned(old, TraceKind::refused));
+  EXPECT_TRUE(has_trace(old, TraceKind::refused));
   EXPECT_EQ(raft.links().size(), 1U);
 }
 

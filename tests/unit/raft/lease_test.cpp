@@ -116,7 +116,7 @@ TEST(Leader, loses_an_expired_lease_before_it_reads_the_next_event) {
   const Instant end = raft.lease_end().value();
   const Effects effects = acknowledge(raft, end, n2, round_in(round));
   EXPECT_EQ(effects.withdraw, tenure);
-  EXPECT_TRUE(turned(effects, TraceKind::lapsed));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lapsed));
   EXPECT_FALSE(raft.leader());
   EXPECT_EQ(effects.announce.value().cause.code, CauseCode::lost_majority);
   EXPECT_EQ(effects.announce.value().cause.heard, 1U);
@@ -147,7 +147,7 @@ TEST(Leader, deposed_votes_for_no_other_node_inside_its_own_lease) {
   const Effects deposed =
       raft.step(end - 500ms,
                 Received{message(higher, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old})});
-  EXPECT_TRUE(turned(deposed, TraceKind::deposed));
+  EXPECT_TRUE(has_trace(deposed, TraceKind::deposed));
   EXPECT_TRUE(deposed.withdraw);
   const Sender candidate{.id = n3, .term = Term{10}, .config = raft.record().config};
   EXPECT_EQ(ballot_in(raft.step(end - 1us, request_vote(candidate))), Ballot::promised_to_another);

@@ -33,11 +33,11 @@ TEST(Preference, decides_who_follows_a_leader) {
 TEST(Preference, decides_who_campaigns_first_after_a_proven_death) {
   const Release death{life(n3), {}, ReleaseReason::dead, std::nullopt};
   Raft raft = follower_of_n3();
-  EXPECT_TRUE(turned(raft.step(at(1ms), released(death, {.id = n3})), TraceKind::campaigns));
+  EXPECT_TRUE(has_trace(raft.step(at(1ms), released(death, {.id = n3})), TraceKind::campaigns));
   raft = follower_of_n3();
   static_cast<void>(raft.step(at(0ms), Prefer{{n2, n1, n3}}));
   const Effects effects = raft.step(at(1ms), released(death, {.id = n3}));
-  EXPECT_FALSE(turned(effects, TraceKind::campaigns));
+  EXPECT_FALSE(has_trace(effects, TraceKind::campaigns));
   EXPECT_EQ(effects.wake_at, at(51ms)) << "the turn of n2 is a twentieth of the promise";
 }
 

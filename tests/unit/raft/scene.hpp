@@ -137,8 +137,8 @@ inline std::optional<Outcome> outcome_in(const Effects& effects) {
                                      : std::nullopt;
 }
 
-inline bool turned(const Effects& effects, TraceKind turn) {
-  return std::ranges::find(effects.trace, turn, &Trace::turn) != effects.trace.end();
+inline bool has_trace(const Effects& effects, TraceKind kind) {
+  return std::ranges::find(effects.trace, kind, &Trace::kind) != effects.trace.end();
 }
 
 template <class Kind>

@@ -41,7 +41,7 @@ Message message_of(const World& world, PlaceIndex from, NodeId to, Body body) {
           .body = std::move(body)};
 }
 
-TEST(Checker, finds_nothing_in_fair_weather) { EXPECT_EQ(violated(cluster()), "nothing"); }
+TEST(Checker, finds_nothing_without_faults) { EXPECT_EQ(violated(cluster()), "nothing"); }
 
 TEST(Checker, sees_two_leases_at_once) {
   World world = cluster();

@@ -309,7 +309,7 @@ TEST(SimCluster, an_old_copy_of_the_data_is_refused_also_after_a_restart_of_all_
 
 // While a process waits for its disk, packets arrive. It takes them before it does what it begins
 // only after the wait.
-TEST(PretendedWorld, process_that_was_busy_first_takes_what_has_waited) {
+TEST(FakeWorld, process_that_was_busy_first_takes_what_has_waited) {
   fake::World world{1};
   world.add_machine("10.0.0.1");
   const auto process = world.begin_process();

@@ -148,7 +148,7 @@ TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is
 }
 
 // n2 answers late, and n3 answers in time. So the lease is longer as soon as n3 has a vote, too. If
-// the backstop of the goose knew only the lease before, it would end the command too early, and
+// the watchdog of the goose knew only the lease before, it would end the command too early, and
 // would keep the keeper from running the last hook.
 TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters) {
   Working it{[](supervise::JobSettings& job) { job.grace = 20ms; }, 1};
@@ -171,7 +171,7 @@ TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters
   it.expect_cleaned_up_first(name_of_place(it.goose));
 }
 
-// The goose waits for its disk until its lease is over. So its backstop kills the hook, which the
+// The goose waits for its disk until its lease is over. So its watchdog kills the hook, which the
 // keeper has started. Then the new voter answers, and the tenure goes on.
 TEST(SimKeeper, runs_a_hook_that_was_stopped_again_before_the_next_goose_begins) {
   Working it{[](supervise::JobSettings&) {}, 1};

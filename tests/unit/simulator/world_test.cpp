@@ -25,7 +25,7 @@ World cluster(std::size_t size, std::uint64_t seed = 1) {
   return world;
 }
 
-TEST(World, has_a_goose_in_fair_weather) {
+TEST(World, has_a_goose_without_faults) {
   for (std::size_t size = 1; size <= 5; ++size) {
     const World world = cluster(size);
     EXPECT_TRUE(world.goose()) << size << " voters";
