@@ -92,8 +92,8 @@ class LeaseElector {
   /// Takes in what the store has shown. `now` is the time at which the answer came.
   void read(Instant now, const ReadResult& read_result);
 
-  /// The write that is due. It must leave at once. None: there is nothing to write.
-  /// `wall_clock`: microseconds since 1970. `nonce`: 64 random bits.
+  /// Returns the write that is due. The caller must send the write to the store at once. None:
+  /// there is nothing to write. `wall_clock`: microseconds since 1970. `nonce`: 64 random bits.
   [[nodiscard]] std::optional<CompareAndSwap> write(Instant now, Token wall_clock,
                                                     std::uint64_t nonce);
 
@@ -132,7 +132,7 @@ class LeaseElector {
     LeaseRecord record{};
     std::string replaces{};  ///< The version of the record that the write replaces.
     Instant sent{};
-    /// What this machine gets when a read shows the write: nothing, a new turn, or more time.
+    /// The gain of this machine when a read shows the write: nothing, a new turn, or more time.
     Gives gives{};
   };
 

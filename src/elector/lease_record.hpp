@@ -25,7 +25,7 @@ namespace duckduckgoose::elector {
 struct LeaseRecord {
   std::string holder{};  ///< The start of a runner whose command may run. Empty: nobody.
   Token token{};         ///< The fencing token of the present or last turn.
-  /// Another machine may take the record after it has seen the same record for so long. 0: the
+  /// Another machine may take the record after it has seen the same record for this time. 0: the
   /// record is free.
   Duration wait{0};
   /// A random number that is new in each write, so no two records are alike.

@@ -18,7 +18,7 @@ enum class LogFormat : std::uint8_t {
   json,      ///< The fields of logfmt as one JSON object a line.
 };
 
-/// What is logged, how and where to.
+/// The settings that say which entries are logged, in which format, and where they go.
 struct LogSettings {
   LogLevel level = LogLevel::info;
   LogFormat format = LogFormat::logfmt;

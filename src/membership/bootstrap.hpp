@@ -36,8 +36,9 @@ struct Start {
   std::optional<std::string> needs_cluster = {};
   Duration promise = promise_default;  ///< The promise of a cluster that this node helps to found.
   bool loopback_only = true;           ///< This node listens on loopback addresses only.
-  bool init = false;      ///< `duckduckgoose init`: found a cluster of one, wherever it listens.
-  std::string data = {};  ///< The data directory, for sentences to people.
+  /// With `duckduckgoose init` the node founds a cluster alone, whatever address it listens on.
+  bool init = false;
+  std::string data = {};           ///< The data directory, as messages name it.
   bool joins_other_host = false;   ///< `join` names a node on another host.
   bool known_on_loopback = false;  ///< The record's address of this node is a loopback address.
 };

@@ -83,9 +83,9 @@ class Discovery {
   [[nodiscard]] const std::optional<std::string>& own_slot() const { return own_slot_; }
 
   static constexpr std::size_t targets_max = 64;
-  /// After so many rounds, which take about 10 s, the node joins although it has not found its own
-  /// slot. The machine of a silent slot may be dead for good. The node then learns its numeric
-  /// address from its links.
+  /// After this number of rounds, which take about 10 s, the node joins although it has not found
+  /// its own slot. The machine of a silent slot may be dead for good. The node then learns its
+  /// numeric address from its links.
   static constexpr unsigned rounds_without_slot_max = 7;
 
  private:

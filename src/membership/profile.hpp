@@ -27,7 +27,8 @@ struct Profile {
   /// The things that the node does while it leads, ascending: "command", "on_goose",
   /// "vip=10.0.0.5".
   std::vector<std::string> work{};
-  /// From 1 to 255. Of two possible leaders the one with the higher priority is better.
+  /// The priority is from 1 to 255. Of two possible leaders the one with the higher priority is
+  /// better.
   int priority = priority_default;
   bool only_watches = false;  ///< The node wants no vote (--observer).
   bool is_witness = false;    ///< The node votes and never leads: `may_lead` in its hello is false.

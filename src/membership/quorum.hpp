@@ -10,8 +10,8 @@
 
 namespace duckduckgoose::membership {
 
-/// While three or more nodes vote, reconcile() leaves at least so many voters that may lead. With
-/// fewer the cluster could not fail over.
+/// While three or more nodes vote, reconcile() leaves at least this number of voters that may lead.
+/// With fewer the cluster could not fail over.
 inline constexpr std::size_t eligible_min = 2;
 
 [[nodiscard]] std::string_view host_of(const PeerView& seen);  ///< The node's failure domain.

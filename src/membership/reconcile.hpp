@@ -13,7 +13,7 @@
 /// keeps the voters right. See docs/membership.md.
 namespace duckduckgoose::membership {
 
-/// A voter that has acknowledged nothing for so long is silent. Then the leader makes an even
+/// A voter that has acknowledged nothing for this time is silent. Then the leader makes an even
 /// number of voters odd. That is early enough: its lease lasts for almost one promise.
 [[nodiscard]] constexpr Duration silent_after(Duration promise) { return promise / 3; }
 

@@ -81,7 +81,7 @@ class NameAgent {
     /// The runner's connection has ended. Its command may still run.
     alone
   };
-  /// What this start of the node knows of a name.
+  /// The state of one name, as this start of the node knows it.
   struct Entry {
     /// A runner that is connected to this node.
     struct AttachedRunner {
@@ -134,7 +134,7 @@ class NameAgent {
   /// The most requests that a node sends in frames of their own within a tenth of a promise. Many
   /// runners may change their state at once, and each frame has the whole list.
   static constexpr int frames_max = 8;
-  /// After so many requests without a response, a node sends its whole list again.
+  /// After this number of requests without a response, a node sends its whole list again.
   static constexpr int unanswered_max = 8;
 
  private:

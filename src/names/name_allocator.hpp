@@ -93,8 +93,8 @@ class NameAllocator {
   /// A counter that grows when a node gets a name, or says that its turn is over.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
-  /// What the goose knows of a name. A name without an entry was not claimed in this tenure, or its
-  /// last grant is over.
+  /// The state of one name, as the goose knows it. A name without an entry was not claimed in this
+  /// tenure, or its last grant is over.
   struct Entry {
     /// The node that has the name. None: the last holder has said that the name is free.
     std::optional<Incarnation> holder{};
@@ -112,7 +112,7 @@ class NameAllocator {
     std::optional<NodeId> heir{};
     bool operator==(const Entry&) const = default;
   };
-  /// What the goose knows of a node.
+  /// The state of one node, as the goose knows it.
   struct Node {
     Incarnation who{};
     std::uint64_t number = 0;  ///< The number of the node's last request.

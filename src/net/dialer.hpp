@@ -34,10 +34,10 @@ struct DialOptions {
 struct DialError {
   enum class Kind : std::uint8_t {
     bad_address,      ///< The address is not host:port.
-    not_resolved,     ///< There is no such name.
+    not_resolved,     ///< The host name does not exist.
     name_unanswered,  ///< No name server answered in time.
     refused,          ///< The machine answers, but no process listens on that port.
-    unreachable,      ///< No route leads there.
+    unreachable,      ///< No route leads to the host.
     no_answer,        ///< No answer came in time.
     not_a_peer,       ///< Another program listens there, or it refused TLS or the upgrade.
     // Only of exchange():

@@ -26,7 +26,7 @@ struct LinkLimits {
   std::size_t queue_frames_max = 1024;  ///< The link ends if more frames than this wait to be sent.
   /// The timeout for the upgrade, and for closing.
   Duration handshake_time = std::chrono::seconds{5};
-  /// The link ends if the peer is silent for so long, even to pings.
+  /// The link ends if the peer is silent for this time, even to pings.
   Duration idle_time = std::chrono::seconds{30};
   Duration acknowledgement_time{0};  ///< See Link::limit_acknowledgement().
 };

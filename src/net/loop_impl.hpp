@@ -14,7 +14,7 @@ namespace duckduckgoose::net {
 
 namespace asio = boost::asio;
 
-/// Sockets with the concrete executor type. Asio's type-erased default costs a twentieth of the
+/// Sockets with the concrete executor type. With Asio's type-erased default a node serves 5 % fewer
 /// requests a second.
 using Executor = asio::io_context::executor_type;
 using Socket = asio::basic_stream_socket<asio::ip::tcp, Executor>;

@@ -43,7 +43,7 @@ class Node {
   [[nodiscard]] std::uint16_t port() const;
   [[nodiscard]] const std::string& address() const;  ///< The host:port that others dial.
   [[nodiscard]] NodeId id() const;
-  [[nodiscard]] wire::Status status() const;  ///< What GET /status says at this instant.
+  [[nodiscard]] wire::Status status() const;  ///< The answer to GET /status at this instant.
 
   struct Impl;
 

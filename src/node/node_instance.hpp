@@ -65,7 +65,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   void keeper_answers() { work_.reconcile(); }
 
   // The secrets.
-  /// The keyring has other secrets.
+  /// To be called when the secrets of the keyring have changed.
   void secrets_changed();
   void renew_a_link() { peers_.renew_a_link(); }
 

@@ -20,10 +20,12 @@ struct NewId {
   bool in_cluster = true;
   std::string why;  ///< The reason, in words for the log.
 };
-/// Why a NodeInstance ends before its node is stopped. With a ProcessExit the process must end.
+/// The reason why a NodeInstance ends before its node is stopped. With a ProcessExit the process
+/// must end.
 using InstanceEnd = std::variant<ProcessExit, NewId>;
 
-/// Finds out whether this node can go on as it is. If not, it joins again under a new id.
+/// Finds out whether this node can stay in its cluster under its present id. If not, the node joins
+/// again under a new id.
 class Rejoining {
  public:
   Rejoining(const Context& context, const Engine& engine, membership::AddressBook& address_book)

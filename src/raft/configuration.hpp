@@ -34,9 +34,9 @@ struct Removed {
 /// part of the configuration, so that every leader keeps the same ones.
 struct Limits {
   int voters = 5;  ///< The highest number of voters. It is odd.
-  /// A voter that is silent for so long is replaced, if another node can vote.
+  /// A voter that is silent for this time is replaced, if another node can vote.
   Duration replace_after = std::chrono::seconds{30};
-  /// If no other node can vote, and two voters are silent for so long, the leader drops both.
+  /// If no other node can vote, and two voters are silent for this time, the leader drops both.
   Duration shrink_after = std::chrono::minutes{2};
   bool operator==(const Limits&) const = default;
 };

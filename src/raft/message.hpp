@@ -83,7 +83,7 @@ enum class HeartbeatRefusal { term_is_old, incarnation_was_released };
 struct HeartbeatReply {
   Round round{};
   std::optional<HeartbeatRefusal> refused{};
-  /// The sender does not want to lead for so long (see StandAside), so the leader does not choose
+  /// The sender does not want to lead for this time (see StandAside), so the leader does not choose
   /// it as a successor. None: the sender could lead.
   std::optional<Duration> aside{};
   bool operator==(const HeartbeatReply&) const = default;
@@ -110,7 +110,8 @@ enum class Ballot {
   configuration_is_old,
   incarnation_was_released,
   promised_to_another,
-  /// The voter has forgotten its promises in a restart, and waits until they are over (rule 6).
+  /// The voter has forgotten its promises in a restart, and waits until they are over (rule 6 of
+  /// docs/protocol.md).
   restarted,
   vote_is_given,
 };
@@ -150,8 +151,8 @@ struct Rejected {
 using Body =
     std::variant<Heartbeat, HeartbeatReply, VoteRequest, VoteReply, Release, Notice, Rejected>;
 
-/// A message between two nodes. Its parts are applied in the order of rule 0: Release,
-/// configuration, term, body.
+/// A message between two nodes. The receiver applies the parts in this order (rule 0 of
+/// docs/protocol.md): Release, configuration, term, body.
 struct Message {
   ClusterId cluster{};
   Incarnation from{};

@@ -27,7 +27,8 @@ class FreeRecord {
   std::function<void()> on_end_;
   std::unique_ptr<elector::Store> store_;
   StorePoller poller_;
-  net::Timer timer_;  ///< Ends the tries after one wait, and then calls `on_end_`.
+  /// The timer ends the attempts after StoreSettings::wait, and then calls `on_end_`.
+  net::Timer timer_;
 };
 
 }  // namespace duckduckgoose::runner

@@ -45,8 +45,8 @@ class LocalNode {
     return is_here_ && connection_->send(wire::encode_line(message));
   }
 
-  /// In a hurry this class connects again without a backoff. A runner that has a name is in a
-  /// hurry, because it must reach the next start of its node before the lease ends.
+  /// If `is_in_hurry`, this class connects again without a backoff. A runner that has a name sets
+  /// this, because the runner must reach the next start of its node before the lease ends.
   void hurry(bool is_in_hurry);
 
   /// Where the node may listen, as connect(2) takes it.

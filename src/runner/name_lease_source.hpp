@@ -30,7 +30,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   /// How long a runner that stops waits for the node to confirm the release. Without a confirmation
   /// the keeper sends the release again.
   static constexpr Duration answer_timeout = std::chrono::milliseconds{250};
-  /// After so long a runner that its node has refused asks again.
+  /// If the node refuses a runner, the runner asks again after this time.
   static constexpr Duration refused_delay = std::chrono::seconds{5};
 
   // RunnerLeaseSource

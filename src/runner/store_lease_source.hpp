@@ -58,8 +58,8 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   const StoreSettings& store_settings_;
   std::unique_ptr<elector::Store> store_;
   std::optional<elector::LeaseElector> elector_;  ///< None before start().
-  /// Set when this machine could take the record for the first time. Before that, something of its
-  /// last run may be left, and this runner would free the record of that run.
+  /// The poller is made when this machine is first ready for a lease. Until then processes of an
+  /// earlier run may be left on this machine, and a poller would free the record of that run.
   std::optional<StorePoller> poller_;
   bool is_answered_ = false;  ///< The last read has shown the record.
   bool had_lease_ = false;    ///< This runner had the lease after the last read.

@@ -59,8 +59,8 @@ class Directory {
   /// Record::saves of the record on the disk. 0: there is no record.
   [[nodiscard]] std::uint64_t saves() const { return saves_.value_or(0); }
 
-  /// True if a save of `record` would be hot, so that one sector is written in place. That is so if
-  /// its cold part is the one that was saved last (see `hot_bytes`).
+  /// True if `record` differs from the last saved record only in the first `hot_bytes` bytes. A
+  /// save then overwrites that one sector in place.
   [[nodiscard]] bool is_hot(const Record& record) const;
 
   /// Saves the parts of the record that do not bind the node, for example addresses. Call it while

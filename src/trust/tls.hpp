@@ -17,7 +17,6 @@
 /// TLS 1.3 (RFC 8446) between nodes and operators that have the same secret.
 namespace duckduckgoose::trust {
 
-/// What the certificate of the other side proves.
 /// The identity that the certificate of the other side proves.
 struct Caller {
   Role role = Role::stranger;

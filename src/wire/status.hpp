@@ -33,8 +33,7 @@ enum class ShownRole : std::uint8_t {
   removed,
 };
 
-/// Where the secret behind a member's certificate stands in the secret file of the node that
-/// answers.
+/// Says which line of the answering node's secret file has the secret of a member's certificate.
 enum class KeyStanding : std::uint8_t {
   current,  ///< The secret is the first line of the file.
   old,      ///< The secret is another line of the file.
@@ -250,7 +249,7 @@ struct MembersPage {
 /// force yet.
 struct Done {
   bool in_force = true;
-  std::string detail{};  ///< What was done, in one sentence.
+  std::string detail{};  ///< One sentence that says what was done.
   bool operator==(const Done&) const = default;
 };
 [[nodiscard]] std::string to_json(const Done& done);
@@ -261,7 +260,7 @@ struct Problem {
   std::string type{};   ///< The kind of the problem, as one word: "no_quorum".
   std::string title{};  ///< A short text that all problems of one type share.
   std::uint32_t status = 0;
-  std::string detail{};  ///< What is wrong, in one sentence with names and numbers.
+  std::string detail{};  ///< One sentence that states the error, with names and numbers.
   bool operator==(const Problem&) const = default;
 };
 [[nodiscard]] std::string to_json(const Problem& problem);

@@ -6,7 +6,7 @@
 
 #include "wire/history.hpp"
 
-/// What `duckduckgoose status --all --json` prints.
+/// The output of `duckduckgoose status --all --json`.
 namespace duckduckgoose::wire {
 
 /// Something that is wrong in a cluster, and how to mend it.

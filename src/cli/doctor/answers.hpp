@@ -17,7 +17,7 @@ namespace duckduckgoose::cli {
 /// Why a node has not answered.
 enum class NoAnswer : std::uint8_t {
   refused,       ///< The machine answers, but no process listens on the port.
-  silent,        ///< The machine does not answer, or no route leads there.
+  silent,        ///< The machine does not answer, or no route leads to it.
   stuck,         ///< The node accepts connections, but does not answer in time.
   other_secret,  ///< The node has another secret than this machine.
   bad_response,  ///< The response is not that of a node, or the node has refused the request.

@@ -29,8 +29,8 @@ class LeaderForwarder {
   static constexpr std::size_t requests_max = 256;  ///< One more request is refused with 503.
   /// The wait before the next attempt, after a node has answered that it is not the goose.
   static constexpr Duration retry_time = std::chrono::milliseconds{50};
-  /// The goose answers within `change_time`. This node waits so much longer, because the answer
-  /// still has to cross the network.
+  /// The goose answers within `change_time`. This node waits longer by this time, because the
+  /// answer still has to cross the network.
   static constexpr Duration travel_time = std::chrono::milliseconds{500};
 
   using Id = std::uint64_t;

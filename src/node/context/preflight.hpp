@@ -12,7 +12,7 @@
 #include "store/directory.hpp"
 #include "trust/secret.hpp"
 
-/// What is checked and prepared before a node begins.
+/// The checks and preparations before a node begins.
 namespace duckduckgoose::node {
 
 /// The exit code and the message with which the process ends after this error.

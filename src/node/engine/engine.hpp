@@ -60,7 +60,7 @@ class Engine {
     std::optional<RefusedNode> refused{};  ///< The node whose link or message the core has refused.
     std::optional<Instant> held{};         ///< The end of the hold that the core has given.
 
-    /// Why the core has refused this node. None: it has not.
+    /// The reason why the core has refused the node `id`. None: the node was not refused.
     [[nodiscard]] std::optional<Refusal> refusal_of(NodeId id) const {
       return refused && refused->id == id ? std::optional{refused->why} : std::nullopt;
     }
@@ -75,7 +75,7 @@ class Engine {
 
   /// Gets the core's answer to confirm(), change() or drain(), perhaps before the call returns.
   using OnAnswer = std::move_only_function<void(const Answer&)>;
-  /// Has a majority of the voters confirm that this node is still the goose.
+  /// Asks a majority of the voters to confirm that this node is still the goose.
   void confirm(OnAnswer on_answer);
   /// Changes the configuration.
   void change(const Edit& edit, OnAnswer on_answer);
@@ -139,9 +139,9 @@ class Engine {
   /// The most changes of the configuration that the engine makes by itself in one call of step().
   /// Then the loop has to handle other events.
   static constexpr int changes_in_step_max = 16;
-  /// With up to so many links, the engine compares the profiles of all nodes as soon as one comes
-  /// or goes. With more links it does so at most once a heartbeat. Otherwise a thousand nodes that
-  /// come at the same time would keep the loop busy for longer than the goose may be silent.
+  /// With up to this number of links, the engine compares the profiles of all nodes as soon as one
+  /// comes or goes. With more links it does so at most once a heartbeat. Otherwise a thousand nodes
+  /// that come at the same time would keep the loop busy for longer than the goose may be silent.
   static constexpr std::size_t few_links_max = 64;
 
   // The interface through which perform() carries out the effects of the core.

@@ -28,7 +28,7 @@ class LeaderLeaseSource final : public supervise::LeaseSource {
  private:
   Engine& engine_;
   const Names& names_;
-  Duration promise_{0};  ///< After the last step of the core.
+  Duration promise_{0};  ///< The promise after the last step of the core.
   /// Until `shorter_until_` a goose may have lived that had this promise.
   Duration shorter_promise_{0};
   Instant shorter_until_;

@@ -30,9 +30,9 @@ class History {
   /// Reads what the earlier runs have seen.
   void load();
 
-  /// This node has heard of a goose. `tenure` has no times yet: they come from here. `took_part`:
-  /// this node is that goose, or has voted for it, so the tenure begins now. Otherwise it may have
-  /// begun long ago. False if this node knew the tenure already.
+  /// This node has heard of a goose. This function sets the times of `tenure`. `took_part`: this
+  /// node is that goose, or has voted for it, so the tenure begins now. Otherwise it may have begun
+  /// long ago. False if this node knew the tenure already.
   bool began(ClusterId cluster, wire::PastTenure tenure, bool took_part);
   /// This node knows no goose any more. `at`: when it was sure of the last one for the last time.
   /// `is_over`: that goose has ended its tenure, or is dead. Otherwise this node may only have lost

@@ -53,7 +53,7 @@ class EventStream {
   /// A reader with `in_full` gets the state at the first poll after this time. This is half a
   /// `poll_interval` less than a second, so the state comes once a second.
   static constexpr Duration full_every = std::chrono::milliseconds{900};
-  /// A reader that has got nothing for so long gets a comment line, so that its connection is not
+  /// A reader that has got nothing for this time gets a comment line, so that its connection is not
   /// idle.
   static constexpr Duration comment_every = std::chrono::seconds{10};
 

@@ -51,8 +51,8 @@ class Keyring {
   /// caller need not name it.
   [[nodiscard]] bool needs_target(const net::Request& request, trust::Action action) const;
 
-  /// Where the secret behind a member's certificate stands in the secret file. None: this node has
-  /// no secret to compare with.
+  /// Says whether the caller's certificate was made from the current secret of the secret file,
+  /// from an old one, or from neither. None: this node has no secret to compare with.
   [[nodiscard]] std::optional<wire::KeyStanding> standing_of(const trust::Caller& caller) const;
 
  private:

@@ -66,9 +66,9 @@ class PeersOwner {
   /// data.
   [[nodiscard]] virtual bool is_old_copy(const wire::Hello& joiner) = 0;
   /// A node of this cluster is linked, and messages can be sent to it. Returns why the core refuses
-  /// the node (rule 9), or none. `is_anew`: the node was linked already, and a newer link is used
-  /// now. The node may have lost the older one some time ago, and with it the messages that this
-  /// node has sent.
+  /// the node (rule 9 of docs/protocol.md), or none. `is_anew`: the node was linked already, and a
+  /// newer link is used now. The node may have lost the older one some time ago, and with it the
+  /// messages that this node has sent.
   [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) = 0;
   /// The last link to the node `who` has ended.
   virtual void lost(NodeId who, const LostLink& link) = 0;
@@ -298,7 +298,7 @@ class Peers {
   const Keyring& keyring_;
   ThisNode& me_;
   PeersOwner& owner_;
-  std::size_t linked_max_;  ///< With so many linked nodes, only voters are accepted.
+  std::size_t linked_max_;  ///< With this number of linked nodes, only voters are added.
   Counts counts_;
   std::map<Serial, std::unique_ptr<Connection>> connections_;
   /// Connections that have ended. One of their callbacks may still run, so the loop destroys them

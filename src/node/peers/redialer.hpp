@@ -24,8 +24,8 @@ struct Need {
   /// node is a voter.
   Duration timeout{0};
   [[nodiscard]] bool is_of_observer() const { return timeout > Duration{0}; }
-  /// A link counts as dead if a ping on it has been unanswered for so long. Then the other node is
-  /// dialled again. Only an observer without a goose sets this time. 0: no link counts as dead.
+  /// A link counts as dead if a ping on it has been unanswered for this time. Then the other node
+  /// is dialled again. Only an observer without a goose sets this time. 0: no link counts as dead.
   Duration dead_after{0};
   /// True for a voter without a goose or without a majority. That voter dials the other voters
   /// every `hurry_every`, without a backoff.

@@ -12,7 +12,7 @@
 #include "wire/cause.hpp"
 #include "wire/names_status.hpp"
 
-/// What a node shows of itself and of its cluster.
+/// The status that a node shows of itself and of its cluster.
 namespace duckduckgoose::node {
 
 /// Another cluster with the same name as this one, which this node has met lately.
@@ -67,8 +67,9 @@ struct Observed {
 /// changed for it.
 class StatusSequence {
  public:
-  /// The number of this state, which is one higher than the last one if the state says anything
-  /// else. Times do not count, and neither do `cause` and `trouble`, which have times in them.
+  /// Returns the sequence number of `state`. The number grows by one if `state` differs from the
+  /// state of the previous call. Times do not count as a difference, and neither do `cause` and
+  /// `trouble`, which have times in them.
   [[nodiscard]] std::uint64_t number_of(wire::Status state);
 
  private:

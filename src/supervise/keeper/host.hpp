@@ -32,7 +32,7 @@ class Host {
   /// A child of this process that has ended: its node, or a program of the goose.
   struct Death {
     pid_t process = 0;
-    int exit_code = 0;            ///< As in a shell: 128 and the signal's number after a signal.
+    int exit_code = 0;            ///< After a signal the code is 128 plus the signal's number.
     std::optional<int> signal{};  ///< The signal that killed the child. None: the child exited.
   };
   /// Reaps a child, and so proves its death. None: no other child has ended.

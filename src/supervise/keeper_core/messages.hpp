@@ -94,7 +94,7 @@ struct AddressProbed {
 /// A program that the node has started is over: it has ended, and all that it started is dead.
 struct ProgramExited {
   ProgramKind part{};
-  int exit_code = 0;  ///< As in a shell: 128 and the signal's number, if a signal has ended it.
+  int exit_code = 0;         ///< After a signal the code is 128 plus the signal's number.
   bool left_others = false;  ///< The program has left living processes behind, which were killed.
   /// The time limit of the last hook, if that hook was killed for exceeding it. None otherwise.
   std::optional<Duration> killed_after{};

@@ -13,20 +13,21 @@
 /// The kernel removes any other address at the end of a lifetime, which the keeper renews.
 namespace duckduckgoose::keeper {
 
-/// A kernel counts lifetimes in whole seconds, and mostly removes an address at most so much too
-/// late.
+/// A kernel counts lifetimes in whole seconds, and mostly removes an address no more than this time
+/// too late.
 inline constexpr Duration kernel_is_late = std::chrono::milliseconds{1250};
 inline constexpr std::chrono::seconds lifetime_min{1};
 inline constexpr std::chrono::seconds lifetime_if_guarded{3};
 
-/// Each time a guarded address is opened, it stays open for so long. The time is short also with a
-/// long promise, because the keeper can only open the address while more is left of the lease.
+/// Each time a guarded address is opened, it stays open for this time. The time is short also with
+/// a long promise, because the keeper can only open the address while more is left of the lease.
 [[nodiscard]] constexpr Duration address_open_for(Duration promise) {
   return std::min<Duration>(promise / 2, lifetime_if_guarded);
 }
 
-/// So much must be left of the lease to open or to renew an address. It is little, because the
-/// command goes on while the lease runs low: a store may be away for 30 s of 60.
+/// The time that must be left of the lease to open or to renew an address. The time is short,
+/// because the command goes on while the lease runs low: for example, the store of --elector may
+/// not answer for 30 s of a lease of 60 s.
 ///
 /// The kernel may begin to count a little late, and its clock may be 8 % slow while somebody
 /// corrects the wall clock. Without a guard the shortest lifetime has to fit.
@@ -37,7 +38,7 @@ inline constexpr std::chrono::seconds lifetime_if_guarded{3};
   return std::min(promise * 4 / 5, needed);
 }
 
-/// When so much is left of the lease, the keeper renews the address once more, ahead of time. So
+/// When this time is left of the lease, the keeper renews the address once more, ahead of time. So
 /// the address stays almost until the command is killed, even if the keeper wakes a little late.
 [[nodiscard]] constexpr Duration lease_at_last_renewal(Duration promise, bool is_guarded) {
   return lease_needed_to_renew(promise, is_guarded) +

@@ -14,7 +14,7 @@
 
 namespace duckduckgoose::supervise {
 
-/// What happens when the command ends by itself: --on-exit.
+/// The action after the command has ended by itself: --on-exit.
 enum class OnExit : std::uint8_t { restart, handover, stop };
 
 /// The programs that run while this machine has the lease, and their times (docs/services.md).

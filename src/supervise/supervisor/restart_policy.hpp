@@ -15,16 +15,17 @@ namespace duckduckgoose::supervise {
 /// starts gets some time first: its health checks fail until it is ready. Without that time a slow
 /// program would be killed on each machine in turn, and run nowhere.
 ///
-/// The first start has --start-timeout. If the work comes back without a success, it gets twice as
-/// much. So a broken machine costs little time, and a slow program starts in the end.
+/// The first start has --start-timeout. If that start does not succeed and the work comes back to
+/// this machine, the next start gets twice the time. So a broken machine costs little time, and a
+/// slow program starts in the end.
 ///
 /// A command that ends by itself starts again after 1 s, and twice as long after each further
 /// failure that comes soon, up to 30 s.
 class RestartPolicy {
  public:
-  /// Another machine should try when so many checks in a row have failed.
+  /// Another machine should try when this number of checks in a row have failed.
   static constexpr int checks_max = 3;
-  /// Another machine should try when the command has failed soon so many times in a row.
+  /// Another machine should try when the command has failed within `soon` this many times in a row.
   static constexpr int failures_max = 3;
   /// A command fails soon if it exits with an error within this time after its start.
   static constexpr Duration soon = std::chrono::seconds{10};
@@ -55,8 +56,9 @@ class RestartPolicy {
     if (!has_checks_) succeeded(now);
   }
 
-  /// The command starts, also again. If it has ended before its first success, the time goes on:
-  /// otherwise a command that ends again and again would never move.
+  /// To be called at each start of the command. A restart before the first successful check does
+  /// not reset the start timeout. Otherwise a command that ends again and again would never move to
+  /// another machine.
   void command_starts(Instant now) {
     command_since_ = now;
     if (has_checks_ && !starts_since_) starts_since_ = now;
@@ -83,7 +85,8 @@ class RestartPolicy {
     failed_checks_ = std::min(failed_checks_ + 1, most);
     return failed_checks_ == checks_max;
   }
-  /// "1 of 3 times", and if that does not matter yet, for how long.
+  /// The failed checks in words: "1 of 3 times". During a start the text adds how long checks may
+  /// fail.
   [[nodiscard]] std::string failed_checks_text(Instant now) const {
     return std::to_string(failed_checks_) + " of " + std::to_string(checks_max) + " times" +
            (is_starting(now) ? "; it may fail for " + wire::format_duration(start_time_) +
@@ -117,7 +120,7 @@ class RestartPolicy {
     failed_checks_ = 0;
     if (starts_since_) start_time_ = std::min(2 * start_time_, longest_);
   }
-  /// A start that needed long may need as long again, and a little more.
+  /// The next start gets twice the time that this start took, within `shortest_` and `longest_`.
   void succeeded(Instant now) {
     if (!starts_since_) return;
     const Duration took = now - *std::exchange(starts_since_, std::nullopt);

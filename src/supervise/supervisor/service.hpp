@@ -29,15 +29,19 @@ namespace duckduckgoose::supervise {
 /// not have. A command of --warm may run in all states, so a job with one waits in
 /// `start_command` only for its addresses, and skips `stopping`.
 ///
-/// With an offer (Effects::offer) this machine asks for another one to take the work. If there is
-/// one, the lease is revoked, and stop() follows. Otherwise retry() follows.
+/// The command does not always start again. With --on-exit `stop`, or in a job that runs once, this
+/// process exits. With --on-exit `handover`, or in a crash loop, an offer comes first. An address
+/// that cannot be taken also leads to an offer. With an offer (Effects::offer) this machine asks
+/// for another one to take the work. If there is one, the lease is revoked, and stop() follows.
+/// Otherwise retry() follows.
 class Service {
  public:
   enum class State : std::uint8_t { inactive, start_hook, start_command, running, stopping };
 
   explicit Service(const JobSettings* job);
 
-  /// The keeper knows of the work, so its first part may start.
+  /// Starts the first part of the job. To be called after the keeper was told that programs are
+  /// about to start (Request::begin).
   void start(Step& step);
   /// Starts the part that is due. To be called when Timer::start expires.
   void start_next(Step& step);

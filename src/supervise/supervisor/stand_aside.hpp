@@ -23,8 +23,8 @@ class StandAside {
  public:
   /// How long a machine stands aside when another one has taken the work that failed here.
   static constexpr Duration aside_time = std::chrono::minutes{1};
-  /// How long a failure counts if no other machine has taken the work. This machine may need so
-  /// long to fail again.
+  /// How long a failure counts if no other machine has taken the work. This machine may need that
+  /// much time to fail again.
   static constexpr Duration kept_time = std::chrono::minutes{2};
 
   void on_moved(Step& step, GiveUpCause cause);

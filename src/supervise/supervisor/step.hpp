@@ -20,11 +20,12 @@ struct LogVocabulary {
   std::string owner;        ///< The owner of the programs: "the goose".
   std::string begin;        ///< The thing that this process waits to do: "become the goose".
   std::string stays_away;   ///< This machine stands aside: "this node stays a duck".
-  std::string nobody_else;  ///< There is no successor: "no other node can be the goose".
+  std::string nobody_else;  ///< The words if no successor exists: "no other node can be the goose".
   std::string has_started;  ///< DUCK_CAUSE of the hook at the start: "its node starts".
   /// DUCK_CAUSE if the keeper ends the work unasked: "its node could not stay the goose".
   std::string was_late;
-  /// The last hook. If the command uses the library, that hook is ours, and the user knows of none.
+  /// The name of the last hook in the log. If the command uses the library, duckduckgoose supplies
+  /// that hook, and the user knows of no on-duck hook.
   std::string last_hook = "the on-duck hook";
 };
 
@@ -59,7 +60,7 @@ inline constexpr std::size_t timers = 8;
 enum class Request : std::uint8_t {
   acquire,           ///< Asks the lease source to keep the lease until the work has ended.
   prepare_hook,      ///< Prepares a run of only the last hook. The lease source is not asked.
-  acquire_for_hook,  ///< Does the same, but asks the lease source as `acquire` does.
+  acquire_for_hook,  ///< Like `prepare_hook`, but also asks the lease source as `acquire` does.
   begin,             ///< Tells the keeper that programs are about to start: Effects::begin.
   // The other requests go to the keeper, too.
   take_addresses,

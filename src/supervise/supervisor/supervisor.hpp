@@ -110,7 +110,7 @@ class Supervisor {
   [[nodiscard]] const LastHook& last_hook() const { return last_hook_; }
   [[nodiscard]] const StandAside& aside() const { return aside_; }
 
-  /// How often the keeper is told to stop the work, until it says that it does.
+  /// The supervisor repeats its order to stop the work at this interval, until the keeper confirms.
   static constexpr Duration resend_interval = std::chrono::milliseconds{20};
 
  private:
