@@ -60,7 +60,8 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
     }
     if (const auto can = check_join(values, *address); !can) return std::unexpected(can.error());
     const auto refuse_address = [&](int code, const std::string& why) {
-      return std::unexpected(CliError{code, given.source + " " + word + ": " + why, given.source});
+      return std::unexpected(
+          CliError{code, fmt::format("{} {}: {}", given.source, word, why), given.source});
     };
     if (const auto can = os::check_virtual_address(*address); !can) {
       return refuse_address(exit_code::configuration, can.error());

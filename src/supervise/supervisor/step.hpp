@@ -129,7 +129,8 @@ struct Effects {
 
 /// One step of the Supervisor while it runs: the inputs, and the effects so far.
 struct Step {
-  const JobSettings* job;  ///< Null: nothing runs here, and only an earlier run is waited for.
+  const JobSettings* job =
+      nullptr;  ///< Null: nothing runs here, and only an earlier run is waited for.
   const LogVocabulary& words;
   const Inputs& in;
   Effects out{};
