@@ -8,8 +8,8 @@ namespace duckduckgoose {
 /// people.
 struct ProcessExit {
   int exit_code = 1;  ///< A constant of os/exit_code.hpp, or the exit code of the user's command.
-  /// The sentence names what failed, the value, and what to do. It has neither the program's name
-  /// nor a line end.
+  /// The error message for the user. It names what failed, the value, and what to do. It has
+  /// neither the program's name nor a newline.
   std::string message;
   bool operator==(const ProcessExit&) const = default;
 };

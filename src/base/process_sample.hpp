@@ -6,8 +6,8 @@
 
 namespace duckduckgoose {
 
-/// The state of a silent process, as the kernel shows it. Source: proc(5), the state in
-/// /proc/PID/stat.
+/// The scheduler state and CPU time of a process that has stopped responding. Source: proc(5), the
+/// state in /proc/PID/stat.
 struct ProcessSample {
   enum class State : std::uint8_t {
     ready,    ///< The process runs on a CPU, or waits for one (R).

@@ -18,7 +18,7 @@ struct Strong {
   auto operator<=>(const Strong&) const = default;
 };
 
-/// Raft's term: 0 before the first election, and it only grows (thesis 3.3).
+/// Raft's term: 0 before the first election, and it only grows (Ongaro's thesis, 3.3).
 using Term = Strong<struct TermTag>;
 /// The id of a node: random, made once and kept in its data directory. It is never an address.
 using NodeId = Strong<struct NodeIdTag>;
@@ -42,9 +42,9 @@ struct CoreClock {
 using Duration = CoreClock::duration;
 using Instant = CoreClock::time_point;
 
-/// 32 random bytes that a node draws at its start, and tells only its keeper. Other nodes know only
-/// the hash of the bytes (the Nonce). So the keeper, and nobody else, can prove that the node is
-/// dead, by showing the bytes.
+/// A secret of 32 random bytes that a node draws at its start and tells only its keeper. Other
+/// nodes know only the hash of the secret (the Nonce). So only the keeper can prove that the node
+/// is dead, by revealing the secret.
 using DeathProof = std::array<std::uint8_t, 32>;
 /// The first 16 bytes of the SHA-256 of the DeathProof.
 using Nonce = std::array<std::uint8_t, 16>;
@@ -52,8 +52,11 @@ using Nonce = std::array<std::uint8_t, 16>;
 /// One start of one node: one process. Two processes never have the same incarnation.
 struct Incarnation {
   NodeId id;
-  std::uint64_t starts = 0;  ///< Raised and saved at each process start.
-  Nonce nonce{};             ///< Differs between two processes on copies of one data directory.
+  /// The number of times that the node has started. Each start raises and saves it.
+  std::uint64_t starts = 0;
+  /// The hash of this process's DeathProof. It tells apart two processes that started from copies
+  /// of one data directory.
+  Nonce nonce{};
   auto operator<=>(const Incarnation&) const = default;
 };
 
@@ -66,11 +69,12 @@ struct ConfigVersion {
   auto operator<=>(const ConfigVersion&) const = default;
 };
 
-/// A message whose term is further ahead than this is refused. Otherwise a single bad message could
-/// raise the term to its highest value, and there could be no election any more.
+/// A node refuses a message whose term exceeds its own term by more than this number. Otherwise one
+/// bad message could raise the term to its maximum, and no election could follow.
 inline constexpr std::uint64_t term_jump_max = std::uint64_t{1} << 32U;
 
-/// The shortest and the longest promise that a configuration may have.
+/// The bounds of Configuration::promise, the time for which a voter that has acknowledged a
+/// heartbeat votes for no other node.
 inline constexpr Duration promise_min = std::chrono::milliseconds{50};
 inline constexpr Duration promise_max = std::chrono::seconds{60};
 inline constexpr Duration promise_default = std::chrono::seconds{1};

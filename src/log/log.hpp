@@ -24,12 +24,12 @@ class Log {
   };
   using Fields = std::initializer_list<Field>;
 
-  /// `loop` runs the timer that writes the lines which repeat() has held back. Null: there is no
-  /// such timer.
+  /// Creates the log. `loop` runs a timer that later writes lines which repeat() has suppressed. If
+  /// `loop` is null, the log has no such timer.
   explicit Log(const LogSettings& settings, net::Loop* loop = nullptr);
 
-  /// Sets how each line names the node: by this id, or by the address if the line is for a
-  /// terminal.
+  /// Sets the name of the node in log lines. The format `terminal` shows `address`, and all other
+  /// formats show `short_id`.
   void set_node(std::string short_id, std::string address);
   void set_term(Term term) { term_ = term; }
 
@@ -51,8 +51,8 @@ class Log {
     write(LogLevel::error, event, message, fields);
   }
 
-  /// Like write(), for a line that may come again and again. The line is written no more often than
-  /// LogThrottle allows.
+  /// Writes a line that may recur often, rate-limited by LogThrottle. Lines with the same `topic`
+  /// share one backoff.
   void repeat(LogLevel level, std::string_view event, const std::string& topic,
               std::string_view message, Instant now = net::Loop::now());
   void forget(const std::string& topic) { throttle_.forget(topic); }
@@ -73,7 +73,8 @@ class Log {
   Term term_;
   LogThrottle throttle_;
   net::Loop* loop_;
-  net::Timer timer_;  ///< Fires when a line that came too often may be written.
+  /// Fires when the backoff of a suppressed line ends, so that the line can be written.
+  net::Timer timer_;
   std::function<void(std::string_view)> sink_;
   /// Writes to standard error. Set only if there is no sink.
   std::optional<os::AsyncWriter> writer_;

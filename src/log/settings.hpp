@@ -14,8 +14,9 @@ enum class LogLevel : std::uint8_t { debug, info, warn, error, off };
 enum class LogFormat : std::uint8_t {
   logfmt,    ///< `ts=... level=info node=9f3c1a7b term=7 event=goose msg="..." key=val`
   terminal,  ///< `12:00:01.123 localhost:4001 is the goose ...`: for people.
-  systemd,   ///< `<6>` and logfmt without the time, which the journal has itself.
-  json,      ///< The fields of logfmt as one JSON object a line.
+  /// logfmt behind a syslog priority such as `<6>`, and without the time, which the journal adds.
+  systemd,
+  json,  ///< The fields of logfmt as one JSON object a line.
 };
 
 /// The settings that say which entries are logged, in which format, and where they go.
@@ -23,7 +24,8 @@ struct LogSettings {
   LogLevel level = LogLevel::info;
   LogFormat format = LogFormat::logfmt;
   bool colour = false;  ///< The format `terminal` uses colours.
-  /// Gets whole lines, each with its line end. If it is not set, the lines go to standard error.
+  /// The callback that receives each log line, with its newline. If it is empty, the lines go to
+  /// standard error.
   std::function<void(std::string_view)> sink;
 };
 

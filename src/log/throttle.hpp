@@ -12,11 +12,11 @@
 
 namespace duckduckgoose {
 
-/// Says when a line that may come again and again is worth writing once more.
+/// A rate limiter for log lines that recur.
 ///
-/// Lines of one topic tell of one thing, for example of the link to n2. A message that is new under
-/// its topic is written at once. Messages that come again are written with a backoff of 1, 2, 4 ...
-/// 600 s. A topic that has had no line for a while begins anew.
+/// A topic groups the lines about one subject, for example the link to n2. A message that is new
+/// under its topic is written at once. Repeated messages are written with a backoff of 1, 2, 4 ...
+/// 600 s. The backoff is reset when the topic has been idle (see `calm_after`).
 class LogThrottle {
  public:
   struct Entry {
@@ -33,10 +33,11 @@ class LogThrottle {
   /// Returns the line if it is to be written now. None: the line is left out.
   [[nodiscard]] std::optional<Due> due(const std::string& topic, Entry line, Instant now);
 
-  /// The lines that were left out, whose backoff is over, and that are still the last of their
-  /// topic. Without them the log would end with "no link to n2" although the link is back.
+  /// Returns the suppressed lines that must be written now: each is the newest line of its topic,
+  /// and its backoff has ended. Without these lines the log could end with "no link to n2" although
+  /// the link is back.
   [[nodiscard]] std::vector<Due> overdue(Instant now);
-  /// When overdue() has the next line; none: nothing waits.
+  /// The time at which overdue() will next return a line. None: no suppressed line is waiting.
   [[nodiscard]] std::optional<Instant> wake_at() const;
 
   /// Forgets a topic whose trouble is over, so that its next line is written at once.
@@ -44,12 +45,13 @@ class LogThrottle {
 
   static constexpr Duration wait_min = std::chrono::seconds{1};
   static constexpr Duration wait_max = std::chrono::minutes{10};
-  /// A topic begins anew if it has had no line for this time, and for its present backoff.
+  /// The idle time after which a topic's backoff is reset. If the present backoff is longer, the
+  /// topic must be idle for that longer time.
   static constexpr Duration calm_after = std::chrono::minutes{1};
-  /// The most topics. If there are more, all are forgotten.
+  /// The maximum number of topics. When it is exceeded, the throttle forgets all topics.
   static constexpr std::size_t topics_max = 512;
-  /// The most different messages of a topic that count as new. Without a limit, messages with a
-  /// number that always changes would never be throttled.
+  /// The maximum number of distinct messages per topic that are written at once because they are
+  /// new. Without a limit, a message that contains a changing number would never be throttled.
   static constexpr std::size_t messages_max = 8;
 
  private:
@@ -60,7 +62,8 @@ class LogThrottle {
     Instant seen_at;                    ///< When a line of the topic last came, written or not.
     Duration wait = wait_min;           ///< The present backoff.
     std::uint64_t left_out = 0;
-    /// The last line that was left out, if it differs from the last one that was written.
+    /// The newest suppressed line, which overdue() returns later. None: no line was suppressed, or
+    /// the newest one equals the line that was written last.
     std::optional<Entry> waiting;
   };
   static Due write(Topic& topic, Entry line, bool is_new, Instant now);

@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::membership {
 
-/// The other end of a link that a node wants: the node with an id, or any node at an address.
+/// A peer to dial: the node `id` at `address`, or any node at `address` if `id` is none.
 struct DialTarget {
   std::string address;
   std::optional<NodeId> id{};
@@ -27,11 +27,12 @@ struct Introduction {
   bool operator==(const Introduction&) const = default;
 };
 
-/// All that a node knows of where the other nodes are. The node reports events to this value, and
-/// asks it whom to dial, whom to introduce to whom, which addresses to save, and which voters are
-/// gone for good. So a node finds its cluster again after all voters have moved or were replaced.
+/// A node's knowledge of the addresses of the other nodes. The node reports events to this value.
+/// The value says which nodes to dial, which addresses to pass on to peers, which addresses to
+/// save, and which voters are gone for good. So a node finds its cluster again even after all
+/// voters have moved or were replaced.
 ///
-/// Sentences for people name nodes by the addresses in this table.
+/// The class also implements Names, so that messages for users name nodes by their addresses.
 class AddressBook final : public Names {
  public:
   /// `address` is where others reach this node, and `join` is the list in --join.
@@ -44,18 +45,18 @@ class AddressBook final : public Names {
     std::vector<std::string> places;
     /// When the entry was last written, as a serial number: the newest entry has the highest.
     std::uint64_t noted = 0;
-    /// Another node has answered at the address of this voter. If n1 has lost its disk, it comes
-    /// back at the same address as n4, and nobody will ever reach n1 again.
+    /// True if a node with another id has answered at this voter's address. Example: n1 loses its
+    /// disk, and comes back at the same address as n4. Then no node will ever reach n1 again.
     bool is_displaced = false;
-    /// The voter is displaced, and the node that answered in its place is not in this cluster.
+    /// True if a node from outside this cluster has answered at this voter's address.
     bool is_lost = false;
   };
 
   // What happens.
 
   void move_to(const std::string& address);
-  /// This node has dialled its own address, and now knows who answers there. So the address is not
-  /// in doubt any more.
+  /// Records that this node has dialled its own address to check which node answers. That settles
+  /// the doubt which arises when another node claims the same address.
   void verified_address() { is_address_in_doubt_ = false; }
   /// Takes over a new configuration, and returns the previous one.
   Configuration set_configuration(const Configuration& config);
@@ -65,8 +66,9 @@ class AddressBook final : public Names {
   void refused(NodeId id, const Neighbour& before);
   /// Notes the address that a linked node gives as its own.
   void note(NodeId id, const std::string& address);
-  /// A node was met at these numeric addresses, the likeliest first: it listens there, or it only
-  /// spoke from there. Does nothing if the node was never noted.
+  /// Records the numeric addresses at which the node `id` was seen, the likeliest first. Each is an
+  /// address at which the node listens, or only the source address of its connection. Does nothing
+  /// if the node has no entry.
   void met(NodeId id, std::vector<std::string> places);
   /// Notes an address that another node has named in an Introduction. True: the address is new.
   bool introduced(const std::string& address);
@@ -78,26 +80,28 @@ class AddressBook final : public Names {
     /// The cluster of the node that answered. ClusterId{}: the node is in none.
     ClusterId cluster;
   };
-  /// Notes who has answered at the address of a voter. `is_reached`: this node has a link to the
-  /// voter all the same, so the voter has only moved. True: the voter is displaced.
+  /// Records which node has answered at the address of a voter. Returns true if the voter is
+  /// displaced: another node has taken its address. `is_reached` is true if this node still has a
+  /// link to the voter, which means that the voter has only moved.
   bool answered(const Answer& answer, ClusterId ours, bool is_reached);
-  /// The node `id` has proven that this address leads to it. So a voter that was there before, and
-  /// is not among the `reached` nodes, is displaced.
+  /// Records that `address` is verified to lead to the node `id`. Another voter with that address
+  /// is marked as displaced (see Neighbour::is_displaced), unless it is among the `reached` nodes.
   void proved(NodeId id, const std::string& address, const std::vector<NodeId>& reached);
 
   // What follows.
 
-  /// The links and the goose, when this node chooses whom to dial.
+  /// The input of goals(): the present state of this node's links and cluster.
   struct Situation {
     std::vector<NodeId> linked{};   ///< The voters with a link.
     std::vector<NodeId> reached{};  ///< The linked voters whose link does not seem to be dead.
-    bool is_lost = false;           ///< This node has neither a vote nor a goose.
+    bool is_lost = false;           ///< True if this node is no voter and knows no leader.
     /// This node must dial the addresses of --join, because it may be in a wrong cluster, or may
     /// not know its own address yet.
     bool must_ask_join = false;
   };
-  /// The targets to dial: the voters by id and, as long as not all of them are linked, other nodes
-  /// that may know more. If no voter is linked, the cluster may have other voters by now.
+  /// Returns the peers to dial. These are the voters, by id. While some voter has no link, they
+  /// also include other addresses at which a node may know a newer configuration: if no voter is
+  /// linked, the cluster may have other voters by now.
   [[nodiscard]] std::vector<DialTarget> goals(const Situation& now);
 
   /// The introductions that are due when the node `id` has just linked, and says that it is at
@@ -110,18 +114,20 @@ class AddressBook final : public Names {
   /// The voters at whose addresses other nodes answer.
   [[nodiscard]] std::vector<NodeId> displaced() const;
 
-  /// True if the cluster of this record can never have a leader again. If other nodes of this
-  /// cluster answer at the addresses of the voters, they may be the voters of a newer
-  /// configuration, and will say so. If they do not for ten promises, they know no more than this
-  /// node does, and all of them would wait for each other for ever.
+  /// True if the cluster of `record` can never have a leader again. A special case is that other
+  /// nodes of the same cluster answer at the voters' addresses. Those nodes may be the voters of a
+  /// newer configuration, so this node waits ten promise lengths for that configuration. If none
+  /// arrives, the cluster counts as ended, because all its nodes would wait for each other for
+  /// ever.
   [[nodiscard]] bool has_cluster_ended(const Record& record, bool has_leader, Instant now);
 
-  /// Chooses the addresses to save anew: those of the voters, the numeric ones of voters with a
-  /// name, and those of the other linked nodes. Only this function forgets old ones. If the end of
-  /// a link did that, the record would change just before an election, and the save in that
-  /// election could not be a hot one.
+  /// Rebuilds the list of addresses to save: the voters' addresses, the numeric addresses of voters
+  /// that have a host name, and the addresses of the other linked nodes. Only this function drops
+  /// old addresses. If a closed link dropped one, the list would change just before an election.
+  /// The election would then have to rewrite the whole record, instead of only its first 512 bytes
+  /// (the "hot part" in docs/record.md).
   void choose_addresses(const std::vector<NodeId>& linked);
-  /// Adds the address of this node to those that are saved.
+  /// Adds the address of the node `id` to the addresses to save.
   void save_address_of(NodeId id) { save(address_of(id)); }
   /// The addresses for Record::addresses, at most `addresses_max`.
   [[nodiscard]] const std::vector<std::string>& to_save() const { return to_save_; }
@@ -137,20 +143,20 @@ class AddressBook final : public Names {
   [[nodiscard]] std::string address_of(NodeId id) const;
   /// The numeric addresses at which the node was met last, the likeliest first.
   [[nodiscard]] std::vector<std::string> places_of(NodeId id) const;
-  /// The first of places_of(). Empty: there is none.
+  /// The likeliest numeric address of the node: the first of places_of(). Empty: none is known.
   [[nodiscard]] std::string place_of(NodeId id) const;
-  /// The numeric address at which another voter was met, if the configuration has a host name for
-  /// that voter. The number helps when the name cannot be resolved one day. Empty for all other
-  /// voters.
+  /// The numeric address at which another voter was last seen, as a fallback for when DNS fails.
+  /// Empty unless the configuration has a host name for that voter.
   [[nodiscard]] std::string place_of(const Member& voter) const;
 
-  /// The most entries. Beyond that, the entry that was written longest ago is forgotten, but never
-  /// that of a voter.
+  /// The maximum number of entries. Beyond it the least recently written entry is evicted, but
+  /// never the entry of a voter.
   static constexpr std::size_t nodes_max = 4096;
   static constexpr std::size_t addresses_max = 64;
 
  private:
-  /// An address where a node may be that knows more than this one.
+  /// An address to dial while voters are unreachable, because a node there may know a newer
+  /// configuration.
   struct Hint {
     std::string address;
     bool is_in_join = false;
@@ -173,7 +179,8 @@ class AddressBook final : public Names {
   std::uint64_t notes_ = 0;  ///< The last serial number that was used for Neighbour::noted.
   std::vector<Hint> hints_;
   std::vector<std::string> to_save_;
-  /// Since when all voters have been displaced. Set only while this node does not vote.
+  /// The time since which other nodes have answered at the addresses of all voters. Set only while
+  /// this node does not vote.
   std::optional<Instant> all_displaced_since_;
 };
 

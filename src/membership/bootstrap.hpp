@@ -13,12 +13,12 @@ namespace duckduckgoose::membership {
 
 /// Why a node cannot start as it was told to.
 enum class RefuseReason {
-  options,   ///< The options contradict each other, or one breaks its rule.
-  protocol,  ///< The nodes that this one asked speak another version.
+  options,   ///< The options contradict each other, or one has an invalid value.
+  protocol,  ///< The nodes that this node has contacted speak another protocol version.
   settings,  ///< The settings do not fit this node's data, or the cluster that it has found.
 };
 
-/// The node does not start. The sentence says what is wrong and what to do.
+/// The decision that the node must not start. `message` says what is wrong and what to do.
 struct Refuse {
   RefuseReason reason = RefuseReason::settings;
   std::string message;
@@ -31,8 +31,8 @@ struct Start {
   std::vector<std::string> join = {};       ///< The addresses of --join, each as host:port.
   /// The number of nodes that found the cluster together (--expect). `join` names all of them.
   std::optional<std::size_t> expect = {};
-  /// Set if this node must not found a cluster alone, because it belongs to one that `join` should
-  /// name. The text says what to do.
+  /// An error text that tells the user what to do. Set if this node must not found a cluster alone,
+  /// because it is meant to join an existing cluster through `join`.
   std::optional<std::string> needs_cluster = {};
   Duration promise = promise_default;  ///< The promise of a cluster that this node helps to found.
   bool loopback_only = true;           ///< This node listens on loopback addresses only.
@@ -43,7 +43,7 @@ struct Start {
   bool known_on_loopback = false;  ///< The record's address of this node is a loopback address.
 };
 
-/// The record names a cluster, so the node goes on in it.
+/// The decision to continue in the cluster that the node's record names.
 struct Resume {
   bool operator==(const Resume&) const = default;
 };
@@ -55,35 +55,37 @@ struct FoundAlone {
 /// The settings that all nodes must have in common to found a cluster together.
 struct BootstrapConfig {
   std::string cluster;
-  /// The founders' addresses, host:port, ascending. One data directory stands behind each.
+  /// The addresses of the founding nodes, as host:port, ascending. The code calls each address a
+  /// slot. Each slot must lead to one data directory.
   std::vector<std::string> slots{};
   Duration promise = promise_default;
   Limits limits{};
   bool operator==(const BootstrapConfig&) const = default;
 };
 
-/// The decision to ask each of `targets`, again and again, until one is in a cluster that this node
-/// can join, or until all founders of `bootstrap` are there.
+/// The decision to poll all `targets` until one of them is in a cluster that this node can join, or
+/// until all founding nodes of `bootstrap` have answered.
 struct AskTargets {
   std::string cluster;
   std::vector<std::string> targets;
   /// The settings for founding together. None: this node founds no cluster.
   std::optional<BootstrapConfig> bootstrap{};
-  /// The cluster that this node has left because that cluster can never have a goose again. 0:
-  /// none.
+  /// The id of a cluster that this node has left, because that cluster can never have a leader
+  /// again. 0: this node has left no cluster.
   ClusterId left{};
   bool operator==(const AskTargets&) const = default;
 };
 using Decision = std::variant<Resume, FoundAlone, AskTargets, Refuse>;
 
-/// The name of a cluster whose founder was told no name.
+/// The cluster's name if the user gives none.
 inline constexpr std::string_view cluster_name_default = "default";
 
 [[nodiscard]] Decision decide_start(const Record& record, const Start& start);
 
-/// The event with which `record`'s node founds a cluster of one. It depends only on saved data and
-/// the settings. So if a crash interrupts the founding, the next start founds the same cluster.
-/// `token_base` is the node's `born`.
+/// Returns the event with which the node of `record` founds a cluster of one. The event depends
+/// only on saved data and the settings. So if a crash interrupts the founding, the next start
+/// founds the same cluster. The cluster's token_base is the time of the node's first start
+/// (Record::Node::born).
 [[nodiscard]] Enrolled found_alone(const Record& record, std::string cluster, std::string address,
                                    Duration promise = promise_default, Limits limits = {});
 
@@ -95,9 +97,10 @@ struct Founder {
   bool operator==(const Founder&) const = default;
 };
 
-/// The event with which `founders` found a cluster together, one for each slot of `bootstrap`. It
-/// depends on these arguments only. So all founders save the same configuration, and need no
-/// coordinator. `token_base` is the newest `born`.
+/// Returns the event with which `founders` found a cluster together. There is one founder for each
+/// address in `bootstrap.slots`. The event depends only on the arguments, so all founders save the
+/// same configuration without a coordinator. The cluster's token_base is the latest first start of
+/// a founder (Record::Node::born).
 [[nodiscard]] Enrolled found_together(const BootstrapConfig& bootstrap,
                                       const std::vector<Founder>& founders);
 
@@ -106,26 +109,28 @@ struct Founder {
 /// `theirs` is its cluster (0: none).
 [[nodiscard]] bool is_gone(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs);
 
-/// True if the voter is gone, and the node that answers at its address is not in `ours` either. If
-/// it is, `ours` lives on and has other voters now.
+/// True if is_gone() holds, and the node `met` that answers at the voter's address is not in the
+/// cluster `ours`. A node of `ours` at that address would mean that the cluster lives on with other
+/// voters.
 [[nodiscard]] bool is_lost(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs);
 
-/// True if the record's cluster can never have a leader any more. Then the node has to start over
-/// under a new id. That is so if too many voters are `lost` before there was a first leader, or if
-/// this node does not vote and all voters are lost. It is never so for a node that an operator has
-/// removed.
+/// True if the record's cluster can never have a leader again, so that the node has to start over
+/// under a new id. `lost` lists the voters for which is_lost() holds. There are two cases: too many
+/// voters were lost before the first election, or this node does not vote and all voters are lost.
+/// Always false for a node that an operator has removed.
 [[nodiscard]] bool can_never_have_leader(const Record& record, const std::vector<NodeId>& lost);
 
-/// The record of a node that goes on alone in a new cluster of the same name, because an operator
-/// says that the majority of the old one is lost. All its tokens are higher than those that the old
-/// cluster can have given. The node still waits for the end of its old promises (rule 6). `now` is
-/// in Unix milliseconds.
+/// Returns the record with which the node continues alone, in a new cluster of the same name. An
+/// operator asks for this recovery when the old cluster has lost its majority. All tokens of the
+/// new cluster are higher than any that the old cluster can have issued. The node still waits until
+/// its old promises have expired (docs/protocol.md, rule 6). `now` is in Unix milliseconds.
 [[nodiscard]] Record recovered(Record record, std::uint64_t now);
 
 /// True if recovered() made this record, and its cluster has had no leader since.
 [[nodiscard]] bool was_just_recovered(const Record& record);
 
-/// False if recovered() surely did not take this node to its cluster.
+/// True if the record's cluster may have been created by recovered(). The test is a heuristic on
+/// token_base: false is certain, and true is not.
 [[nodiscard]] bool may_be_recovered(const Record& record);
 
 }  // namespace duckduckgoose::membership

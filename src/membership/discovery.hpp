@@ -8,20 +8,21 @@
 
 #include "membership/bootstrap.hpp"
 
-/// How a fresh node finds its cluster, or founds it with others. See "How a cluster begins" in
-/// docs/membership.md.
+/// How a node that is in no cluster yet (a "fresh" node) finds its cluster, or founds one with
+/// others. See "How a cluster begins" in docs/membership.md.
 namespace duckduckgoose::membership {
 
-/// The answer of one target of a fresh node.
+/// The response from one address (a target) that a node has polled in search of its cluster.
 struct TargetAnswer {
   std::string target;
   Record::Node node;
-  /// The target's cluster. With id 0 the target is fresh too, and looks for a cluster of this name.
+  /// The target's cluster. Id 0: the target is in no cluster yet either, and looks for a cluster of
+  /// this name.
   Record::Cluster cluster;
   Configuration config;
   bool knows_leader = false;
-  /// The target's settings for founding. Set only if the target is fresh, and is to found a cluster
-  /// with others.
+  /// The target's settings for founding a cluster. Set only if the target is in no cluster yet, and
+  /// is to found one with others.
   std::optional<BootstrapConfig> bootstrap{};
 };
 /// A target that did not answer.
@@ -33,20 +34,23 @@ struct TargetSilent {
 };
 using Heard = std::variant<TargetAnswer, TargetSilent>;
 
-/// The node joins this cluster, or founds it: the event for the core, and a sentence for people.
+/// The decision to join or found a cluster: the event for the core, and a message for the user.
 struct Join {
   Enrolled enrolled;
   std::string message;
 };
-/// The node has to ask again. The sentence says what it waits for.
+/// The decision to poll the targets again. `message` tells the user what the node waits for.
 struct AskAgain {
   std::string message;
-  bool at_once = false;  ///< All founders are there, and only the second round is missing.
+  /// True: poll again without a backoff. All founding nodes have answered, and a second round must
+  /// only confirm their answers.
+  bool at_once = false;
 };
 using Choice = std::variant<Join, AskAgain, Refuse>;
 
-/// The rounds in which a fresh node asks its targets. In each round every target is asked once, and
-/// only its first answer counts.
+/// The search for a cluster, by a node that is in none yet. The node polls a list of addresses (the
+/// targets) in rounds. Each round asks every target once, and only the first response of a target
+/// counts.
 class Discovery {
  public:
   /// `advertise` is this node's own address, if it was told one. Otherwise the node looks for its
@@ -59,13 +63,14 @@ class Discovery {
   /// too many.
   bool add_target(const std::string& target);
   /// Like add_target(), for a node that has dialled this node and is in a cluster of the wanted
-  /// name. Its answer counts only if most slots are voters of its cluster, and that cluster has a
-  /// goose. Otherwise this node would be led into a cluster that it has left, only because both
-  /// have the same name.
+  /// name. The response of that node counts only if its cluster has a leader, and most of the
+  /// founders' addresses (BootstrapConfig::slots) are voters there. Otherwise this node could
+  /// rejoin a cluster that it has left, only because the name is the same.
   bool add_seeker(const std::string& target);
 
-  /// Says that this node does not know its own address. The node then waits some rounds before it
-  /// joins a cluster, as long as a slot that may be its own is silent.
+  /// Declares that this node does not know its own address. While a founder's address
+  /// (BootstrapConfig::slots) does not respond, that address may be the node's own. So the node
+  /// then delays joining, for at most `rounds_without_slot_max` rounds.
   void find_own_slot() { needs_own_slot_ = true; }
 
   /// Begins a round, and forgets the answers of the last one.
@@ -78,14 +83,14 @@ class Discovery {
   /// Decides after a complete round what the node does.
   [[nodiscard]] Choice decide();
 
-  /// The slot at which this node has met itself, and so its own address. None: it has not met
-  /// itself yet.
+  /// This node's own address: the founder's address (BootstrapConfig::slots) at which its own id
+  /// has answered. None: the node has not reached itself yet.
   [[nodiscard]] const std::optional<std::string>& own_slot() const { return own_slot_; }
 
   static constexpr std::size_t targets_max = 64;
-  /// After this number of rounds, which take about 10 s, the node joins although it has not found
-  /// its own slot. The machine of a silent slot may be dead for good. The node then learns its
-  /// numeric address from its links.
+  /// The number of rounds, about 10 s in all, after which the node joins without having found its
+  /// own address. The wait is limited because the machine at an address that does not respond may
+  /// be dead for good. The node then learns its numeric address from its links.
   static constexpr unsigned rounds_without_slot_max = 7;
 
  private:
@@ -104,7 +109,7 @@ class Discovery {
   /// A target was added during this round, so it has not been asked yet.
   bool has_new_target_ = false;
   unsigned rounds_without_slot_ = 0;
-  /// The founders, if the last round showed all of them.
+  /// The founding nodes that answered in the previous round. None: not all of them answered.
   std::optional<std::vector<Founder>> seen_;
 };
 

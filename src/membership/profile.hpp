@@ -13,19 +13,20 @@ namespace duckduckgoose::membership {
 inline constexpr int priority_min = 1;
 inline constexpr int priority_max = 255;
 inline constexpr int priority_default = 100;
-/// The longest name of a host in a Profile. A feature has at most 64 bytes, and "host=" stands
-/// before the name.
+/// The maximum length of Profile::host. The host is sent as "host=NAME" in one entry of the hello's
+/// `features`, and an entry has at most 64 bytes.
 inline constexpr std::size_t host_bytes_max = 59;
 
-/// The things that a node announces of itself, beyond its address. They are names in the `features`
-/// of its hello (docs/protocol.md, section 3), and no node has to understand them.
+/// The properties that a node announces to its peers, besides its address. They are sent as strings
+/// in the `features` of its hello, the first frame of a link (docs/protocol.md, section 3). A peer
+/// may ignore them.
 struct Profile {
   std::string address{};  ///< The address in the node's hello.
   /// The node's failure domain: a machine, rack or site. If the node names none, this is the host
   /// of its address.
   std::string host{};
-  /// The things that the node does while it leads, ascending: "command", "on_goose",
-  /// "vip=10.0.0.5".
+  /// The node's work: what it runs or holds while it leads, sorted. Examples: "command",
+  /// "on_goose", "vip=10.0.0.5".
   std::vector<std::string> work{};
   /// The priority is from 1 to 255. Of two possible leaders the one with the higher priority is
   /// better.
@@ -35,9 +36,10 @@ struct Profile {
   /// An operator does not want the node to lead. The node announces this itself, because it may
   /// come back under a new id, which the configuration does not know.
   bool is_cordoned = false;
-  /// False: the node's program is so old that it announces only its command and its addresses.
+  /// False if the node runs an old version of the program, which announces only its command and its
+  /// addresses, and no priority or hooks.
   bool is_complete = true;
-  /// The node's machine stops answering at its virtual addresses when its lease ends, even if the
+  /// True if the node's machine gives up its virtual IP addresses when the lease ends, even if the
   /// node is dead or frozen.
   bool frees_vip = false;
   bool operator==(const Profile&) const = default;
@@ -51,8 +53,8 @@ struct Profile {
 [[nodiscard]] Profile profile_in(const std::vector<std::string>& features,
                                  const std::string& address, bool may_lead = true);
 
-/// The host of an address "HOST:PORT", as a part of that text. All loopback addresses are the host
-/// "localhost".
+/// The HOST of an address "HOST:PORT", as a view into `address`. For every loopback address the
+/// result is "localhost".
 [[nodiscard]] std::string_view host_of(std::string_view address);
 /// True if the address has a host name, which a name server has to resolve.
 [[nodiscard]] bool has_name(std::string_view address);
@@ -64,12 +66,14 @@ using Profiles = std::map<NodeId, Profile>;
 /// before is forgotten, because it is gone.
 void meet(Profiles& profiles, NodeId id, Profile profile);
 
-/// Brings the profiles up to date. Call it after each new configuration, and when a link has ended.
+/// Updates the profiles. Call it after each new configuration, and when a link has closed.
 ///
-/// A node is forgotten if it has no link and no vote. But a dead voter that the leader has removed
-/// will come back, so its work still counts. Otherwise nobody would miss the work when all nodes
-/// that can do it are dead. A voter that may not lead is noted as cordoned: if it leaves the voters
-/// and comes back, it gets no new right to lead by that.
+/// The profile of a node that has no link and no vote is dropped. The exception is a dead voter
+/// that the leader has removed: that node will come back, so its Profile::work still counts.
+/// Otherwise the cluster would forget work whose nodes are all dead.
+///
+/// A voter that may not lead is marked as cordoned, so that it cannot regain the right to lead by
+/// leaving the voters and coming back.
 void refresh(Profiles& profiles, const Raft& raft);
 
 /// The union of Profile::work of all these nodes, ascending.
@@ -83,14 +87,15 @@ void refresh(Profiles& profiles, const Raft& raft);
 [[nodiscard]] bool may_keep_address(const Configuration& config, const Profiles& profiles,
                                     NodeId self);
 
-/// The voters in the order in which they should lead: first those that can do the work, each by its
-/// priority, then the others. Empty if all are equally good.
+/// The voters in the order in which they should lead. Voters that can do all work (see
+/// work_of_all()) come first, by priority, and the others follow. Empty if all voters are equally
+/// good.
 [[nodiscard]] std::vector<NodeId> succession_of(const Configuration& config,
                                                 const Profiles& profiles);
 
-/// The nodes that the core of a voter should prefer while it does not lead: see Prefer. This is
-/// succession_of(), but nothing if one of the voters has a program that does not know this order.
-/// Two voters that campaign by different orders would split the votes.
+/// The ranking that a follower passes to its core in a Prefer event. It equals succession_of(), but
+/// is empty if any voter runs an old version that does not know this order. Voters that campaign in
+/// different orders would split the votes.
 [[nodiscard]] std::vector<NodeId> preferred_by_follower(const Configuration& config,
                                                         const Profiles& profiles);
 

@@ -23,8 +23,8 @@ class Quorum {
  public:
   Quorum(const Configuration& config, const LeaderView& leader_view);
 
-  /// The quorum after one more change, if nothing else changed. `newcomer` must outlive the result:
-  /// the leader compares many quorums, so they only point to the members.
+  /// Returns a copy with `newcomer` added as a voter. `newcomer` must outlive the result, because a
+  /// Quorum only points to its members: the leader compares many quorums, so copies must be cheap.
   [[nodiscard]] Quorum with(const Member& newcomer) const;
   [[nodiscard]] Quorum without(NodeId voter) const;
 
@@ -53,20 +53,22 @@ class Quorum {
   [[nodiscard]] bool is_displaced(NodeId voter, const Member& newcomer) const;
   [[nodiscard]] std::size_t answering() const;
 
-  /// True if a majority of the voters has acknowledged exactly this configuration (rule 7a).
+  /// True if a majority of the voters has acknowledged exactly this configuration
+  /// (docs/protocol.md, rule 7a).
   [[nodiscard]] bool is_acknowledged() const;
 
   /// True if the voters that answer now are a majority. Then the leader may add a newcomer: if the
   /// newcomer dies at once, these voters are enough to undo the change.
   [[nodiscard]] bool holds() const { return answering() >= majority_of(size()); }
-  /// True if the voters that answer now are a majority of the voters without this one (rule 7b).
+  /// True if the voters that answer now are a majority of the voters without this one
+  /// (docs/protocol.md, rule 7b).
   [[nodiscard]] bool holds_without(NodeId voter) const;
 
   [[nodiscard]] bool may_add(const Member& newcomer) const;
   [[nodiscard]] bool may_drop(NodeId voter) const;
 
-  /// True if all voters answer, and something is known of all of them. Only then may a vote move
-  /// although nothing has failed.
+  /// True if all voters answer, and the leader knows the profile of each. Only in this state may
+  /// the leader replace a healthy voter by a better one.
   [[nodiscard]] bool is_calm() const;
   [[nodiscard]] Worth worth() const { return worth_of(votes()); }
   /// The number of hosts that may fail if all voters answer.
@@ -75,11 +77,13 @@ class Quorum {
   [[nodiscard]] std::size_t tolerated_hosts_now() const;
   [[nodiscard]] int flaws(NodeId id) const;  ///< The node's Vote::flaws.
 
-  /// A silent voter that was not among `former`; none if all new voters answer.
+  /// Returns a newly added voter that does not answer. `former` lists the voters before the change.
+  /// Null if all new voters answer.
   [[nodiscard]] const Member* silent_newcomer(const std::vector<Member>& former) const;
 
-  /// The observers that may be promoted now, the best first: those on the host with the fewest
-  /// votes, then those that can do the work, then those that may lead, then the lower ids.
+  /// The observers that may be promoted now, the best first. The sort keys are, in this order:
+  /// fewest votes on the observer's host, can do the leader's work (see Profile::work), may lead,
+  /// lowest id.
   [[nodiscard]] std::vector<const Member*> newcomers() const;
 
   /// The voter that should lose its vote to `newcomer`, because the set of voters is better then
@@ -89,9 +93,9 @@ class Quorum {
   /// The voters that have been silent for `after`, the longest silence first.
   [[nodiscard]] std::vector<NodeId> dead(Duration after) const;
 
-  /// All voters but the leader that may be dropped. The most dispensable come first: those that do
-  /// not answer, by the length of their silence; then those on the host with the most votes; then
-  /// those that cannot do the work; then the witnesses; then the higher ids.
+  /// The voters that may be dropped, never the leader, with the most dispensable first. The sort
+  /// keys are, in this order: does not answer (longest silence first), most votes on the voter's
+  /// host, cannot do the leader's work (see Profile::work), is a witness, highest id.
   [[nodiscard]] std::vector<NodeId> most_dispensable() const;
 
   /// The number of voters on this host.

@@ -13,8 +13,9 @@
 /// keeps the voters right. See docs/membership.md.
 namespace duckduckgoose::membership {
 
-/// A voter that has acknowledged nothing for this time is silent. Then the leader makes an even
-/// number of voters odd. That is early enough: its lease lasts for almost one promise.
+/// The timeout after which a voter that has acknowledged no heartbeat counts as silent. If the
+/// number of voters is even, the leader then makes it odd. The leader has time for that change,
+/// because its lease lasts for almost a whole promise.
 [[nodiscard]] constexpr Duration silent_after(Duration promise) { return promise / 3; }
 
 /// An observer is promoted only if it has answered within this time, which covers the last two
@@ -34,18 +35,22 @@ struct PeerView {
   bool in_configuration = false;  ///< The node has acknowledged exactly the present configuration.
   /// The time since the node last acknowledged a heartbeat, or since the tenure began.
   Duration silent{0};
-  /// The node has handed over to this leader a moment ago. If it got the leadership back at once,
-  /// it might hand over again, and so on.
+  /// True if the node has just handed over to this leader. The leader then does not hand back to
+  /// that node, because the leadership could flap between the two.
   bool gave_way = false;
   bool displaced = false;  ///< A node with another id was met at this node's address.
-  bool aside = false;      ///< The node does not want to lead now, or has just restarted.
+  /// True if the node does not want to lead now (see StandAside), or has just restarted.
+  bool aside = false;
 
   // add_profiles() sets these.
-  std::string host{};   ///< The node's failure domain. Empty: the host of its address.
-  bool is_able = true;  ///< The node can do all work that any node of the cluster has announced.
+  std::string host{};  ///< The node's failure domain. Empty: the host of its address.
+  /// True if the node can do all leader work (see Profile::work) that any node of the cluster has
+  /// announced.
+  bool is_able = true;
   bool only_watches = false;  ///< The node wants no vote (--observer).
   int priority = priority_default;
-  /// False: the leader has never had a link to the node, so `host` is a guess.
+  /// True if the leader knows the node's profile. False: the leader has never had a link to the
+  /// node, so `host` is a guess.
   bool is_known = true;
 };
 
@@ -56,7 +61,8 @@ struct PeerView {
 
 /// Which observers a LeaderView contains.
 enum class Observers {
-  all,        ///< All linked observers. There may be thousands, so this is for rare questions.
+  /// All linked observers. There may be thousands, so frequent callers should not ask for them.
+  all,
   near_vote,  ///< The few observers that acknowledge heartbeats, and so could become voters.
 };
 
@@ -65,13 +71,13 @@ enum class Observers {
 [[nodiscard]] std::vector<PeerView> peers_of(const Raft& raft, Instant now,
                                              Observers observers = Observers::all);
 
-/// A change of the configuration that is not in force yet.
+/// A change of the configuration that no majority has acknowledged yet.
 struct InFlight {
   /// The voters that Undo would bring back. None if the change cannot be undone.
   std::optional<std::vector<Member>> former;
 };
 
-/// The leader's view of the cluster, by which it looks after its voters.
+/// The leader's view of the cluster, from which reconcile() decides on changes of the voters.
 struct LeaderView {
   NodeId leader;
   /// The other nodes, from peers_of(). The leader itself need not be among them.
@@ -82,8 +88,8 @@ struct LeaderView {
   std::vector<NodeId> removals;
 };
 
-/// The leader's present view. None if this node does not lead, or is about to hand over.
-/// `displaced` are voters at whose addresses the node has met other ids.
+/// The leader's present view of the cluster. None if this node does not lead, or is about to hand
+/// over. `displaced` lists the voters at whose addresses a node with another id has answered.
 [[nodiscard]] std::optional<LeaderView> leader_view_of(const Raft& raft, Instant now,
                                                        std::vector<NodeId> removals = {},
                                                        const std::vector<NodeId>& displaced = {},
@@ -97,13 +103,18 @@ void add_profiles(LeaderView& leader_view, const Profiles& profiles,
 
 /// The reason for a change of the voters.
 enum class Why {
-  newcomer_is_silent,     ///< Undo: the voter that was just added does not answer.
-  majority_is_silent,     ///< Undo: too few voters answer under the change, and enough did before.
-  removal_was_asked,      ///< DropVoter or BarNode: an operator asked for it.
-  removal_needs_a_voter,  ///< AddVoter: too few would answer without the voter to be removed.
+  newcomer_is_silent,  ///< Undo: the voter that was just added does not answer.
+  /// Undo: no majority of the new voters answers, but a majority of the former voters does.
+  majority_is_silent,
+  removal_was_asked,  ///< DropVoter or BarNode: an operator asked for it.
+  /// AddVoter: an operator wants to remove a voter, and too few of the remaining voters answer.
+  removal_needs_a_voter,
   removal_needs_a_successor,  ///< AddVoter: the leader is to be removed, and no other may lead.
-  work_needs_a_successor,     ///< AddVoter: no voter can do the work, and this node can.
-  pair_is_there,              ///< AddVoter: two observers are ready, and this is the first of them.
+  /// AddVoter: no voter can do the leader's work (see Profile::work), and the added node can.
+  work_needs_a_successor,
+  /// AddVoter: two observers can be promoted, so the number of voters ends odd. This change adds
+  /// the first.
+  pair_is_there,
   number_is_even,   ///< AddVoter, or DropVoter if no observer is ready: the number must become odd.
   voter_is_silent,  ///< DropVoter: the number is even, and this voter does not answer.
   limit_is_lower,   ///< DropVoter: there are more voters than the limit allows.
@@ -112,9 +123,12 @@ enum class Why {
   dead_is_replaced,  ///< DropVoter: the voter is dead, and an observer is ready.
   dead_are_many,     ///< DropVoter: two voters have been dead for long, and no observer is ready.
   dead_leaves_even,  ///< DropVoter: the number is even, and this voter is dead.
-  /// DropVoter: the voter is dead, and only with fewer voters can any one host fail.
+  /// DropVoter: the voter is dead, and while it counts, the failure of one host would cost the
+  /// majority. With fewer voters the cluster survives the failure of any one host.
   host_is_fatal,
-  vote_moves,      ///< AddVoter: the node gets the vote of a worse voter, which is dropped next.
+  /// AddVoter: the added node makes a better set of voters (see Worth). The next change drops the
+  /// voter that it replaces.
+  vote_moves,
   address_is_new,  ///< Readdress: the voter answers at another address.
 };
 
@@ -125,21 +139,21 @@ struct Reconciliation {
   bool operator==(const Reconciliation&) const = default;
 };
 
-/// The next change that the leader should make, on its own account or for an operator. None if all
-/// is as it should be, or if the leader has to wait. Ask again after every step of the core.
+/// Returns the next change of the configuration that the leader should make, by itself or for an
+/// operator. None: no change is needed, or the leader has to wait. Call it after every step of the
+/// core.
 ///
-/// Each change adds or drops at most one voter, and is one that rule 7 allows: a majority has
-/// acknowledged `config`, and the voters of the next configuration that answer now are a majority
-/// of it. If no node dies or returns meanwhile, the changes end at an odd number of voters. Of the
-/// observers only Observers::near_vote matter. Source: docs/membership.md, and rule 7 in
-/// docs/protocol.md.
+/// Each change adds or drops at most one voter. A change is returned only if a majority has
+/// acknowledged `config`, and a majority of the new voters answers now. If no node dies or returns
+/// meanwhile, the changes end at an odd number of voters. `leader_view` needs only the observers of
+/// Observers::near_vote. Source: docs/membership.md, and docs/protocol.md, rule 7.
 [[nodiscard]] std::optional<Reconciliation> reconcile(const Configuration& config,
                                                       const LeaderView& leader_view);
 
-/// The node to which the leader should hand over now, because the leader itself is to be removed,
-/// or because it cannot do the work and another voter can. None if there is no such reason, or if
-/// no voter that stays can lead yet: then reconcile() promotes one. If that is not possible
-/// either, the leader stays.
+/// Returns the node to which the leader should hand over now. A handover is due if the leader is to
+/// be removed, or if it cannot do the work (see Profile::work) and another voter can. None: no
+/// handover is due, or no remaining voter can lead yet. In the second case reconcile() promotes an
+/// observer. If no observer fits, the leader stays.
 [[nodiscard]] std::optional<NodeId> handover_due(const Configuration& config,
                                                  const LeaderView& leader_view);
 

@@ -10,7 +10,7 @@
 namespace duckduckgoose {
 
 /// A voter. Its id says which node it is; its address only says where to dial it, and may change
-/// (rule 9).
+/// (docs/protocol.md, rule 9).
 struct Member {
   NodeId id{};
   std::string address;
@@ -34,16 +34,17 @@ struct Removed {
 /// part of the configuration, so that every leader keeps the same ones.
 struct Limits {
   int voters = 5;  ///< The highest number of voters. It is odd.
-  /// A voter that is silent for this time is replaced, if another node can vote.
+  /// The timeout after which the leader replaces a silent voter, if an observer can take its vote.
   Duration replace_after = std::chrono::seconds{30};
-  /// If no other node can vote, and two voters are silent for this time, the leader drops both.
+  /// The timeout for shrinking the cluster. If two voters are silent for this time, and no observer
+  /// can replace them, the leader drops both.
   Duration shrink_after = std::chrono::minutes{2};
   bool operator==(const Limits&) const = default;
 };
 
-/// The one thing that all nodes replicate: who votes, under which promise and limits. Newer
-/// configurations replace older ones, so this value takes the place of Raft's log (Schultz, Zhou,
-/// Dardik, Tripakis: logless dynamic reconfiguration, OPODIS 2021).
+/// The cluster's configuration: the voters, the length of a promise, and the limits. It is the only
+/// replicated state. A newer configuration replaces an older one, so this value takes the place of
+/// Raft's log (Schultz, Zhou, Dardik, Tripakis: logless dynamic reconfiguration, OPODIS 2021).
 struct Configuration {
   ConfigVersion stamp{};  ///< Orders the configurations: the higher stamp is the newer one.
   /// The base of all tokens, in Unix milliseconds: token = token_base + term.
@@ -57,7 +58,8 @@ struct Configuration {
 
   static constexpr std::size_t removed_max = 64;
   static constexpr std::size_t members_max = 63;
-  static constexpr std::size_t founders_max = 5;  ///< Nodes that may found a cluster together.
+  /// The maximum number of nodes that may found a cluster together.
+  static constexpr std::size_t founders_max = 5;
 
   [[nodiscard]] const Member* find(NodeId id) const;
   [[nodiscard]] bool has(NodeId id) const { return find(id) != nullptr; }
@@ -66,13 +68,14 @@ struct Configuration {
   [[nodiscard]] Token token(Term term) const { return Token{token_base + term.value}; }
   [[nodiscard]] bool is_single() const { return members.size() == 1; }
 
-  void add(Member member);  ///< Keeps `members` sorted; the id must not be there yet.
+  /// Adds a voter, and keeps `members` sorted. The id must not be a voter yet.
+  void add(Member member);
   void drop(NodeId id);
   void mark_removed(NodeId id, RemovedBy by);
 };
 
 /// The number of voters that must agree: more than half, so that any two majorities share a voter
-/// (thesis 3.4).
+/// (Ongaro's thesis, 3.4).
 [[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
 static_assert(majority_of(1) == 1);
 static_assert(majority_of(2) == 2, "two nodes tolerate no failure");

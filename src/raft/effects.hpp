@@ -23,31 +23,36 @@ struct Leadership {
   std::optional<Tenure> mine{};  ///< The tenure of this node. None: this node does not lead.
   /// The process that leads. None: this node knows no leader.
   std::optional<Incarnation> leader{};
-  Term term{};  ///< The leader's term; without a leader this node's own.
+  Term term{};  ///< The leader's term, or this node's own term if it knows no leader.
   Cause cause{};
   bool operator==(const Leadership&) const = default;
 };
 
 /// The result of a ChangeRequest, Confirm or Drain.
 enum class Outcome {
-  /// A majority has the change, or has confirmed the leader; or the leader has handed over.
+  /// The request succeeded: a majority has acknowledged the change (ChangeRequest) or a new
+  /// heartbeat (Confirm), or the leader has handed over (Drain).
   in_force,
   not_leader,
-  lost,  ///< The tenure ended first: the change may still come into force, or may not.
+  /// The leader lost its leadership before the request completed. A requested change may or may not
+  /// still take effect.
+  lost,
   change_in_flight,
-  /// Too few voters have acknowledged the configuration (rule 7a), or the successor is silent.
+  /// No majority has acknowledged the present configuration yet (docs/protocol.md, rule 7a), or the
+  /// successor named in a Drain does not answer.
   voters_silent,
-  /// Too few voters of the next configuration have acknowledged a recent heartbeat (rule 7b).
+  /// The change would end the leader's lease, because too few voters of the new configuration have
+  /// acknowledged a recent heartbeat (docs/protocol.md, rule 7b).
   lease_would_end,
   unknown_node,  ///< No voter has this id, the node was removed, or a successor may not lead.
   is_leader,     ///< The leader cannot drop itself: it has to hand over first.
-  /// The node is the only voter that may lead. src/membership refuses this before the core is
-  /// asked.
+  /// The request would remove or cordon the only voter that may lead. src/membership gives this
+  /// refusal before the core is asked.
   last_leader,
   no_successor,
   draining,
   nothing_to_undo,
-  too_many,  ///< More requests wait for an answer than the core keeps.
+  too_many,  ///< The limit of pending requests is reached (Raft::questions_max).
   out_of_range,
 };
 /// The core's answer to the request with the same `ticket`. Each request is answered once, or never
@@ -61,22 +66,22 @@ struct Answer {
 
 /// The kind of an event in the life of the core. raft/text.hpp has a line of text for each.
 enum class TraceKind {
-  waits,      ///< Became a follower that knows no leader.
-  follows,    ///< Became a follower of `other`.
-  asks,       ///< Became a pre-candidate.
-  campaigns,  ///< Became a candidate.
+  waits,      ///< This node became a follower that knows no leader.
+  follows,    ///< This node became a follower of Trace::other.
+  asks,       ///< This node became a pre-candidate.
+  campaigns,  ///< This node became a candidate.
   leads,
-  lapsed,   ///< Stopped leading, because its lease ended.
-  deposed,  ///< Stopped leading, because `other` has a higher term.
+  lapsed,   ///< This node stopped leading, because its lease ended.
+  deposed,  ///< This node stopped leading, because Trace::other has a higher term.
   drains,
-  released,       ///< Stopped leading on purpose, and sent a Release.
-  lost,           ///< Lost an election.
-  heard_release,  ///< Read a Release: `other` holds no lease any more.
-  installed,      ///< Took over a newer configuration.
-  changed,        ///< Changed the configuration, as the leader.
+  released,       ///< This node stopped leading on purpose, and sent a Release.
+  lost,           ///< This node lost an election.
+  heard_release,  ///< This node received a Release: Trace::other holds no lease any more.
+  installed,      ///< This node adopted a newer configuration.
+  changed,        ///< This node, as the leader, changed the configuration.
   change_in_force,
-  refused,      ///< Refused a message of `other`, because of `refusal`.
-  was_refused,  ///< `other` refused a message of this node, because of `refusal`.
+  refused,      ///< This node refused a message of Trace::other. Trace::refusal says why.
+  was_refused,  ///< Trace::other refused a message of this node. Trace::refusal says why.
 };
 /// One thing that a step did, for logs and traces. `kind` says which of the other members are set.
 struct Trace {
@@ -99,19 +104,23 @@ struct RefusedNode {
 /// The work that the host has to do after a step. The host is the code that drives the core: a node
 /// or the simulator. perform() does the work in the right order.
 struct Effects {
-  /// First: this tenure is over, and all that acts for the leader must stop.
+  /// The tenure of this node that has just ended. The host first stops everything that acts for
+  /// that tenure.
   std::optional<Tenure> withdraw{};
-  /// Second: this record must be on the disk before anything below is done.
+  /// The record to save. It must be on the disk before the host sends or announces anything.
   std::optional<Record> persist{};
-  /// Third: the messages to voters and observers. Any of them may get lost, arrive twice, or late.
+  /// The messages to send to voters and observers, after the save. Any message may be lost,
+  /// duplicated or delayed.
   std::vector<Message> send{};
   /// One notice for all linked nodes that get no heartbeats (see Raft::rounds_to()). The host
   /// encodes it only once, because there may be thousands of such nodes.
   std::optional<Message> notice{};
-  /// The answer to Hold: no Release leaves before this time. `now` means that there is no hold.
+  /// The response to a Hold event: the time before which this node sends no Release. If it equals
+  /// the step's `now`, there is no hold.
   std::optional<Instant> held{};
   std::vector<Answer> answers{};
-  std::optional<Leadership> announce{};  ///< Last: the leader or the term has changed.
+  /// The new leader and term, set if either has changed. The host announces them last.
+  std::optional<Leadership> announce{};
   std::optional<RefusedNode> refused{};  ///< The node whose LinkUp or message was refused.
   /// The events of this step, for logs and metrics. No decision depends on them.
   std::vector<Trace> trace{};
@@ -131,7 +140,7 @@ concept Host =
 
 /// Carries out the effects of one step in the only safe order: withdraw, persist, send, announce.
 /// If the disk refuses, nothing is sent: if an unsaved vote left the node, the node could vote
-/// again in the same term after a restart (thesis 3.8). The caller then stops the node.
+/// again in the same term after a restart (Ongaro's thesis, 3.8). The caller then stops the node.
 template <Host H>
 [[nodiscard]] std::expected<void, typename H::Error> perform(const Effects& effects, H& host) {
   if (effects.withdraw) host.withdraw(*effects.withdraw);

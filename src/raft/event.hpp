@@ -14,33 +14,36 @@ namespace duckduckgoose {
 /// Time has passed. The host sends it when Effects::wake_at is reached.
 struct Tick {};
 
-/// A message has arrived. The core itself decides whether its sender may speak (rules 0, 1 and 9).
+/// A message has arrived. The core itself checks the sender, and may refuse the message
+/// (docs/protocol.md, rules 0, 1 and 9).
 struct Received {
   Message message;
 };
 
-/// A fresh node founds or joins a cluster: it takes over the cluster's name, id and configuration.
-/// Only fresh nodes may.
+/// This node founds or joins a cluster, and adopts the cluster's name, id and configuration. The
+/// event is allowed only while the node is in no cluster yet.
 struct Enrolled {
   Record::Cluster cluster;
   Configuration config;
 };
 
-/// A link to a peer is ready, because the peer's hello was read. `saves` is the number in the hello
-/// (rule 9).
+/// A link to a peer is ready: the peer's hello, its first frame, was read. `saves` is the number of
+/// times that the peer has saved its record, as the hello gives it. The core detects a restored
+/// backup by that number (docs/protocol.md, rule 9).
 struct LinkUp {
   Incarnation who{};
   std::uint64_t saves = 0;
   std::string address;
   bool may_lead = true;
 };
-/// The link to a peer has ended. That ends no promise: the peer may be alive and lead.
+/// The link to a peer has closed. Promises to that peer stay valid, because the peer may still be
+/// alive and lead.
 struct LinkDown {
   NodeId who{};
 };
 
 /// Adds a voter. Like each Edit, it adds or drops at most one voter, and only one edit is in flight
-/// at a time (rule 7).
+/// at a time (docs/protocol.md, rule 7).
 struct AddVoter {
   Member member;
   bool operator==(const AddVoter&) const = default;
@@ -65,8 +68,8 @@ struct Readdress {
   std::string address;
   bool operator==(const Readdress&) const = default;
 };
-/// Says whether a voter may lead. A voter that may not lead keeps its vote, like a witness. The
-/// leader itself has to hand over before this can be forbidden to it.
+/// Allows or forbids a voter to lead. A voter that may not lead keeps its vote, like a witness. The
+/// leader cannot forbid itself to lead: it has to hand over first.
 struct LetLead {
   NodeId id{};
   bool may_lead = true;
@@ -83,8 +86,9 @@ struct ChangeSettings {
 struct Undo {
   bool operator==(const Undo&) const = default;
 };
-/// Changes nothing but the version of the configuration. The tokens of names contain the version,
-/// so a new one gives the leader more tokens (rule N7).
+/// Raises the version of the configuration, and changes nothing else. The leader can issue only 999
+/// fencing tokens for names (`run --name`) per version, so it needs a new version when those are
+/// used up (docs/protocol.md, rule N7).
 struct RenewVersion {
   bool operator==(const RenewVersion&) const = default;
 };
@@ -97,8 +101,8 @@ struct ChangeRequest {
   Ticket ticket{};
 };
 
-/// Asks the leader to prove that it still leads: a majority must acknowledge a new round
-/// (thesis 6.4, a read through a quorum).
+/// Asks the leader to prove that it still leads: a majority must acknowledge a new round (Ongaro's
+/// thesis, 6.4, a read through a quorum).
 struct Confirm {
   Ticket ticket{};
 };
@@ -119,26 +123,27 @@ struct WorkEnded {
   bool ok = true;
 };
 
-/// Asks the leader to hand over. It gives no new hold from then on. As long as a hold or a command
-/// lasts it still renews its lease; then it withdraws, and sends a Release. Refused if the named
-/// successor is not fit. Also refused if no other node could lead, unless this node stands aside.
+/// Asks the leader to hand over. The leader then grants no new Hold. It keeps renewing its lease
+/// while a hold lasts or its command runs. After that it stops leading, and sends a Release.
+///
+/// The leader refuses if the named successor is not fit to lead. It also refuses if no other node
+/// could lead, unless a StandAside event has told it not to lead.
 struct Drain {
   ReleaseReason reason = ReleaseReason::handover;
   std::optional<NodeId> successor{};  ///< None: the leader chooses.
   Ticket ticket{};
 };
 
-/// Tells the core that something is wrong on this node that may be fine on others, such as a
+/// Tells the core that this node should not lead for now, because of a local problem such as a
 /// failing health check. The node does not campaign before `until`, and a candidate gives up at
-/// once. The newest event counts, so an event with an earlier `until` ends the wait.
+/// once. Each event replaces the previous one, so an earlier `until` shortens the wait.
 struct StandAside {
   Instant until{};
 };
 
-/// The nodes that the host prefers, the best first. The core knows no reason to prefer one. These
-/// nodes come first where the core has a choice: when the leader needs a successor, when it has
-/// more observers than get heartbeats, and when the voters campaign one after the other. All other
-/// nodes follow by id. The newest event counts.
+/// Gives the core a ranking of nodes, the best first. The core has no ranking of its own. It uses
+/// this one to choose a successor, to choose which observers get heartbeats, and to order the
+/// voters' campaigns. Unlisted nodes follow by id. Each event replaces the previous ranking.
 struct Prefer {
   std::vector<NodeId> nodes;
 };

@@ -10,7 +10,7 @@ namespace duckduckgoose {
 
 /// The nodes that this node has met, each with its newest incarnation and its number of saves. So
 /// the core can refuse messages of an earlier start, of a clone, and of an old copy of the data
-/// (rule 9).
+/// (docs/protocol.md, rule 9).
 class IncarnationTable {
  public:
   explicit IncarnationTable(const std::vector<Seen>& seen);
@@ -21,17 +21,23 @@ class IncarnationTable {
   /// True if `who` is the newest incarnation that this node has met of that node.
   [[nodiscard]] bool has_met(Incarnation who) const;
 
-  /// Notes the incarnation and the saves of a node that judge() has let through.
+  /// Records the incarnation and the save counter (Record::saves) of a node that judge() has
+  /// accepted.
   void met(Incarnation who, std::uint64_t saves);
 
-  /// Notes that `who` was refused, because some refusals bar more than this one message. If two
-  /// processes run on copies of n2's data, neither is heard until a newer start of n2 comes. If an
-  /// old copy of n2's data was met, only the incarnation that was met before it is heard from then
-  /// on. Otherwise the copy could be restarted until it shows more saves than the real n2, and
-  /// would pass for it. This is saved, so it also holds after a restart of this node.
+  /// Records that `who` was refused, because two refusals also apply to later messages.
+  ///
+  /// Refusal::clone: two processes run on copies of n2's data. Both are refused until n2 starts
+  /// again.
+  ///
+  /// Refusal::old_copy: a process runs on an old copy of n2's data. From now on only the
+  /// incarnation of n2 that was known before is accepted. Otherwise the copy could be restarted
+  /// until its save counter exceeds that of the real n2, and would pass for n2. This refusal is
+  /// saved, so it survives a restart of this node.
   void refused(Incarnation who, Refusal why);
 
-  /// Forgets a node that does not vote. There may be thousands of them.
+  /// Forgets a node that does not vote. The table would grow otherwise, because a cluster may have
+  /// thousands of observers.
   void forget(NodeId id);
 
   /// The entries of the voters, which are saved along with the record.

@@ -10,9 +10,9 @@
 
 namespace duckduckgoose {
 
-/// How long a leader may count on a promise of length `promise`, from the time at which it stamped
-/// the round. The leader's clock may run 1 % slow and the voter's 1 % fast; 1 ms is a reserve
-/// (rule 5).
+/// The part of a promise that a leader may count on, measured from just before it sent the request.
+/// The result allows for a leader's clock that is 1 % slow and a voter's clock that is 1 % fast,
+/// and has a margin of 1 ms (docs/protocol.md, rule 5).
 [[nodiscard]] constexpr Duration minus_clock_drift(Duration promise) {
   constexpr Duration margin = std::chrono::milliseconds{1};
   return promise * 99 / 101 - margin;
@@ -20,9 +20,10 @@ namespace duckduckgoose {
 static_assert(minus_clock_drift(std::chrono::milliseconds{1010}) == std::chrono::milliseconds{989});
 static_assert(minus_clock_drift(promise_min) > Duration{0});
 
-/// A message to all voters that asks for promises: a heartbeat or a vote request. An answer counts
-/// with the promise that its round was sent with. Example: if the cluster's promise is raised from
-/// 1 s to 10 s meanwhile, the voters that answer this round are still bound for 1 s only.
+/// One broadcast of a heartbeat or vote request, which asks the voters for promises. A response
+/// counts with the promise length that its request carried. Example: a heartbeat asks for 1 s, and
+/// then the cluster's promise is raised to 10 s. The voters that acknowledge that heartbeat are
+/// still bound for only 1 s.
 struct SentRound {
   Round id;
   Instant stamp;  ///< The time just before the round was sent.
@@ -30,32 +31,33 @@ struct SentRound {
 };
 
 /// The promises that a leader counts on: for each voter the latest time until which that voter
-/// surely votes for no other node (rule 5).
+/// surely votes for no other node (docs/protocol.md, rule 5).
 class Lease {
  public:
   /// Notes a round that goes out now.
   void sent(SentRound round);
 
-  /// Notes that `voter` has acknowledged `round`, and returns the stamp of that round. None if the
-  /// round is forgotten: then it is too old to count.
+  /// Records that `voter` has acknowledged `round`, and returns the time at which that round was
+  /// sent. None: the round is no longer stored, so it is too old to count.
   std::optional<Instant> acknowledged(NodeId voter, Round round);
 
   void forget(NodeId voter);
 
   [[nodiscard]] std::optional<Instant> deadline_of(NodeId voter) const;
 
-  /// The time until which a majority of `config`'s voters is bound. The leader itself counts as
-  /// bound for ever, because it votes for no other node while it leads. A single voter has no
-  /// others, so its lease runs from its own last round.
+  /// The end of the lease: the time until which a majority of `config`'s voters has promised to
+  /// vote for no other node. The leader's own promise counts as endless, because it votes for no
+  /// other node while it leads. If the leader is the only voter, the lease runs from its own last
+  /// round.
   [[nodiscard]] Instant ends(const Configuration& config, NodeId leader) const;
 
-  /// The length of the promise on which the lease rests. `end` is the result of ends(). None: no
-  /// majority is bound. After a change of the cluster's promise, the lease rests on the old length
-  /// for a while.
+  /// The length of the promise that determines the lease end `end`, which is the result of ends().
+  /// None: no majority has promised. After the cluster's promise is changed, the result is the old
+  /// length for a while.
   [[nodiscard]] std::optional<Duration> promise_until(Instant end) const;
 
-  /// The stamp of the newest round that a majority of `config` has acknowledged, or long ago if
-  /// there is none. At that time this node surely led.
+  /// The send time of the newest round that a majority of `config` has acknowledged. This node
+  /// surely led at that time. Without such a round the result is far in the past.
   [[nodiscard]] Instant confirmed(const Configuration& config, NodeId leader) const;
 
   /// How many rounds are kept, for acknowledgements that are still under way.
@@ -68,7 +70,7 @@ class Lease {
     NodeId voter;
     Instant deadline;  ///< The voter is surely bound until this time, by the leader's clock.
     Duration promise;  ///< The promise of the round that gave `deadline`.
-    Instant heard;     ///< The stamp of the newest round that the voter has acknowledged.
+    Instant heard;     ///< The send time of the newest round that the voter has acknowledged.
   };
   std::deque<SentRound> rounds_;  ///< The last rounds that were sent, ascending by id.
   std::vector<Counted> counted_;

@@ -9,24 +9,28 @@
 
 namespace duckduckgoose {
 
-/// The reason for a Release (rule 8): why a node gives up its lease or its election, or that it is
-/// dead.
+/// The reason for a Release: why a node gives up its lease or its election, or that the node is
+/// dead (docs/protocol.md, rule 8).
 enum class ReleaseReason {
   handover,
   stopped,
   removed,
   unhealthy,
   command_failed,
-  command_ended,  ///< The command has ended, and its node ends with it, as it was told to.
-  keeper_silent,  ///< If the node died now, no keeper would prove its death in time.
-  keeper_dead,    ///< The node ends, because no keeper could prove its death any more.
+  /// The user's command has exited, and the node is configured to exit with it.
+  command_ended,
+  /// The keeper does not respond, so it could not prove the node's death in time.
+  keeper_silent,
+  /// The keeper has died. The node exits, because nothing could prove its death any more.
+  keeper_dead,
   lease_ran_low,  ///< The lease ran out, or had so little left that the command had to end.
   lost_election,
   dead
 };
 
-/// Says that this incarnation holds no lease of `term` or an earlier term, and never will. So
-/// voters may forget what they promised to it (rule 8).
+/// The message by which an incarnation gives up its leases of `term` and all earlier terms, for
+/// good. Voters may then drop their promises to that incarnation, and elect a new leader at once
+/// (docs/protocol.md, rule 8).
 struct Release {
   Incarnation incarnation{};
   Term term{};  ///< The last term that is released. A dead node releases all terms: see until().
@@ -48,11 +52,12 @@ struct Release {
 enum class CauseCode {
   none_yet,  ///< No leader was ever seen.
   founded,
-  handover,         ///< `previous` has handed over; `release` says why.
-  proof_of_death,   ///< The keeper of `previous` has seen it die.
-  promise_ran_out,  ///< Nothing was heard from `previous` for `quiet`.
-  lost_majority,    ///< `previous` heard only from `heard` of `of` voters.
-  newer_term,       ///< A voter had a higher term, from an election that it lost.
+  handover,         ///< Cause::previous has handed over. Cause::release says why.
+  proof_of_death,   ///< The keeper of Cause::previous has proved that its node is dead.
+  promise_ran_out,  ///< The former leader was silent for the time Cause::quiet.
+  /// The former leader heard from only Cause::heard of the Cause::of voters.
+  lost_majority,
+  newer_term,  ///< A voter had a higher term, from an election that it lost.
 };
 /// A cause and its details. `code` says which of the other members are set.
 struct Cause {
@@ -67,8 +72,9 @@ struct Cause {
   bool operator==(const Cause&) const = default;
 };
 
-/// A message from the leader to all voters and some observers, ten times in each promise. A node
-/// that acknowledges it has promised to vote for no other node (rule 4).
+/// The leader's heartbeat to all voters and some observers. It is sent ten times per promise
+/// length. A node that acknowledges it promises to vote for no other node for the time `promise`
+/// (docs/protocol.md, rule 4).
 struct Heartbeat {
   Round round{};
   Duration promise{0};
@@ -79,24 +85,26 @@ struct Heartbeat {
 /// Why a heartbeat was not acknowledged.
 enum class HeartbeatRefusal { term_is_old, incarnation_was_released };
 /// The answer to a heartbeat. Without `refused` it is an acknowledgement, and so a promise
-/// (rule 4).
+/// (docs/protocol.md, rule 4).
 struct HeartbeatReply {
   Round round{};
   std::optional<HeartbeatRefusal> refused{};
-  /// The sender does not want to lead for this time (see StandAside), so the leader does not choose
-  /// it as a successor. None: the sender could lead.
+  /// The remaining time for which the sender does not want to lead (see StandAside). The leader
+  /// does not choose the sender as its successor meanwhile. None: the sender is willing to lead.
   std::optional<Duration> aside{};
   bool operator==(const HeartbeatReply&) const = default;
 };
 
 /// Asks for a vote in the term `asked`. With `pre` it only asks whether the vote would be granted
-/// (thesis 9.6).
+/// (Ongaro's thesis, 9.6).
 struct VoteRequest {
   bool pre = false;
   Term asked{};  ///< The term of the election: the sender's own, or with `pre` the next one.
   Round round{};
   Duration promise{0};
-  std::optional<Release> release{};  ///< The last Release that the sender has accepted (rule 8).
+  /// The last Release that the candidate has accepted. It frees a voter that missed the Release
+  /// from its promise to the former leader (docs/protocol.md, rule 8).
+  std::optional<Release> release{};
   bool operator==(const VoteRequest&) const = default;
 };
 
@@ -110,8 +118,8 @@ enum class Ballot {
   configuration_is_old,
   incarnation_was_released,
   promised_to_another,
-  /// The voter has forgotten its promises in a restart, and waits until they are over (rule 6 of
-  /// docs/protocol.md).
+  /// The voter has restarted, and so has forgotten its promises. It gives no vote until they have
+  /// surely expired (docs/protocol.md, rule 6).
   restarted,
   vote_is_given,
 };
@@ -132,17 +140,19 @@ struct Notice {
   bool operator==(const Notice&) const = default;
 };
 
-/// Why a message was refused before any part of it was applied (rule 9).
+/// Why a message was refused before any part of it was applied (docs/protocol.md, rule 9).
 enum class Refusal {
   other_cluster,
   other_node,
   old_incarnation,
   /// Another process has started from the same data: two copies run, or a backup was restored.
   clone,
-  old_copy,  ///< The sender's data are older than data that it has shown before.
+  /// The sender runs on an old copy of its data: it has restarted, but its save counter is no
+  /// higher than before.
+  old_copy,
   term_jump,
 };
-/// Tells a sender that its message was refused, so that both nodes can tell people.
+/// Tells a sender that its message was refused, so that both nodes can report the reason to users.
 struct Rejected {
   Refusal refusal = Refusal::other_cluster;
   bool operator==(const Rejected&) const = default;
@@ -151,16 +161,17 @@ struct Rejected {
 using Body =
     std::variant<Heartbeat, HeartbeatReply, VoteRequest, VoteReply, Release, Notice, Rejected>;
 
-/// A message between two nodes. The receiver applies the parts in this order (rule 0 of
-/// docs/protocol.md): Release, configuration, term, body.
+/// A message between two nodes. The receiver applies the parts in this order (docs/protocol.md,
+/// rule 0): Release, configuration, term, body.
 struct Message {
   ClusterId cluster{};
   Incarnation from{};
   NodeId to{};  ///< The receiver. A Notice has NodeId{}, because it goes to all linked nodes.
-  /// How often the sender had saved its record when it sent this message (rule 9).
+  /// The number of times that the sender has saved its record. The receiver detects an old copy of
+  /// the sender's data by this counter (docs/protocol.md, rule 9).
   std::uint64_t saves = 0;
   Term term{};            ///< The sender's term.
-  ConfigVersion stamp{};  ///< The stamp of the sender's configuration.
+  ConfigVersion stamp{};  ///< The version of the sender's configuration.
   /// The sender's configuration in full, if the receiver may lack it.
   std::optional<Configuration> config{};
   Body body;

@@ -9,25 +9,28 @@
 
 namespace duckduckgoose {
 
-/// A promise of this node: until `until` it votes only for `to`, and does not campaign (rule 4). A
-/// leader's promise to itself is like any other one: it bars all other nodes.
+/// A promise that this node has given: before `until` it votes only for `to`, and does not campaign
+/// (docs/protocol.md, rule 4). A leader also gives a promise to itself, which bars all other nodes
+/// in the same way.
 struct Promise {
   Incarnation to;
   Term term;  ///< The highest term in which the promise was given.
   Instant until;
 };
 
-/// The promises that bind this node now: usually one, rarely two or three. A promise to n1 bars n2
-/// and n3, and also another process with the data of n1, because both might lead at the same time.
-/// That costs nothing if n1 has restarted, because it may not vote for a promise then (rule 6). A
-/// Release ends only the promises to the incarnation that it names.
+/// The unexpired promises of this node: usually one, rarely two or three.
+///
+/// A promise is given to one incarnation. So a promise to n1 bars n2 and n3, and also a second
+/// process with the data of n1, because both processes might lead at the same time. A restarted n1
+/// loses nothing by this, because it must wait for the length of a promise anyway
+/// (docs/protocol.md, rule 6). A Release ends only the promises to the incarnation that it names.
 class Promises {
  public:
   /// Gives a promise, or prolongs an earlier one. A later message never shortens a promise.
   void give(Incarnation to, Term term, Instant until, Instant now);
 
-  /// Drops the promises that were given to `released` in `term` or before, and no others (rule 8).
-  /// False if there was none.
+  /// Drops the promises that were given to `released` in `term` or before, and no others
+  /// (docs/protocol.md, rule 8). False if there was none.
   bool release(Incarnation released, Term term);
 
   /// True if a promise to another incarnation than `candidate` binds now.
@@ -37,7 +40,7 @@ class Promises {
   /// binds now.
   [[nodiscard]] std::optional<Instant> barred_until(Incarnation candidate, Instant now) const;
 
-  /// The time for which the longest promise still binds.
+  /// The remaining time of the promise that ends last.
   [[nodiscard]] Duration longest_left(Instant now) const;
 
   [[nodiscard]] const auto& state() const { return given_; }  ///< See Raft::state().
@@ -46,9 +49,9 @@ class Promises {
   std::vector<Promise> given_;
 };
 
-/// The highest term that each incarnation has released (rule 8). A heartbeat or vote request of
-/// that incarnation in such a term was sent before the Release. It is refused, because it would
-/// renew a promise that has ended.
+/// The highest term that each incarnation has released (docs/protocol.md, rule 8). A heartbeat or
+/// vote request of that incarnation in such a term was sent before the Release. It is refused,
+/// because it would renew a promise that has ended.
 class Releases {
  public:
   /// Remembers a Release. False if it says nothing new.
@@ -60,8 +63,8 @@ class Releases {
   /// The last Release that was accepted. Vote requests carry it to the other voters.
   [[nodiscard]] const std::optional<Release>& last() const { return last_; }
 
-  /// There is one entry for each node. If more nodes than this have released, the oldest entry is
-  /// forgotten.
+  /// The maximum number of entries, of which each node has one. Beyond this number the oldest entry
+  /// is dropped.
   static constexpr std::size_t kept_max = 64;
 
   [[nodiscard]] auto state() const { return std::tie(entries_, last_); }  ///< See Raft::state().

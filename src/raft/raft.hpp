@@ -22,14 +22,15 @@ namespace duckduckgoose {
 /// record and the time tell which of these a node is.
 struct Follower {
   std::optional<Incarnation> leader{};
-  /// When the leader was last heard. Without a leader: since when this node knows none.
+  /// The time at which this node last heard from the leader. If `leader` is none, the time since
+  /// which this node has known no leader.
   Instant heard{};
   Instant campaign_at{};  ///< When this node campaigns, if it hears of no leader until then.
   Cause cause{};
 };
 
-/// The state of a node that asks the voters whether it would win an election (pre-vote, thesis
-/// 9.6). Its term and its vote are as before.
+/// The state of a node that asks the voters whether it would win an election (pre-vote, Ongaro's
+/// thesis, 9.6). Its term and its vote are as before.
 struct PreCandidate {
   Round round{};
   Term asked{};
@@ -47,8 +48,8 @@ struct Candidate {
   std::vector<NodeId> refused{};
 };
 
-/// The state of a node that leads as long as its lease lasts. A node whose lease has ended leads no
-/// more, whatever comes later (rule 5).
+/// The state of the leader. It leads only while its lease lasts: once the lease has ended, a late
+/// acknowledgement cannot revive it (docs/protocol.md, rule 5).
 struct Leader {
   Tenure tenure{};
   Cause cause{};
@@ -62,7 +63,8 @@ struct Leader {
   /// The leader's view of a node that gets heartbeats.
   struct Progress {
     NodeId id{};
-    Instant heard{};  ///< The stamp of the newest round that the node has acknowledged.
+    /// The send time of the newest heartbeat that the node has acknowledged.
+    Instant heard{};
     /// The newest configuration that the node has acknowledged.
     std::optional<ConfigVersion> acknowledged{};
     Instant aside_until{};  ///< The node does not want to lead before this time.
@@ -76,23 +78,25 @@ struct Leader {
     std::optional<Configuration> before{};
   };
   std::optional<Change> change{};  ///< The change in flight, until a majority has acknowledged it.
-  /// The stamp that the configuration had before the leader wrote its own term into it.
+  /// The version that the configuration had before this leader wrote its own term into it.
   std::optional<ConfigVersion> inherited{};
 
   /// A Confirm that waits for its answer.
   struct Question {
     Ticket ticket{};
-    Instant asked{};  ///< The answer needs a round that was stamped at this time or later.
+    /// The time of the Confirm. Only a heartbeat sent at this time or later can confirm the leader.
+    Instant asked{};
   };
   std::vector<Question> questions{};
 
-  /// The request to hand over, while a hold or the command delays it.
+  /// The pending request to hand over. It waits until the hold and the leader's command have ended.
+  /// None: no handover is pending.
   std::optional<Drain> drain{};
 };
 
 using Role = std::variant<Follower, PreCandidate, Candidate, Leader>;
 
-/// A peer whose hello was read.
+/// A peer with an open link, whose first frame (the hello) was read.
 struct LinkedPeer {
   Incarnation who;
   Member member;
@@ -105,32 +109,34 @@ struct LinkedPeer {
 class Raft {
  public:
   struct Options {
-    Nonce nonce{};           ///< Drawn for this incarnation.
+    /// The hash of this process's DeathProof. It becomes part of the node's Incarnation.
+    Nonce nonce{};
     std::uint64_t seed = 0;  ///< The seed of the random generator in the state.
-    /// The longest random wait of a node that may campaign without waiting for a promise, for
-    /// example after a Release. If n1 and n2 campaigned at the same moment, they would split the
-    /// votes. 2 ms suits a local network. The program never measures the network: where a round
-    /// trip takes longer, more elections are lost and repeated. The simulator sets a wait that
-    /// suits the delays that it plays.
+    /// The maximum random delay before a campaign that need not wait for a promise, for example
+    /// after a Release. Without the delay n1 and n2 would campaign at the same moment, and split
+    /// the votes. 2 ms suits a local network. The program does not adapt the delay: on a slower
+    /// network more elections fail and are repeated. The simulator sets a value that suits its
+    /// simulated latency.
     Duration short_wait = std::chrono::milliseconds{2};
-    /// If votes come too late, a candidate may ask for a promise that is up to so many times
-    /// longer. The search through small worlds sets 1, because each length would be another state.
+    /// The maximum factor by which a candidate may lengthen the promise that it asks for, if the
+    /// votes of its last election arrived too late. The simulator's exhaustive search sets 1,
+    /// because each length would add states.
     int longer_elections_max = 6;
     Cause cause{};  ///< Why there is no leader at the start, if the host knows it.
-    /// The node wants no vote (--observer). As long as it is no voter it acknowledges no
+    /// True if the node must stay an observer (--observer). While it is no voter it acknowledges no
     /// heartbeats, so no leader can promote it.
     bool only_watches = false;
   };
 
-  /// `record` is the result of started_again(), and must be on the disk already.
+  /// Creates the core. `record` must be the result of started_again(), and must be saved already.
   Raft(Record record, const Options& options, Instant now);
 
   /// Takes in one event, and returns what has to be done. `now` never goes back.
   [[nodiscard]] Effects step(Instant now, const Event& event);
 
   [[nodiscard]] const Record& record() const { return record_; }
-  /// The voters' incarnations and saves, as this node has met them until now. record() has them as
-  /// of the last save.
+  /// The newest known incarnation and save counter of each voter. record().seen may be older,
+  /// because it is only updated when the record is saved.
   [[nodiscard]] std::vector<Seen> seen() const { return incarnations_.of_members(record_.config); }
   [[nodiscard]] const IncarnationTable& incarnations() const { return incarnations_; }
   [[nodiscard]] Incarnation self() const { return self_; }
@@ -138,18 +144,18 @@ class Raft {
   [[nodiscard]] Leadership leadership() const;
   [[nodiscard]] const Leader* leader() const { return std::get_if<Leader>(&role_); }
 
-  /// When the lease ends. None: this node does not lead. Compare the time with the clock before
-  /// each answer that says that this node leads.
+  /// The time at which the lease ends. None: this node does not lead. The caller must compare it
+  /// with the clock each time before it reports that this node leads.
   [[nodiscard]] std::optional<Instant> lease_end() const;
   /// The length of the promise on which the present lease rests. None: this node does not lead.
   [[nodiscard]] std::optional<Duration> lease_promise() const;
 
-  /// The end of the last hold. No Release leaves before this time.
+  /// The end of the last hold (see Hold). This node sends no Release before this time.
   [[nodiscard]] Instant held_until() const { return held_until_; }
 
-  /// True once the leader has written its own term into the configuration, as rule 7 demands before
-  /// any change. Until then a new leader refuses changes, and sends its next round early. Only a
-  /// leader may call this.
+  /// True once the leader has written its own term into the configuration's version. It must do so
+  /// before any other change (docs/protocol.md, rule 7). Until then it refuses changes, and sends
+  /// its next heartbeat early. Only a leader may call this function.
   [[nodiscard]] bool has_claimed_configuration() const {
     return record_.config.stamp.term == record_.term;
   }
@@ -158,9 +164,9 @@ class Raft {
   /// later leader has this configuration too, or a newer one.
   [[nodiscard]] bool configuration_is_in_force() const;
 
-  /// When this node last heard of a new leader without knowing that the leader before it had
-  /// released its lease. What another leader had set up outside, an address for example, may still
-  /// have been there at that time.
+  /// The last time at which this node learned of a new leader without having seen the previous
+  /// leader release its lease. Resources of a previous leader, such as a virtual IP address, may
+  /// still have existed at that time.
   [[nodiscard]] Instant last_unreleased() const { return last_unreleased_; }
 
   [[nodiscard]] bool is_voter() const { return record_.config.has(self_.id); }
@@ -180,9 +186,9 @@ class Raft {
   /// first.
   [[nodiscard]] std::vector<NodeId> rounds_to() const;
 
-  /// All state on which the next steps depend, except the random generator, the time, and how long
-  /// votes take. The simulator's search compares this state, so that it explores only one of
-  /// several states that are alike.
+  /// A tuple of all state on which later steps depend, except the random generator, the time, and
+  /// the measured vote latency. The simulator's exhaustive search compares these tuples, so that it
+  /// explores equivalent states only once.
   [[nodiscard]] auto state() const {
     return std::tie(record_, self_, may_vote_at_, promises_, releases_, incarnations_, links_,
                     rounds_, role_, aside_until_, held_until_, is_work_running_, pending_release_,
@@ -194,7 +200,8 @@ class Raft {
   static constexpr int heartbeats_in_promise = 10;
 
  private:
-  /// The parts of Leadership that are compared before and after a step, which is all but the cause.
+  /// Leadership without its cause. step() compares this value before and after an event, to find
+  /// out whether it must announce a change.
   struct LeaderAndTerm {
     std::optional<Tenure> mine{};
     std::optional<Incarnation> leader{};
@@ -291,17 +298,18 @@ class Raft {
   Record record_;
   Incarnation self_;
   Prng prng_;
-  Duration short_wait_;  ///< See Options for this member and the next two.
+  Duration short_wait_;  ///< See Options::short_wait.
   int longer_elections_max_;
   bool only_watches_;
   std::vector<NodeId> preferred_;  ///< The nodes of the last Prefer event, the best first.
   Instant now_;
-  /// The promises that this node gave before its restart are over at this time (rule 6).
+  /// The earliest time at which this node may vote. The promises that it gave before its restart
+  /// have expired by then (docs/protocol.md, rule 6).
   Instant may_vote_at_;
   Promises promises_;
   Releases releases_;
-  /// The newest term that this node has led, or whose leader released its lease while this node
-  /// followed it.
+  /// The newest term whose leader is known to have stopped leading: either this node led in it, or
+  /// this node followed that leader and received its Release.
   Term released_term_;
   Instant last_unreleased_;  ///< See last_unreleased().
   IncarnationTable incarnations_;
@@ -316,8 +324,9 @@ class Raft {
   Duration vote_latency_{0};
   Role role_;
 
-  Instant aside_until_;           ///< This node does not campaign before this time.
-  Instant held_until_;            ///< The end of the last hold, in whatever tenure it was given.
+  Instant aside_until_;  ///< This node does not campaign before this time.
+  /// The end of the last hold (see Hold), even if an earlier tenure granted it.
+  Instant held_until_;
   bool is_work_running_ = false;  ///< The leader's command runs.
   /// A Release that is not sent yet, because a hold lasts or the command still runs.
   std::optional<Release> pending_release_;

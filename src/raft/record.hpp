@@ -10,19 +10,20 @@
 
 namespace duckduckgoose {
 
-/// The newest incarnation of a peer that this node has met, and the highest `saves` that it has
-/// shown (rule 9).
+/// The newest incarnation of a peer that this node has met, and the highest save counter
+/// (Record::saves) that the peer has sent. This node detects clones and old copies of the peer's
+/// data by them (docs/protocol.md, rule 9).
 struct Seen {
   Incarnation who{};
   std::uint64_t saves = 0;
-  /// `saves` has this value if an old copy of the peer's data was met. No later start can show more
-  /// saves, so all of them are refused.
+  /// A sentinel for `saves`: a process on an old copy of the peer's data was detected. No later
+  /// start of the peer can have a higher counter, so all later starts are refused.
   static constexpr std::uint64_t old_copy_was_met = std::numeric_limits<std::uint64_t>::max();
   bool operator==(const Seen&) const = default;
 };
 
-/// Everything that a node keeps on its disk, about a kilobyte. A message leaves the node only when
-/// the record that it rests on has been saved (thesis 3.8).
+/// The durable state of a node, about a kilobyte. The node sends a message only after it has saved
+/// the state that the message depends on (Ongaro's thesis, 3.8).
 struct Record {
   struct Node {
     NodeId id{};
@@ -32,34 +33,41 @@ struct Record {
   };
   struct Cluster {
     std::string name = "default";
-    ClusterId id{};  ///< 0 if the node is fresh: it is in no cluster yet.
+    /// The cluster's id. 0: the node is in no cluster yet, which the code calls "fresh".
+    ClusterId id{};
     bool operator==(const Cluster&) const = default;
   };
 
-  /// The number of saves so far. Peers recognise an old copy of the data by it (rule 9).
+  /// The number of saves so far. Peers recognise an old copy of the data by it (docs/protocol.md,
+  /// rule 9).
   std::uint64_t saves = 0;
   Node node;
   std::uint64_t starts = 0;  ///< The number of process starts so far.
   Cluster cluster;
   Term term{};
   std::optional<NodeId> voted_for{};
-  Duration promise_max{0};  ///< No promise of this node binds for longer than this.
+  /// An upper bound for the length of this node's unexpired promises. After a restart the node
+  /// gives no vote for this time, because it has forgotten the promises themselves.
+  Duration promise_max{0};
   Configuration config;
-  /// The voters' newest incarnations, by which this node refuses clones and old copies (rule 9).
-  /// The list is saved together with other changes, or alone in a quiet moment.
+  /// The newest incarnation of each voter, by which this node refuses clones and old copies of a
+  /// voter's data (docs/protocol.md, rule 9). A change of this list needs no save at once: it is
+  /// saved with the next other change, or when the node is idle.
   std::vector<Seen> seen{};
-  /// The address at which this node has reached itself, if it was not told its own address: it
-  /// dialled all addresses of --join, and here its own id answered.
+  /// This node's own address, if the node had to discover it: the node dialled all addresses of
+  /// --join, and its own id answered at this one. None: the node has discovered no address.
   std::optional<std::string> slot{};
-  /// The addresses at which peers were last met. They are saved like `seen`.
+  /// The addresses at which peers were last reached, to be dialled after a restart. A change of
+  /// this list is saved with the next other change, or when the node is idle.
   std::vector<std::string> addresses{};
   bool operator==(const Record&) const = default;
 
   [[nodiscard]] bool is_fresh() const { return cluster.id == ClusterId{}; }
 };
 
-/// The part of the record that must be on the disk before any message leaves. The stamp stands for
-/// the whole configuration, because no two configurations have the same one.
+/// The fields of the record that must be saved before any message is sent. `stamp`, the
+/// configuration's version, stands for the whole configuration, because no two configurations have
+/// the same version.
 struct Vitals {
   std::uint64_t starts = 0;
   ClusterId cluster{};

@@ -9,8 +9,8 @@
 
 #include "raft/effects.hpp"
 
-/// One line of text for each message, event, effect and reason. The log and the simulator's traces
-/// use the same ones.
+/// Functions that format each message, event, effect and reason as one line of text. The log and
+/// the simulator's traces both use them.
 namespace duckduckgoose {
 
 /// 64 bits as 16 lower-case hex digits.
@@ -41,7 +41,8 @@ template <class Items, class Text = std::identity>
   return all;
 }
 
-/// How texts name a node: by its id, by its address, or "n1".
+/// Maps a node id to the name that texts show. The default is the id in hex. Subclasses give an
+/// address, or a name such as "n1".
 class Names {
  public:
   virtual ~Names() = default;

@@ -10,13 +10,15 @@ struct Voter {
   const Record& record;
   const Promises& promises;
   const Releases& releases;
-  /// The promises that the voter gave before its restart are over at this time (rule 6).
+  /// The earliest time at which the voter may vote. The promises that it gave before its restart
+  /// have expired by then (docs/protocol.md, rule 6).
   Instant may_vote_at;
 };
 
-/// Decides on a vote or pre-vote request (thesis 3.4, 3.6, 4.2.3, 9.6; rules 2 and 3), and changes
-/// nothing. The caller has installed the request's configuration before. Afterwards it saves a
-/// granted vote, and adopts the request's term unless a promise forbids that.
+/// Decides on a vote or pre-vote request (Ongaro's thesis, 3.4, 3.6, 4.2.3, 9.6; docs/protocol.md,
+/// rules 2 and 3), and changes nothing. The caller has installed the request's configuration
+/// before. Afterwards it saves a granted vote, and adopts the request's term unless a promise
+/// forbids that.
 [[nodiscard]] Ballot decide(const VoteRequest& request, Incarnation candidate, ConfigVersion stamp,
                             const Voter& voter, Instant now);
 
