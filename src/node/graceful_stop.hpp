@@ -26,9 +26,10 @@ class GracefulStop {
   /// or the time is over. If the node could not be removed, it stays a member.
   void leave_cluster(std::function<void()> done);
 
-  /// Hands over, if this node is the goose, closes all links, and then calls `done`. `owes`: this
-  /// node is still the goose, or has given a hold that is not over. Then its keeper still has to
-  /// tell the voters of its death.
+  /// Hands over, if this node is the goose, closes all links, and then calls `done`. The argument
+  /// `owes` is true if this node is still the goose, or has given a hold (a time in which it sends
+  /// no release) that is not over. In both cases the keeper still has to tell the voters of the
+  /// node's death.
   void stop(ReleaseReason why, std::function<void(bool owes)> done);
 
   /// To be called when there is another goose, or none. A stopping node waits for the next goose.
@@ -50,9 +51,9 @@ class GracefulStop {
   /// nodes begin to follow the new goose. If the links were closed at once, the other nodes would
   /// first have to deal with the closed links.
   static constexpr Duration settle_time = std::chrono::milliseconds{2};
-  /// Replaces `settle_time` if there are so many links that it takes longer until all nodes have
-  /// heard of the new goose. With a thousand closed links the cores would be busy, and delay the
-  /// new goose.
+  /// Replaces `settle_time` if this node has many links, because the news of the new goose then
+  /// takes longer to reach all nodes. Closing a thousand links earlier would keep the processors
+  /// busy, and delay the new goose.
   static constexpr Duration settle_time_if_many = std::chrono::milliseconds{100};
 
  private:

@@ -14,8 +14,9 @@
 
 namespace duckduckgoose::node {
 
-/// Makes all that this node shows of itself to other nodes: its address, its certificate and its
-/// hello. A node may learn its address only from its first links.
+/// Provides what this node shows of itself to other nodes: its address, its certificate, and its
+/// hello (the first frame on each link). The address can change, because a node may learn it only
+/// from its first links.
 class Identity final : public ThisNode {
  public:
   Identity(Context& context, Engine& engine, membership::AddressBook& address_book);
@@ -30,17 +31,19 @@ class Identity final : public ThisNode {
   [[nodiscard]] bool found_itself(const std::string& address) override;
   [[nodiscard]] bool met_at_own_address(NodeId who, const std::string& local) override;
 
-  /// Notes with which others this node wants to found a cluster, for its hello.
+  /// Notes the founders and settings of the cluster that this node wants to found with others. The
+  /// hello of this node announces them.
   void founds(std::optional<membership::BootstrapConfig> bootstrap) {
     bootstrap_ = std::move(bootstrap);
   }
-  /// This node joins a cluster. `slot` is the address of --join at which it has met itself, if any.
-  /// The node takes that address as its own.
+  /// To be called when this node joins a cluster. `slot` is the entry of --join that has turned out
+  /// to lead to this node itself, if any. The node takes that entry as its own address.
   void joins(const std::optional<std::string>& slot);
 
   /// Makes the certificate anew, because the address or the secrets have changed.
   void certify();
-  /// Notes the profile of this node itself, which changes with its address and the configuration.
+  /// Gives the engine the profile (host, priority and work) of this node. To be called when the
+  /// address or the configuration changes.
   void note_profile();
 
  private:
@@ -54,12 +57,14 @@ class Identity final : public ThisNode {
   const std::string only_place_;
   /// The founders and settings of the cluster that this node founds with others, if it does.
   std::optional<membership::BootstrapConfig> bootstrap_;
-  bool was_found_ = false;  ///< This node has met itself at its address.
+  /// True if this node has dialled its own address, and has reached itself.
+  bool was_found_ = false;
 };
 
 /// The name in `features` by which a node says that no operator has recovered its cluster on it.
 inline constexpr std::string_view not_recovered_feature = "not-recovered";
-/// The name in `features` by which a node says that it has met itself at its address.
+/// The entry in the `features` of a hello that says: this node has dialled its own address, and has
+/// reached itself.
 inline constexpr std::string_view found_feature = "found-itself";
 
 /// True if the hello lists this feature.

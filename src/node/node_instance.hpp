@@ -55,11 +55,12 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   [[nodiscard]] const Record& record() const { return engine_.record(); }
 
   // The keeper.
-  /// The promise and the end of the lease, which the node sends with each sign of life.
+  /// The liveness message that the node sends to its keeper. The message has the promise and the
+  /// end of the lease.
   [[nodiscard]] keeper::Beat beat() const;
   void on_keeper_message(const keeper::FromKeeper& reply) { work_.on_keeper_message(reply); }
-  /// The keeper does not answer, or is dead: this node ends what the keeper had started, and hands
-  /// over if another node can be the goose.
+  /// To be called when the keeper does not answer, or is dead. This node ends the processes that
+  /// the keeper had started, and hands over if another node can be the goose.
   void on_keeper_lost(bool keeper_is_dead);
   /// The keeper answers again after it was silent.
   void keeper_answers() { work_.reconcile(); }

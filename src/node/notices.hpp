@@ -22,7 +22,7 @@ class Notices {
   void send(const Message& notice);
   /// Sends the notice that waits, if there is one, without further delay.
   void send_waiting();
-  /// There is another goose, so the notice that waits is wrong.
+  /// Drops the delayed notice that there is no goose. To be called when there is a new goose.
   void forget_waiting() { waiting_.reset(); }
 
   /// How long the notice that there is no goose waits after a handover.

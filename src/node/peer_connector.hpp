@@ -8,9 +8,10 @@
 
 namespace duckduckgoose::node {
 
-/// Keeps this node linked to its cluster. It has the others dialled, asks silent ones for a sign of
-/// life, and tells linked nodes where the others are. While there is no goose, it looks for nodes
-/// that know more. It also keeps the keeper's list of the voters that hear of this node's death.
+/// Keeps this node linked to its cluster. The connector chooses the nodes to dial, pings silent
+/// voters, and sends linked nodes the addresses of the others. While there is no goose, it looks
+/// for nodes that know more about the cluster. It also updates the list of the voters that the
+/// keeper notifies if this node dies.
 class PeerConnector {
  public:
   /// `on_reconnect` is called at the end of each reconnect_soon(), when there may be new links.
@@ -25,11 +26,12 @@ class PeerConnector {
   void reconnect();
   /// Calls reconnect() from the loop, because a callback of a link must not call it directly.
   void reconnect_soon();
-  /// Calls reconnect() after `wait`. Later calls do not make the wait longer: if one goose after
-  /// the other were lost, no node would be dialled any more.
+  /// Calls reconnect() after `wait`. A later call does not restart the timer. Otherwise a series of
+  /// lost geese would postpone all dials for ever.
   void reconnect_after(Duration wait);
 
-  /// The node `id` is linked, and may not know where the others are. So it is told soon.
+  /// To be called when the node `id` is linked. The connector soon sends it the addresses of the
+  /// other nodes, which it may not know.
   void linked(NodeId id);
   void link_lost();
   void goose_changed(const Leadership& leadership);
@@ -40,12 +42,12 @@ class PeerConnector {
   /// This node ends soon, so it does not look for other nodes any more when it loses one.
   void prepare_to_end() { is_ending_ = true; }
 
-  /// If this node did nothing for at least this time, the log says so.
+  /// The shortest stall of this process that is logged.
   static constexpr Duration standstill_logged_min = std::chrono::seconds{1};
   /// The longest time that an observer waits before it dials again after it has lost a link.
   static constexpr Duration observer_wait_max = std::chrono::milliseconds{400};
-  /// A link between voters ends if sent data are not acknowledged for one promise, but never sooner
-  /// or later than these times. If it ended sooner, a few lost packets would be enough to end it.
+  /// The bounds of the TCP acknowledgement timeout on links between voters. Within these bounds the
+  /// timeout is one promise. With a shorter timeout a few lost packets would end a link.
   static constexpr Duration acknowledgement_time_min = std::chrono::milliseconds{200};
   static constexpr Duration acknowledgement_time_max = std::chrono::seconds{1};
 

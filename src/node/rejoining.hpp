@@ -13,9 +13,9 @@
 /// Finds out when a node has to join its cluster again, under a new id.
 namespace duckduckgoose::node {
 
-/// The other nodes do not accept the id of this node any more, so it needs a new one. With
-/// `in_cluster` it stays in its cluster. Else that cluster cannot go on either, and the node looks
-/// for one as at its first start.
+/// A reason to end a NodeInstance: the other nodes do not accept the id of this node any more, so
+/// it needs a new one. If `in_cluster` is true, the node joins the same cluster again. If false,
+/// that cluster cannot go on either, and the node looks for a cluster as at its first start.
 struct NewId {
   bool in_cluster = true;
   std::string why;  ///< The reason, in words for the log.
@@ -40,7 +40,8 @@ class Rejoining {
   /// called before the core gets the message.
   [[nodiscard]] bool is_from_goose_behind(const Message& message) const;
   /// To be called after a message for which is_from_goose_behind() was true. `stamp` is the version
-  /// of the configuration in that message. Returns a NewId if this has lasted for three promises.
+  /// of the configuration in that message. Returns a NewId if such messages have been coming for
+  /// three promises.
   [[nodiscard]] std::optional<InstanceEnd> on_goose_behind(ConfigVersion stamp);
   void goose_changed() { goose_behind_.reset(); }
 

@@ -32,8 +32,8 @@ struct AdminContext {
   /// `change_time`. `make_edit` is called anew for each attempt.
   void edit(const std::function<Edit()>& make_edit, Engine::OnAnswer on_answer);
 
-  /// The answer to the operator if the core has refused an edit(). `what` is the
-  /// beginning of the sentence: "n2 cannot be cordoned: ".
+  /// The response to the operator if the core has refused an edit(). `what` is the beginning of the
+  /// error message, such as "n2 cannot be cordoned: ".
   [[nodiscard]] Result edit_refusal(const Answer& answer, const std::string& what) const;
   /// The end of a sentence that names the silent voters: "n2, n3 do not answer".
   [[nodiscard]] std::string silent_text(const std::vector<NodeId>& silent) const;
@@ -42,11 +42,13 @@ struct AdminContext {
   [[nodiscard]] std::expected<NodeId, Result> find_node(const std::string& word) const;
   /// Whether the node is a witness. None: this node has not met that node since its own start.
   [[nodiscard]] std::optional<bool> is_witness(NodeId id) const;
-  /// The voters that answer, may lead and can do all the work.
+  /// The voters that could be the goose: they answer, may lead, and can do all the work that other
+  /// nodes do while they lead.
   [[nodiscard]] std::vector<NodeId> able_voters() const;
 };
 
-/// The answer to the operator if the core has refused a change. `what` begins the sentence.
+/// The response to the operator if the core has refused a change. `what` is the beginning of the
+/// error message.
 [[nodiscard]] Result refusal_by_core(Outcome outcome, const std::string& what);
 
 }  // namespace duckduckgoose::node

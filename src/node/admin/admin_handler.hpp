@@ -42,7 +42,7 @@ class AdminHandler {
  private:
   void confirm(OnResult on_result);
 
-  /// The most requests that may wait at one time. One more is refused with 503.
+  /// The most requests that may wait at one time. Further requests are refused with 503.
   static constexpr std::size_t pending_max = 256;
 
   const StatusInputs& facts_;
@@ -54,7 +54,7 @@ class AdminHandler {
   NameRequests names_{node_, facts_};
 };
 
-/// The beginning of each pattern of a path that can be about one name.
+/// The prefix of the path patterns that can be about one name. See path_matches().
 inline constexpr std::string_view name_pattern = "/names/NAME";
 
 /// True if `path` fits `pattern`. "/names/NAME/status" fits that path for any name, and "/status".

@@ -36,9 +36,10 @@ class Cordons {
   const Context& context_ = node_.context;
   Handover& handover_;
   /// The term in which an operator cordoned this node while it was the goose. A goose of a later
-  /// term has to write that cordon into the configuration. None: no such cordon is open.
+  /// term has to write that cordon into the configuration. None: no such cordon is pending.
   std::optional<Term> cordoned_in_;
-  /// True while ask_next_goose() waits for an answer. The call may outlast `cordoned_in_`.
+  /// True while ask_next_goose() waits for a response. That may still be so after `cordoned_in_`
+  /// was reset.
   bool is_call_open_ = false;
 };
 

@@ -12,9 +12,9 @@ class Handover {
   /// POST /handover. Answers as soon as there is another goose.
   void hand_over(const AdminRequest& request, OnResult on_result);
 
-  /// Has the core hand over to the node `to`, or without `to`, to the best voter. A voter can take
-  /// over only if it has acknowledged the present configuration. After a change it does so within
-  /// milliseconds, but until then the core refuses. So this function retries for a while.
+  /// Asks the core to hand over to the node `to`, or to the best voter if `to` is none. The core
+  /// refuses until the successor has acknowledged the present configuration, which takes some
+  /// milliseconds after a change. So this function retries for a while.
   void drain(std::optional<NodeId> to, Engine::OnAnswer on_answer);
 
  private:

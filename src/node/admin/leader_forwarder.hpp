@@ -26,7 +26,8 @@ class LeaderForwarder {
   void retry_waiting();
 
  private:
-  static constexpr std::size_t requests_max = 256;  ///< One more request is refused with 503.
+  /// The most pending requests. Further requests are refused with 503.
+  static constexpr std::size_t requests_max = 256;
   /// The wait before the next attempt, after a node has answered that it is not the goose.
   static constexpr Duration retry_time = std::chrono::milliseconds{50};
   /// The goose answers within `change_time`. This node waits longer by this time, because the
@@ -42,7 +43,8 @@ class LeaderForwarder {
     std::optional<NodeId> first_goose{};  ///< The first goose that was known for this request.
     std::uint64_t attempt = 0;   ///< The number of the newest attempt. Older answers are ignored.
     bool is_with_goose = false;  ///< A goose has the request now, and its answer is awaited.
-    bool may_be_done = false;    ///< A goose was lost after it had got the request.
+    /// True if a goose was lost after it had got the request, so the change may be in force.
+    bool may_be_done = false;
     std::optional<Peers::CallId> call{};  ///< The open call, if the goose is another node.
     net::Timer timer{};                   ///< Calls on_timeout().
     net::Timer retry{};                   ///< Begins the next attempt.

@@ -19,8 +19,8 @@ class MembershipChanges {
   /// Destroys the links of the invitations that are over, and returns the number of the others.
   [[nodiscard]] std::size_t prune_invitations();
 
-  /// How long a removal may wait until the goose can begin with it. Then the removal is refused,
-  /// because a voter that it needs does not answer.
+  /// How long a removal may wait for the voters whose answers it needs. After this timeout the
+  /// goose refuses the removal.
   [[nodiscard]] static constexpr Duration removal_timeout(Duration promise) {
     return std::min<Duration>(2 * promise, change_time);
   }

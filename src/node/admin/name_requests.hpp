@@ -19,7 +19,8 @@ class NameRequests {
   struct MovingName {
     std::string name;
     NodeId from{};  ///< The node whose machine gives the name up.
-    Token token{};  ///< The token of the turn that ends.
+    /// The token with which the old machine holds the name.
+    Token token{};
   };
   void when_names_are_known(std::function<void(OnResult)> action, OnResult on_result);
   [[nodiscard]] Result page_after(std::string_view name) const;

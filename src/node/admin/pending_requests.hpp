@@ -24,7 +24,9 @@ class PendingRequests {
     std::function<Result()> on_timeout;
     OnResult on_result;
     Duration timeout = change_time;
-    bool is_own_cordon = false;  ///< True if refuse_own_cordons() applies to this request.
+    /// True if the request waits for a cordon of this node itself. refuse_own_cordons() ends such
+    /// requests.
+    bool is_own_cordon = false;
     net::Timer timer{};
   };
   /// Answers at once if the change has an outcome already, else keeps the request.

@@ -21,14 +21,15 @@ struct AdminRequest {
   /// True for a handover to any node. The request is done as soon as there is another goose, even
   /// if the answer of the first goose got lost.
   bool wants_another_goose = false;
-  /// True if a repetition would make the change a second time. Such a request is not sent again
-  /// after a goose that had got it was lost.
+  /// True if the request is not idempotent. Such a request is not retried if a goose was lost after
+  /// receiving it.
   bool is_once = false;
   /// An earlier deadline than the end of `change_time`, if the caller has one.
   std::optional<Instant> until{};
 };
 
-/// The target of the request by which a node has a majority confirm the goose.
+/// The target (path and query) of the request that asks the goose to have a majority of the voters
+/// confirm that it still leads.
 inline constexpr std::string_view confirm_target = "/status?confirm=quorum";
 
 /// The answer to a request, over HTTP or a link. The answer becomes JSON only where it leaves this
@@ -58,7 +59,7 @@ using OnResult = std::move_only_function<void(Result)>;
 /// 503: this node cannot answer now. `type` is the `type` of the Problem.
 [[nodiscard]] Result unavailable(std::string_view type, std::string detail);
 
-/// The answer of another node.
+/// Converts the reply of another node into a Result.
 [[nodiscard]] Result received(wire::Reply reply);
 
 [[nodiscard]] std::string json_of(Result result);
@@ -69,7 +70,8 @@ using OnResult = std::move_only_function<void(Result)>;
 /// The Status in the body. None: the body is something else, or cannot be read.
 [[nodiscard]] std::optional<wire::Status> status_in(const Result& result);
 
-/// 503 with a type by which a duck knows that it has to ask another node.
+/// 503: this node is not the goose. The type of the Problem tells the forwarding duck to ask
+/// another node.
 [[nodiscard]] Result not_goose();
 /// 503: the goose was lost after it was asked, so the change may be in force.
 [[nodiscard]] Result goose_was_lost();

@@ -23,9 +23,9 @@ class Keyring;
 
 using store::program_version;
 
-/// The parts and the settings of a node, which stay the same while the process runs. Only the
-/// address and the slot may change: a node may learn them when it joins. All that is referred to
-/// here lives longer than the objects that use the context.
+/// The settings and the shared parts of a node. They stay the same while the process runs, except
+/// for `address` and `slot`, which a node may learn when it joins. All referenced objects outlive
+/// the users of the context.
 struct Context {
   net::Loop& loop;
   Log& log;
@@ -46,7 +46,7 @@ struct Context {
   bool is_secluded = false;
 };
 
-/// The command that makes this node a new one, for people to type.
+/// The shell command that resets the data directory, for use in messages to operators.
 [[nodiscard]] inline std::string reset_command(const Context& context) {
   return "`duckduckgoose reset --data " + context.directory.path() + "`";
 }
@@ -63,10 +63,12 @@ struct Context {
 /// and of --advertise, and those of DUCK_ALLOWED_HOSTS.
 [[nodiscard]] std::vector<std::string> hosts_of(const Context& context);
 
-/// The hosts that the Host field of a request may name (net/browser_rules.hpp): `hosts`, and those
-/// of --join. A node finds its own address in --join by dialling all of them. On Debian /etc/hosts
-/// leads the machine's own name to 127.0.1.1, and on loopback a node refuses requests with an
-/// unknown host. So without the hosts of --join the node would refuse itself.
+/// The hosts that the Host header of a request may name (net/browser_rules.hpp): `hosts`, and the
+/// hosts of --join.
+///
+/// The hosts of --join are needed because a node finds its own entry in --join by dialling all
+/// entries. On Debian, /etc/hosts resolves the machine's own name to 127.0.1.1, and on loopback a
+/// node refuses requests with an unknown host. So the node would refuse its own request.
 [[nodiscard]] std::vector<std::string> hosts_for_browsers(std::vector<std::string> hosts,
                                                           const Settings& settings);
 

@@ -34,36 +34,36 @@ namespace duckduckgoose::node {
 /// Other nodes learn their address from their first link, but a founder has no link yet.
 [[nodiscard]] std::expected<void, ProcessExit> check_founder(const Settings& settings);
 
-/// True if --join has this address, in small or capital letters.
+/// True if --join lists this address. The comparison ignores case.
 [[nodiscard]] bool is_in_join(const Settings& settings, const std::string& address);
 
-/// The address in --join at which this node met itself at an earlier start. None if --join has
-/// other addresses now.
+/// The entry of --join that led to this node itself at an earlier start, as saved in the record.
+/// None: --join does not have such an entry now.
 [[nodiscard]] std::optional<std::string> slot_of(const Record& record, const Settings& settings);
 
-/// True if one of the addresses in --join is that of this node, and `address`, which it has now, is
-/// none of them. Such a node has joined before its host name led to its machine.
+/// True if one entry of --join must be this node, but its present `address` is not in --join. That
+/// happens if the node joined before its host name resolved to its machine.
 [[nodiscard]] bool misses_slot(const Settings& settings, const std::string& address);
 
-/// The hint that the other nodes know this one by a name that is not in --join any more, or none.
-/// After its machine got another name, no node finds this one by itself. The operator has changed
-/// --join then.
+/// A hint for the operator if the other nodes know this node by a host name that is not in --join
+/// any more. That happens when the machine was renamed and --join was updated. The other nodes then
+/// cannot find this node by themselves. None: no hint is needed.
 [[nodiscard]] std::optional<std::string> why_name_is_old(const Settings& settings,
                                                          const std::string& address);
 
 /// The address at which others are to reach this node, which listens at `port`. If neither the
-/// settings nor the record have it, this is only where the node listens, until its first link shows
-/// the address.
+/// settings nor the record have an address, returns the listening address. The node uses that until
+/// its first link shows the real address.
 [[nodiscard]] std::string own_address(const Settings& settings, std::uint16_t port,
                                       const Record& record);
 
-/// The record of the directory, or that of a new node. Nothing is saved.
+/// Loads the record from the data directory, or makes the record of a new node. Saves nothing.
 [[nodiscard]] std::expected<Record, ProcessExit> load_or_make(store::Directory& directory,
                                                               const Settings& settings);
 
 /// Refuses a --grace that is too long for the promise, because the goose's command must be dead
-/// before its lease ends. Only a node that founds a cluster alone chooses the promise. For all
-/// others a --grace that is too long is cut.
+/// before its lease ends. The check applies only to a node that founds a cluster alone, because
+/// only such a node chooses the promise. All other nodes shorten the grace time instead.
 [[nodiscard]] std::expected<void, ProcessExit> check_grace(const Settings& settings,
                                                            const Record& record);
 
@@ -74,17 +74,17 @@ namespace duckduckgoose::node {
 /// Collects the settings by which membership::decide_start() decides how the node starts.
 [[nodiscard]] membership::Start start_of(const Settings& settings, const Record& record, bool init);
 
-/// The warning that this node founded a cluster alone, although it belongs to another one, or none.
-/// Then each machine has a goose of its own.
+/// The warning that this node has founded a cluster alone although it should belong to another
+/// cluster. In that state each machine has a goose of its own. None: there is nothing to warn of.
 [[nodiscard]] std::optional<std::string> why_alone(const Settings& settings, const Record& record);
 
-/// Why the fresh node `self` must not found the cluster `config`: it would be alone there, and its
-/// settings should name others. None: it may.
+/// The error if the new node `self` would be the only member of the cluster `config`, although its
+/// settings should name other nodes. None: the node may found that cluster.
 [[nodiscard]] std::optional<ProcessExit> why_not_alone(const Settings& settings,
                                                        const Configuration& config, NodeId self);
 
-/// Decides how the node starts, or why it does not. If it is to found a cluster alone, its `born`
-/// becomes the present time. `init`: the user has typed `duckduckgoose init`.
+/// Decides how the node starts, or why it does not. If the node is to found a cluster alone, sets
+/// `record.born` to the present time. `init` is true for the command `duckduckgoose init`.
 [[nodiscard]] std::expected<membership::Decision, ProcessExit> decide(Record& record,
                                                                       const Settings& settings,
                                                                       bool init);

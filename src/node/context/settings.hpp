@@ -28,11 +28,13 @@ struct SettingSource {
 /// host:port, the cluster has a valid name, and the promise is in its range.
 struct Settings {
   std::string listen = "localhost";  ///< A host name or a numeric address without brackets.
-  /// Without --listen a node listens on all addresses if --join names another machine. This is that
-  /// entry of --join, for error messages. None: `listen` was not chosen in this way.
+  /// The entry of --join that made this node listen on all addresses, for error messages. Without
+  /// --listen, a node listens on all addresses if --join names another machine. None: `listen` was
+  /// not chosen in this way.
   std::optional<std::string> listens_for;
   std::uint16_t port = wire::port_default;  ///< 0: the system chooses a free port.
-  /// The nodes to ask for a cluster, each as host:port. Empty: a fresh node founds a cluster alone.
+  /// The nodes to ask for a cluster, each as host:port. Empty: a node that is in no cluster yet
+  /// founds one alone.
   std::vector<std::string> join;
   /// True if `join` has names of pods. The name server of Kubernetes learns them only a moment
   /// after the pods have started.
@@ -40,9 +42,10 @@ struct Settings {
   /// The number of nodes that found a cluster together, which are all those of `join`. None: this
   /// node does not found a cluster with others.
   std::optional<std::size_t> expect;
-  /// Set if this node belongs to a cluster, but no setting names it, or perhaps `join` names only
-  /// this node. So it must not found one alone. The text says why the setting may be missing, and
-  /// what to write where.
+  /// The error text for a node that should belong to a cluster, but whose settings name no other
+  /// node (`join` may name only the node itself). Such a node must not found a cluster alone. The
+  /// text says why the setting may be missing, and what to write where. None: the node may found a
+  /// cluster alone.
   std::optional<std::string> needs_cluster;
   std::optional<std::string> cluster;  ///< The name of the cluster, if one was given.
   /// The host:port at which others are to reach this node. None: the address follows from `listen`
@@ -53,7 +56,7 @@ struct Settings {
   std::optional<Duration> promise;
   /// True if the node votes and never leads. Only the value at the node's first start counts.
   bool witness = false;
-  /// The machine, rack or site that the node shares with others, which may fail together with it.
+  /// The failure domain of the node: the machine, rack or site that it shares with other nodes.
   /// None: the host of its address.
   std::optional<std::string> host;
   /// A number from 1 to 255. The node with the highest priority is preferred as the goose.

@@ -22,8 +22,9 @@ namespace duckduckgoose::node {
 /// The answer of a voter that has read a death_request() begins with these bytes.
 inline constexpr std::string_view death_was_heard = "HTTP/1.1 204 ";
 
-/// Makes the message that tells a keeper how to prove the death of the incarnation `mine`, and to
-/// which voters: all others, at their addresses and where they were met.
+/// Makes the message that tells a keeper how to prove the death of the incarnation `mine`. The
+/// message lists all other voters, each with its announced address and the numeric addresses that
+/// its links have shown.
 [[nodiscard]] keeper::Proof proof_for_keeper(const Configuration& config,
                                              const membership::AddressBook& address_book,
                                              const Incarnation& mine, const DeathProof& proof);
@@ -32,9 +33,9 @@ inline constexpr std::string_view death_was_heard = "HTTP/1.1 204 ";
 /// knows the right nonce.
 [[nodiscard]] Release release_by(const wire::DeathRequest& request);
 
-/// When n2 tells n3 that n1 is dead, n3 needs the proof too. If `message` carries a Release of a
-/// death without the right proof, this function takes the Release out. False: the message had
-/// nothing else, and must be ignored.
+/// Removes a Release from `message` if the Release reports a death without the right proof. When n2
+/// tells n3 that n1 is dead, n3 must check the proof too. Returns false if the message had nothing
+/// else, and must be ignored.
 [[nodiscard]] bool drop_false_proof(Message& message);
 
 /// True if the message carries the proof of a death. To be called after drop_false_proof().

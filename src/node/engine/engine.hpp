@@ -32,8 +32,8 @@ class EngineOwner {
   /// The record is about to be written. Until that is done, this node does nothing else.
   virtual void saving() = 0;
 
-  /// Sends the messages of these effects to their receivers, and the notice to all others, as far
-  /// as there are links.
+  /// Sends the messages of these effects to their receivers. Sends the notice, which says which
+  /// node is the goose, to all other nodes. Nodes without a link get nothing.
   virtual void send(const Effects& effects) = 0;
 
   /// The core has made a step. Its effects are carried out, except for the answers.
@@ -58,7 +58,8 @@ class Engine {
   /// The immediate result of an event.
   struct StepResult {
     std::optional<RefusedNode> refused{};  ///< The node whose link or message the core has refused.
-    std::optional<Instant> held{};         ///< The end of the hold that the core has given.
+    /// The end of the hold (see hold()) that the core has given. None: no hold was given.
+    std::optional<Instant> held{};
 
     /// The reason why the core has refused the node `id`. None: the node was not refused.
     [[nodiscard]] std::optional<Refusal> refusal_of(NodeId id) const {
@@ -69,8 +70,9 @@ class Engine {
   /// step is done, and the result is empty.
   StepResult step(Event event);
 
-  /// Gives a hold: until the returned time neither this node nor its keeper sends a release. None
-  /// if no hold is given.
+  /// Asks the core for a hold: a time in which neither this node nor its keeper sends a release,
+  /// the message that lets the voters elect another goose early. Returns the end of the hold, or
+  /// none if no hold is given.
   [[nodiscard]] std::optional<Instant> hold(Duration wanted);
 
   /// Gets the core's answer to confirm(), change() or drain(), perhaps before the call returns.
@@ -92,8 +94,8 @@ class Engine {
   void forget_removal(NodeId id);
   [[nodiscard]] bool is_to_be_removed(NodeId id) const;
 
-  /// Notes the profile that a linked node or this node itself has announced. The profile counts
-  /// from the next step on.
+  /// Notes the profile (host, priority and work) that a linked node or this node itself has
+  /// announced. The profile takes effect at the next step.
   void meet(NodeId id, membership::Profile profile);
   /// The profiles of the nodes that this node has met: their hosts, priorities and work.
   [[nodiscard]] const membership::Profiles& profiles() const { return profiles_; }
@@ -112,19 +114,21 @@ class Engine {
   }
   /// True if the record could not be saved, so the engine has stopped.
   [[nodiscard]] bool has_failed() const { return failed_; }
-  /// The promise from which the goose counts its lease, and so the deadlines of its command. On any
-  /// other node: the promise of the configuration.
+  /// The promise from which the goose computes its lease and the deadlines of its command. On a
+  /// duck, returns the promise of the configuration.
   [[nodiscard]] Duration lease_promise() const {
     return raft_.lease_promise().value_or(config().promise);
   }
-  /// How often the record was written for certain. The core has counted a save that failed, too. If
-  /// the others heard of the core's number, the next start could show no greater one, and they
-  /// would refuse it for good as an old copy of the data.
+  /// The number of saves of the record that have succeeded. Other nodes must be told this number
+  /// and not the core's count, which includes a failed save. Otherwise the next start of this node
+  /// could show no greater number, and the others would refuse it for ever as an old copy of the
+  /// data.
   [[nodiscard]] std::uint64_t saves_on_disk() const { return context_.directory.saves(); }
   /// How long the saves of the record have taken.
   [[nodiscard]] const wire::Histogram& record_writes() const { return record_writes_; }
-  /// Tells the keeper how to prove the death of this node, and to which voters. Without that they
-  /// would wait for the end of their promises after a crash: a second, and not some milliseconds.
+  /// Tells the keeper how to prove the death of this node, and to which voters. With the proof, a
+  /// failover after a crash takes milliseconds. Without it, the voters wait for the end of their
+  /// promises, which takes a second.
   void arm_keeper() const;
 
   /// The message that tells a node why it was refused.
@@ -139,9 +143,9 @@ class Engine {
   /// The most changes of the configuration that the engine makes by itself in one call of step().
   /// Then the loop has to handle other events.
   static constexpr int changes_in_step_max = 16;
-  /// With up to this number of links, the engine compares the profiles of all nodes as soon as one
-  /// comes or goes. With more links it does so at most once a heartbeat. Otherwise a thousand nodes
-  /// that come at the same time would keep the loop busy for longer than the goose may be silent.
+  /// The most links with which the engine compares the profiles of all nodes each time a node comes
+  /// or goes. With more links it compares them at most once a heartbeat. Otherwise a thousand nodes
+  /// that connect at once would block the loop for longer than the goose may be silent.
   static constexpr std::size_t few_links_max = 64;
 
   // The interface through which perform() carries out the effects of the core.
@@ -194,32 +198,35 @@ class Engine {
   Ticket last_ticket_;
   std::vector<NodeId> removals_;  ///< The nodes that operators want to be removed.
   membership::Profiles profiles_;
-  std::vector<std::string> work_;  ///< All work that any node of `profiles_` does while it leads.
+  /// All kinds of work that any node of `profiles_` does while it leads.
+  std::vector<std::string> work_;
   /// When choose_preferred() has to compare the profiles again, because nodes, votes or the goose
   /// have changed. None: nothing has changed.
   std::optional<Instant> profiles_due_at_ = Instant::min();
-  Instant profiles_seen_at_ = Instant::min();  ///< When choose_preferred() compared them last.
+  /// When choose_preferred() last compared the profiles.
+  Instant profiles_seen_at_ = Instant::min();
   /// The nodes that the core was told to prefer as the next goose.
   std::vector<NodeId> preferred_;
   bool only_watches_;  ///< True if this node runs with --observer, so it wants no vote.
   /// True while the core is told never to lead, because this node runs with --observer.
   bool stands_aside_ = false;
-  /// The time of the last StandAside event from the rest of the node. That time counts again when
-  /// `stands_aside_` ends.
+  /// The deadline of the last StandAside event (do not lead until then) that another part of the
+  /// node has sent. The deadline applies again when `stands_aside_` becomes false.
   Instant aside_until_;
   /// The last change that the engine wanted by itself, if the core has refused it. The engine tries
   /// again after each step, but logs the change only once.
   std::optional<membership::Reconciliation> refused_change_;
   net::Timer timer_;
   std::optional<Instant> wake_at_;  ///< When the core wants its next Tick. None: it wants none.
-  Duration save_time_{0};           ///< How long a save may take, as far as this node knows.
-  Instant refresh_at_;              ///< When refresh_record() checks the record next.
+  /// The estimate of how long a save of the record may take.
+  Duration save_time_{0};
+  Instant refresh_at_;  ///< When refresh_record() checks the record next.
   /// The record at the last run of refresh_record(). If nothing has changed since, nothing is
   /// saved.
   std::optional<Record> hot_;
   wire::Histogram record_writes_;
   bool is_processing_ = false;  ///< A step is under way, so further events have to wait.
-  /// Something has happened after which the voters may have to change.
+  /// True if an event may call for other voters, so reconcile_once() has to run.
   bool reconcile_is_due_ = false;
   bool failed_ = false;
 };

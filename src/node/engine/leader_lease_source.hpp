@@ -29,12 +29,13 @@ class LeaderLeaseSource final : public supervise::LeaseSource {
   Engine& engine_;
   const Names& names_;
   Duration promise_{0};  ///< The promise after the last step of the core.
-  /// Until `shorter_until_` a goose may have lived that had this promise.
+  /// The promise before the cluster changed to a longer one. A goose that used this shorter promise
+  /// may have led until `shorter_until_`.
   Duration shorter_promise_{0};
   Instant shorter_until_;
 };
 
-/// The parts of a node that its work needs.
+/// Collects the parts of the context that the SupervisorDriver needs.
 [[nodiscard]] supervise::DriverContext driver_context_of(const Context& context);
 
 }  // namespace duckduckgoose::node

@@ -30,29 +30,30 @@ class History {
   /// Reads what the earlier runs have seen.
   void load();
 
-  /// This node has heard of a goose. This function sets the times of `tenure`. `took_part`: this
-  /// node is that goose, or has voted for it, so the tenure begins now. Otherwise it may have begun
-  /// long ago. False if this node knew the tenure already.
+  /// Notes that this node has heard of a goose, and fills in the times of `tenure`. `took_part` is
+  /// true if this node is that goose or has voted for it, so the tenure begins now. Otherwise the
+  /// tenure may have begun long ago. Returns false if this node knew the tenure already.
   bool began(ClusterId cluster, wire::PastTenure tenure, bool took_part);
-  /// This node knows no goose any more. `at`: when it was sure of the last one for the last time.
-  /// `is_over`: that goose has ended its tenure, or is dead. Otherwise this node may only have lost
-  /// its contact.
+  /// Notes that this node knows no goose any more. `at` is the last time at which the goose surely
+  /// led. `is_over` is true if the goose has ended its tenure or is dead, and false if this node
+  /// may only have lost contact with it.
   void ended(Instant at, bool is_over);
-  /// Takes the cause and the gap of the newest tenure from another node. That node knows more,
-  /// because this one had just started when the tenure began.
+  /// Copies from another node why the newest tenure began, and how long there was no goose before
+  /// it. This node does not know that if it had just started when the tenure began.
   void learn(const wire::PastTenure& theirs);
   /// The token of the last tenure that this node has seen before it was off or cut off for at least
   /// `time`. None: it was not away before the newest tenure.
   [[nodiscard]] std::optional<Token> away_after(Duration time) const;
-  /// Takes the tenures that this node has missed from the goose, and the true beginning of the
-  /// newest one. The times of `theirs` are by the clock of this node.
+  /// Adds the tenures that this node has missed, and corrects the beginning of the newest tenure.
+  /// `theirs` is the history of the goose, with times converted to the clock of this node.
   void catch_up(const std::vector<wire::PastTenure>& theirs);
   /// Notes the reason for the next tenure, such as the words of an operator. None: no reason was
   /// given.
   void explain(std::optional<std::string> because) { because_ = std::move(because); }
 
-  /// The cluster of this node is lost, and the next one takes its place: an operator has recovered
-  /// it, or this node joins the one that has come after it. So the tenures of both belong together.
+  /// Keeps the tenures when this node enters its next cluster. To be called when that cluster
+  /// replaces the lost one: an operator has recovered the cluster, or this node joins its
+  /// successor.
   void continue_in_next_cluster() { continues_ = true; }
 
   /// The history of the names. After a change call names_changed(), so that the file is written.
@@ -75,11 +76,11 @@ class History {
   /// for the election of the next goose.
   static constexpr Duration quiet_time = std::chrono::seconds{2};
   /// How often the file is written again although nothing has changed. If this node dies together
-  /// with the goose, its next run can say when that was, to within this time. And this is how the
-  /// node notices that its disk has failed.
+  /// with the goose, its next run knows the time of death to within this interval. The regular
+  /// write also detects a failed disk.
   static constexpr Duration confirm_every = std::chrono::minutes{1};
-  /// A node that learns of a new goose so soon after it has lost the last one was not away. What it
-  /// measures is no guess, even if it did not vote.
+  /// If this node learns of a new goose within this time after losing the last one, the measured
+  /// times count as exact and not as a guess, even if this node did not vote.
   static constexpr Duration soon = std::chrono::milliseconds{100};
   /// If the wall clock was set by at least this much, the times of this run are corrected.
   static constexpr Duration jump_min = std::chrono::seconds{1};
@@ -87,7 +88,8 @@ class History {
  private:
   /// One tenure. If an earlier run has seen it, `tenure` is all that is known.
   struct Seen {
-    wire::PastTenure tenure;  ///< The tenure, without the times that follow from the next members.
+    /// The tenure, without the times that are computed from `began` and `ended`.
+    wire::PastTenure tenure;
     /// When the tenure began. None: in an earlier run of the node.
     std::optional<Instant> began{};
     std::optional<Instant> ended{};  ///< When the tenure ended. None: this run has seen no end.

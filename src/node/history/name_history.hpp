@@ -21,21 +21,23 @@ namespace duckduckgoose::node {
   return static_cast<std::uint64_t>(std::max(duration, Duration{0}) / std::chrono::milliseconds{1});
 }
 
-/// Notes which machines have had which names, and why the names moved. Only the goose sees all
-/// names, and tells the voters the last turn of each. So if its machine dies, the next goose knows
-/// which names were there. `history --name` joins what all nodes know. No decision depends on this.
+/// Notes which machines have had which names, and why the names moved. A turn is the time for which
+/// one machine has a name. Only the goose sees all names, so it sends the voters the last turn of
+/// each name. If the machine of the goose dies, the next goose still knows which names were there.
+/// `history --name` merges what all nodes know. No decision depends on this history.
 class NameHistory {
  public:
   /// Takes over the notes of an earlier run.
   void load(std::vector<wire::NamedHistory> kept);
 
-  /// The goose before the present one. The turns of names may have ended together with its tenure.
+  /// The goose before the present one. If its machine failed, the names on that machine ended
+  /// together with its tenure.
   struct LastGoose {
     NodeId id{};
     wire::WallTime until{};  ///< The end of its tenure, as far as this node knows.
     bool is_guess = false;   ///< True if that goose may have led after `until`.
-    /// How long a goose takes to notice that a machine is silent. So a machine may have fallen
-    /// silent this long before `until`, and that goose has not reported it.
+    /// How long a goose takes to notice that a machine is silent. A machine that fell silent within
+    /// this time before `until` was not reported by that goose.
     Duration unnoticed{0};
   };
   /// Notes the changes in `names`, which are all names as this goose knows them now. To be called
@@ -53,7 +55,7 @@ class NameHistory {
 
   /// The last turn of each name that has changed since the last call.
   [[nodiscard]] std::vector<wire::NamedHistory> news();
-  /// The last turn of each name.
+  /// The last turn (one machine's time with a name) of each name.
   [[nodiscard]] std::vector<wire::NamedHistory> last_turns() const;
   /// Merges the turns that the goose has sent into the history of this node.
   void learn(std::vector<wire::NamedHistory> news);
@@ -66,8 +68,8 @@ class NameHistory {
   using MoveCounts = std::map<std::string, wire::Tally>;
   [[nodiscard]] const MoveCounts& changes() const { return changes_; }
 
-  /// How often the goose checks whether a machine is silent. A shorter time without a machine is
-  /// not noted.
+  /// How often the goose checks whether a machine is silent. The history misses a shorter time in
+  /// which no machine has a name.
   static constexpr Duration poll_interval = std::chrono::milliseconds{100};
   static constexpr std::size_t turns_max = 20;  ///< The most turns that are kept for each name.
   /// The most names that are kept; the oldest are forgotten. There may be a new name each day, if a
@@ -75,7 +77,7 @@ class NameHistory {
   static constexpr std::size_t names_max = 256;
 
  private:
-  /// The turn that a name has now, or its last one.
+  /// The state of one name: the machine that has the name now, or how the last machine lost it.
   struct Last {
     std::optional<Token> token{};  ///< The token of the turn. None: no machine has the name.
     std::string machine{};   ///< The address of the machine, or else the short id of its node.

@@ -21,7 +21,7 @@ namespace duckduckgoose::node {
 /// the whole state as soon as it reads again.
 class EventStream {
  public:
-  /// Gets a status, or the error that says why nobody can say now where the name is.
+  /// Gets the status of a name, or the error that says why that status is not available now.
   using OnStatus =
       std::move_only_function<void(const std::expected<wire::NameStatus, Result>& status)>;
   /// Finds the status of a name, or that of the cluster if `name` is empty.
@@ -40,11 +40,11 @@ class EventStream {
   /// To be called when there is another goose, or none, or when the voters have changed.
   void publish_changes();
 
-  /// The most readers of the cluster's events. The events of all names together may have as many
-  /// again.
+  /// The most readers of the cluster's events. The readers of the events of all names together have
+  /// a separate limit of the same size.
   static constexpr std::size_t readers_max = 32;
-  /// The most readers with `in_full`. The other places stay free for programs, however many people
-  /// have the page open.
+  /// The most readers that get whole states (`in_full`), as the web page does. The rest of
+  /// `readers_max` stays free for programs, however many people have the page open.
   static constexpr std::size_t full_readers_max = 16;
   /// How often the states are compared even if publish_changes() was not called. So the readers
   /// also hear of a node that does not answer any more. A duck asks the goose for names this often,
@@ -77,7 +77,7 @@ class EventStream {
   const History& history_;
   Find find_;
   std::list<Reader> readers_;
-  /// The states that all readers know, except those that are behind, by name.
+  /// The last published state of each name. All readers know it, except those with `is_behind`.
   std::map<std::string, wire::NameStatus> states_;
   std::set<std::string> asked_;  ///< The names for which `find_` has not answered yet.
   net::Timer timer_;

@@ -20,17 +20,19 @@ class NameFinder {
 
   using Names = std::expected<std::vector<wire::SharedName>, Result>;
   using OnNames = std::move_only_function<void(const Names& names)>;
-  /// Calls `on_names` with all names, as the goose knows them at some moment after this call, and
-  /// with the names that this machine has a runner for but does not take.
+  /// Calls `on_names` with all names, as the goose knows them at some moment after this call. The
+  /// list also has the names that this machine does not ask the goose for, although it has a runner
+  /// for them.
   void list_all(OnNames on_names);
 
   /// Finds the status of a name, or the status of the cluster if `name` is empty.
   void find(const std::string& name, EventStream::OnStatus on_status);
   /// Works like find(), for the readers of events. An error, such as "no goose", becomes a status
-  /// whose `cause` says why nobody knows where the name is. Only "too many ask" stays an error.
+  /// whose `cause` says why nobody knows where the name is. Only the error for too many waiting
+  /// callers stays an error.
   void find_or_explain(const std::string& name, EventStream::OnStatus on_status);
-  /// Finds out where a name is, in words for a program that waits for the name. `on_found` is not
-  /// called if too many others ask.
+  /// Finds out which machine has a name, as a text for a runner that waits for the name. `on_found`
+  /// is not called if too many callers wait already.
   void describe_holder(const std::string& name,
                        std::function<void(names::RunnerResponse)> on_found);
 
@@ -54,7 +56,8 @@ class NameFinder {
   /// The shortest time between two requests of a duck. Everybody may ask where names are, and for
   /// each request the goose reads all names. So one request serves all callers that wait.
   static constexpr Duration ask_every = std::chrono::milliseconds{50};
-  static constexpr std::size_t waiting_max = 256;  ///< One more caller is refused with 503.
+  /// The most callers that may wait. Further callers are refused with 503.
+  static constexpr std::size_t waiting_max = 256;
 };
 
 }  // namespace duckduckgoose::node

@@ -15,11 +15,11 @@
 
 namespace duckduckgoose::node {
 
-/// The names of the cluster, as far as they concern this node. It speaks to the runners of this
-/// machine and to the goose. While this node is the goose itself, it gives the names away.
+/// Handles names on this node. The class passes requests and responses between the runners of this
+/// machine and the goose. While this node is the goose, the class also grants the names.
 ///
-/// names/messages.hpp says how the values work together, docs/protocol.md has the rules N1 to N9.
-/// In a cluster without names this does nothing, sends nothing and sets no timer.
+/// names/messages.hpp says how the parts work together, and docs/protocol.md has the rules N1 to
+/// N9. In a cluster without names this class sends nothing and sets no timer.
 class NameExchange {
  public:
   /// The callbacks into the parts of this node that show names to people.
@@ -44,15 +44,17 @@ class NameExchange {
   [[nodiscard]] const names::NameAgent& agent() const { return agent_; }
   /// The last report of the runner of a name on this machine. Empty: there is no runner.
   [[nodiscard]] names::Report report_on(const std::string& name) const;
-  /// Gives a hold on a name. Until the returned time no other machine gets the name, and this one
-  /// does not lose it. None: this machine does not have it.
+  /// Gives a hold on a name: until the returned time this machine keeps the name, and no other
+  /// machine gets it. None: this machine does not have the name.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
-  /// Moves a name to `heir`, or else to the best of the others that wait. None: this node is not
-  /// the goose.
+  /// Moves a name to the machine of the node `heir`. Without `heir`, moves it to the best other
+  /// machine that waits for it. None: this node is not the goose.
   [[nodiscard]] std::optional<names::NameAllocator::Moved> move(const std::string& name,
                                                                 std::optional<NodeId> heir);
-  /// The promise that the configuration may get now, on the way to `wanted` (N8). None: not yet, so
-  /// ask again soon. If the change fails, ask for the present promise.
+  /// The next value that the promise of the configuration may take on the way to `wanted`. Names
+  /// may force the promise to change in steps (docs/protocol.md, rule N8). None: no step is allowed
+  /// yet, so the caller retries soon. If the change fails, the caller has to call this function
+  /// with the present promise.
   [[nodiscard]] std::optional<Duration> next_promise(Duration wanted);
   /// True if this node is the goose, and a node of this cluster has wanted a name since this node
   /// became the goose.
@@ -113,11 +115,13 @@ class NameExchange {
   /// The last goose that has not understood a request about names, because it is of an older
   /// release. That goose gets no more such frames.
   std::optional<Incarnation> old_goose_;
-  /// A new version of the configuration was asked for, to get new tokens.
+  /// True if the core was asked for a new version of the configuration, from which the goose makes
+  /// new tokens for names.
   bool is_renewing_ = false;
-  net::Timer soon_;     ///< Calls update() for update_soon().
-  net::Timer renewal_;  ///< Asks the core for the new version.
-  net::Timer timer_;    ///< Calls update() when the agent or the allocator wants to be woken.
+  net::Timer soon_;  ///< Calls update() for update_soon().
+  /// Fires to ask the core for a new version of the configuration: see `is_renewing_`.
+  net::Timer renewal_;
+  net::Timer timer_;  ///< Calls update() when the agent or the allocator wants to be woken.
 };
 
 }  // namespace duckduckgoose::node

@@ -17,14 +17,14 @@
 
 namespace duckduckgoose::node {
 
-/// Serves the runners of this machine, over a local socket. docs/protocol.md says what
-/// travels on the connections. Any user of the machine can connect, so each runner is checked, and
-/// there is a limit for everything.
+/// Serves the runners of this machine over a local socket. docs/protocol.md describes the messages.
+/// Any user of the machine can connect, so each runner is checked, and there is a limit for
+/// everything.
 ///
-/// If a runner dies while it has a name, its command may still run. Mostly the keeper of the runner
-/// kills all that is left, and says so. If the keeper has died as well, this node kills it, as far
-/// as it can see and may kill it. Until then it asks for the name in the place of the runner, so no
-/// other machine gets it.
+/// If a runner dies during its turn (the time in which it has a name), its command may still run.
+/// Usually the keeper of the runner kills the remaining processes, and reports that. If the keeper
+/// has died as well, this node kills the processes that it can see and may kill. Until they are
+/// dead, the node renews the name for the runner, so no other machine gets the name.
 class RunnerServer {
  public:
   /// The callbacks of the owner, which may call answer() and send() from inside of them.
@@ -37,7 +37,8 @@ class RunnerServer {
     std::function<void(names::RunnerId)> on_leave;
   };
 
-  /// `me`: this node. If no path can be listened at, runners find no node, and the log says why.
+  /// `me` is the id of this node. If the server cannot listen at any socket path, it logs why, and
+  /// runners find no node.
   RunnerServer(const Context& context, NodeId me, Listener listener);
   RunnerServer(const RunnerServer&) = delete;
   RunnerServer& operator=(const RunnerServer&) = delete;
@@ -60,24 +61,26 @@ class RunnerServer {
   /// The last report of this runner. Empty: the runner has sent none.
   [[nodiscard]] names::Report report_of(names::RunnerId runner) const;
 
-  /// The most runners, whether they have their names or wait. One more is refused.
+  /// The most runners, whether they have their names or wait. Further runners are refused.
   static constexpr std::size_t runners_max = 2 * names::names_max;
   /// The most connections that have sent no hello yet. If there is one more, the oldest one is cut.
   static constexpr std::size_t ungreeted_max = 32;
   /// A connection that has sent no hello within this time is closed.
   static constexpr Duration hello_time = std::chrono::seconds{5};
-  /// After a runner with an on-duck hook has died, the next one has to come within `return_time`,
-  /// and to run the hook within `hook_time`. Until then no other machine gets the name.
+  /// The timeouts after a runner with an on-duck hook has died. A new runner has to connect within
+  /// `return_time`, and to run the hook within `hook_time`. While these timeouts run, no other
+  /// machine gets the name.
   static constexpr Duration return_time = std::chrono::seconds{5};
   static constexpr Duration hook_time = std::chrono::minutes{5};
   /// The versions of the runner protocol that this release speaks.
   static constexpr names::RunnerProtocolRange versions{};
 
  private:
-  /// One connection from a runner. If the runner ends during its turn, this object stays until the
-  /// name is safe to give away.
+  /// One connection from a runner. If the runner ends during its turn (while it has a name), this
+  /// object stays until another machine can safely get the name.
   struct Connection {
-    std::unique_ptr<net::LocalConnection> socket;  ///< Null after the runner has ended in its turn.
+    /// The socket. Null after the runner has ended while it had its name.
+    std::unique_ptr<net::LocalConnection> socket;
     bool is_runner = false;  ///< A hello has come, and on_attach has accepted the runner.
     net::Timer timer{};  ///< The deadline for the hello, or the next poll after the runner's end.
     names::Report report{};  ///< The last report of the runner.
@@ -91,7 +94,8 @@ class RunnerServer {
     bool has_hook = false;  ///< The runner has an on-duck hook, which must run after its turn.
     /// A descriptor of the runner's process. Open only if all its work ends with that process.
     Descriptor process{};
-    /// The runner waits for the name, so nothing of an earlier run is left.
+    /// True if the runner waits for the name, which shows that no process of an earlier run is
+    /// left.
     bool is_clean = false;
     Instant ended{};  ///< When the connection ended during the runner's turn.
   };

@@ -18,12 +18,14 @@ namespace duckduckgoose::node {
 /// The close codes that a node uses: those of RFC 6455 (7.4.1), and one of the protocol's own.
 enum class Close : std::uint16_t {
   normal = 1000,
-  going_away = 1001,      ///< The node stops.
-  protocol_error = 1002,  ///< No common version, or a frame where it must not be.
-  bad_frame = 1007,       ///< The other node sent something that is no frame.
-  refused = 1008,         ///< The other side is of another cluster, or not the right node.
-  try_later = 1013,       ///< The node has too many links.
-  replaced = 4000,        ///< The two nodes use another link.
+  going_away = 1001,  ///< The node stops.
+  /// The nodes have no protocol version in common, or a frame came out of order.
+  protocol_error = 1002,
+  bad_frame = 1007,  ///< The other node sent something that is no frame.
+  refused = 1008,    ///< The other side is of another cluster, or not the right node.
+  try_later = 1013,  ///< The node has too many links.
+  /// A duplicate: the two nodes use another link between them.
+  replaced = 4000,
 };
 
 /// Counts over all links: what was wrong with the frames that came, and which messages were sent

@@ -13,15 +13,16 @@ namespace duckduckgoose::node {
 
 /// Both nodes are in the same cluster. The link is used for its messages.
 struct BindLink {};
-/// The other node is fresh, and this one is in a cluster. This node sends what the other one needs
-/// to join.
+/// The other node is fresh (in no cluster yet), and this node is in a cluster. This node sends what
+/// the other node needs to join.
 struct WelcomePeer {};
-/// This node is fresh. The other node may invite it, or answer its question.
+/// This node is fresh (in no cluster yet). The other node may invite it, or answer its request to
+/// join.
 struct AwaitWelcome {};
 /// The process has dialled itself.
 struct SelfDial {};
-/// The link is refused. In both texts "this node" is the node that reads them, and "it" the other
-/// one.
+/// The link is refused. In `to_peer` and `here`, the words "this node" mean the node that logs the
+/// text, and "it" means the other node.
 struct RefusePeer {
   Close code = Close::refused;
   std::string to_peer;             ///< The reason in the close frame, which the other node logs.
@@ -34,9 +35,9 @@ struct RefusePeer {
 };
 using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, RefusePeer>;
 
-/// Decides by the two hellos what a link is used for. `is_apart`: the other side is on another
-/// machine. Then neither may join the other's cluster under a loopback address, which would lead
-/// each machine to itself.
+/// Decides by the two hellos what a link is used for. `is_apart` is true if the other node is on
+/// another machine. In that case neither node may join the other's cluster under a loopback
+/// address, because each machine would reach only itself there.
 [[nodiscard]] Greeting greet(const wire::Hello& mine, const wire::Hello& theirs,
                              bool is_apart = false);
 
@@ -46,7 +47,8 @@ using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, Ref
 /// The number of a link at each of its two nodes. Each node counts its links, so a newer link has a
 /// higher number.
 struct LinkOrigin {
-  std::uint64_t mine = 0;  ///< `link` of this node's hello.
+  /// The `link` field of this node's hello.
+  std::uint64_t mine = 0;
   /// `link` of the other node's hello. 0: that node does not count its links.
   std::uint64_t theirs = 0;
   bool dialled = false;  ///< True if this node has dialled the link.

@@ -11,9 +11,9 @@
 
 namespace duckduckgoose::node {
 
-/// Finds a cluster for a fresh node. The node asks its targets, the addresses of --join, round
-/// after round, until one of them is in the cluster that it wants, or all of them found one with
-/// it.
+/// Finds a cluster for a fresh node, which is a node that is in no cluster yet. The node asks its
+/// targets, the addresses of --join, in rounds. The search ends when one target is in the wanted
+/// cluster, or when all targets found a new cluster together with this node.
 class Joiner {
  public:
   struct Listener {
@@ -24,9 +24,9 @@ class Joiner {
     std::function<void(membership::Refuse)> on_refuse;
   };
 
-  /// `hello` is what the fresh node sends. `unreachable` says why no other machine can reach this
-  /// node: then it neither joins nor founds a cluster with nodes on other machines. Empty: they can
-  /// reach it. No callback may destroy this object.
+  /// `hello` is the first frame that this node sends to each target. `unreachable` says why no
+  /// other machine can reach this node, and is empty if they can. An unreachable node neither joins
+  /// nor founds a cluster with nodes on other machines. No callback may destroy this object.
   Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery search, wire::Hello hello,
          Counts& counts, std::string unreachable, Listener listener);
   Joiner(const Joiner&) = delete;
@@ -36,14 +36,15 @@ class Joiner {
   void wait_until(Instant when);
   /// Adds a target, and asks all targets soon.
   void invite(const std::string& target);
-  /// Another fresh node has dialled this one. If it is needed to found a cluster, and was not known
-  /// yet, all targets are asked soon.
+  /// To be called when the node `who`, which is in no cluster either, has dialled this node. If
+  /// `who` is needed to found a cluster and was not known yet, all targets are asked soon.
   void met(NodeId who);
-  /// A member of a cluster of this name looks for a voter at this node's address. So the cluster
-  /// lives, although it may have no member in --join any more, and no other one must be founded.
+  /// To be called when a member of a cluster with the wanted name looks for a voter at this node's
+  /// address. That cluster exists, even if none of its members is in --join any more. So this node
+  /// must not found another cluster.
   void sought_by_member(const std::string& address);
 
-  /// The target that is this node itself, if it has met itself there.
+  /// The target at which this node has reached itself. None: no such target is known.
   [[nodiscard]] const std::optional<std::string>& own_slot() const { return search_.own_slot(); }
 
   /// One sentence that names the nodes that have answered, and those that have not, with the
@@ -73,11 +74,14 @@ class Joiner {
   Listener listener_;
   std::list<TemporaryLink> temporary_links_;  ///< One link for each target of this round.
   std::string waits_for_;
-  std::vector<NodeId> known_;   ///< The nodes that answered in the last round.
-  unsigned rounds_ = 0;         ///< Failed rounds since hurry(). The backoff grows with them.
-  Instant begins_{};            ///< No target is asked before this time.
-  bool is_asking_ = false;      ///< A round is under way.
-  bool must_ask_soon_ = false;  ///< hurry() was called since this round began.
+  std::vector<NodeId> known_;  ///< The nodes that answered in the last round.
+  /// The number of failed rounds, with which the backoff grows. hurry() resets it.
+  unsigned rounds_ = 0;
+  Instant begins_{};        ///< No target is asked before this time.
+  bool is_asking_ = false;  ///< A round is under way.
+  /// True if the next round is to begin without a backoff, because hurry() was called since this
+  /// round began.
+  bool must_ask_soon_ = false;
   net::Timer timer_;
   bool over_ = false;  ///< on_join or on_refuse was called.
 };

@@ -46,9 +46,9 @@ class Keyring {
   /// The 403 response if the caller may not do `action`, else none.
   [[nodiscard]] std::optional<net::Response> refusal_of(const net::Request& request,
                                                         trust::Action action) const;
-  /// An attacker in the network can lead a request to another node than the caller meant. So a
-  /// caller from another machine has to name the node if only that node must answer. False: this
-  /// caller need not name it.
+  /// True if the request has to name the node for which it is meant. That applies to a caller on
+  /// another machine if only this node may answer, because an attacker in the network could
+  /// redirect the request to another node.
   [[nodiscard]] bool needs_target(const net::Request& request, trust::Action action) const;
 
   /// Says whether the caller's certificate was made from the current secret of the secret file,

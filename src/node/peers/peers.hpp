@@ -35,19 +35,20 @@ class ThisNode {
 
   [[nodiscard]] virtual NodeId id() const = 0;
   [[nodiscard]] virtual wire::Hello hello() const = 0;
-  /// The frame that gives a fresh node what it needs to join this cluster.
+  /// The frame that gives a node without a cluster what it needs to join this cluster.
   [[nodiscard]] virtual wire::Welcome welcome() const = 0;
   /// The message that tells a node why it was refused.
   [[nodiscard]] virtual Message rejection(NodeId to, Refusal why) const = 0;
 
-  /// A new link ends at this numeric address of this machine. Called before this node sends its
-  /// hello, which names its address.
+  /// Reports the numeric address of this machine at which a new link ends. Called before this node
+  /// sends its hello, which names its address.
   virtual void reached_at(const std::string& local) = 0;
-  /// This node has dialled `address`, which is not a loopback one, and has met itself there. True:
-  /// its hello says more now.
+  /// Reports that this node has dialled `address`, which is not a loopback address, and has reached
+  /// itself. Returns true if the hello of this node has changed as a result.
   [[nodiscard]] virtual bool found_itself(const std::string& address) = 0;
-  /// This node has dialled its own address, and has met `who` there, perhaps itself. The link ends
-  /// at the numeric address `local` of this machine. True: its hello says another address now.
+  /// Reports that this node has dialled its own address, and has reached the node `who`, perhaps
+  /// itself. `local` is the numeric address of this machine at which the link ends. Returns true if
+  /// the address in the hello of this node has changed as a result.
   [[nodiscard]] virtual bool met_at_own_address(NodeId /*who*/, const std::string& /*local*/) {
     return false;
   }
@@ -66,8 +67,8 @@ class PeersOwner {
   /// data.
   [[nodiscard]] virtual bool is_old_copy(const wire::Hello& joiner) = 0;
   /// A node of this cluster is linked, and messages can be sent to it. Returns why the core refuses
-  /// the node (rule 9 of docs/protocol.md), or none. `is_anew`: the node was linked already, and a
-  /// newer link is used now. The node may have lost the older one some time ago, and with it the
+  /// the node (docs/protocol.md, rule 9), or none. `is_anew` is true if a newer link replaces an
+  /// existing one. The other node may have lost the older link some time ago, and with it the
   /// messages that this node has sent.
   [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) = 0;
   /// The last link to the node `who` has ended.
@@ -82,14 +83,15 @@ class PeersOwner {
   /// Another node has sent a request. The answer goes out by Peers::reply().
   virtual void called(NodeId who, const wire::Call& call) = 0;
 
-  /// Reports the numeric hosts of a linked node, the likeliest first. If this node has dialled it,
-  /// or the other node has said so, it listens there. Else it may only speak from there. As long as
-  /// there is a link, a host from which a node only speaks never replaces one at which it listens.
+  /// Reports the numeric hosts at which the linked node `who` may listen, the likeliest first. A
+  /// host is certain if this node has dialled it, or if `who` has announced it. Any other host is
+  /// only the source address of a connection. While there is a link, a source address never
+  /// replaces a certain host.
   virtual void met_at(NodeId who, const std::vector<std::string>& hosts) = 0;
   /// A node of this cluster names the address of another one.
   virtual void introduced(const std::string& address) = 0;
-  /// A node has answered at the address of `looked_for`. `theirs` may be the hello of another node
-  /// than `looked_for`.
+  /// The node with the hello `theirs` has answered at the address of the node `looked_for`. The two
+  /// may be different nodes.
   virtual void answered(NodeId looked_for, const wire::Hello& theirs) = 0;
   /// The node at the address `who` is in another cluster of the same name.
   virtual void met_foreign(const std::string& who, const wire::Hello& theirs) = 0;
@@ -107,7 +109,7 @@ class PeersOwner {
 /// it is lost, and then closed.
 class Peers {
  public:
-  /// `links`: how many nodes may be linked. If there are so many already, only voters are accepted.
+  /// `links` is the limit of linked nodes. Above that limit, only voters are accepted.
   Peers(net::Loop& loop, Log& log, const Keyring& keyring, ThisNode& me, PeersOwner& owner,
         std::uint64_t seed, std::size_t links = links_max);
   Peers(const Peers&) = delete;
@@ -116,12 +118,12 @@ class Peers {
   /// Takes a link that another node has dialled.
   void accept(net::Link link);
 
-  /// Sets the nodes to dial. Links from all other nodes are accepted as well. Goals with an id are
-  /// voters.
+  /// Sets the nodes to dial. A target with an id is a voter. Links from all other nodes are still
+  /// accepted.
   void set_goals(std::vector<DialTarget> goals, const Need& need);
 
-  /// Asks each linked voter that was silent for at least `silence` for a sign of life. An observer
-  /// without a goose asks all nodes.
+  /// Pings each linked voter that was silent for at least `silence`. An observer without a goose
+  /// pings all nodes.
   void ask_silent_voters(Duration silence);
   /// When a linked voter was heard last. None if no voter is linked.
   [[nodiscard]] std::optional<Instant> voters_heard() const;
@@ -133,9 +135,10 @@ class Peers {
   /// Sends a notice to all linked nodes but those in `except`.
   void send_to_others(const Message& notice, const std::vector<NodeId>& except);
 
-  /// The core has refused a linked node. If that is for good, the node is told why, and its links
-  /// are closed. As long as there was a link, the node would seem to be present. (If two processes
-  /// run on copies of one data directory, no node can tell which of them is the right one.)
+  /// To be called when the core has refused a linked node. If the refusal is permanent, the node is
+  /// told why, and its links are closed, because a linked node would seem to be present. (If two
+  /// processes run on copies of one data directory, no node can tell which of them is the right
+  /// one.)
   void refused(Incarnation who, Refusal why);
 
   /// Tells a linked node where another one of the cluster is.
@@ -158,16 +161,17 @@ class Peers {
   /// or `limit` is over.
   void close_all(std::string_view reason, Duration limit, std::function<void()> done);
 
-  /// This node has joined a cluster. Ends the links on which it has said that it is fresh, because
-  /// the other nodes would never use them for messages of the cluster. They dial it again.
+  /// To be called when this node has joined a cluster. Closes the links on which its hello said
+  /// that it is in no cluster, because the other nodes would never use those links for messages of
+  /// the cluster. The other nodes then dial again.
   void joined();
 
   /// The keyring has other secrets. Ends the links to nodes whose certificates are void now, and
   /// warns if one of them is a voter.
   void secrets_changed(const Names& names);
-  /// Replaces one link that began with a certificate of an old secret: dials its node again. Only
-  /// one link is replaced, because otherwise all links would be new at the same time. To be called
-  /// again and again.
+  /// Replaces one link that began with a certificate of an old secret, by dialling its node again.
+  /// To be called periodically. Each call replaces only one link, so that the links are not all new
+  /// at the same time.
   void renew_a_link();
   /// To be called when the hello of this node has changed. A hello is sent only once on each link,
   /// so each voter that has an older hello is dialled anew.
@@ -204,15 +208,17 @@ class Peers {
   [[nodiscard]] Counts& counts() { return counts_; }
 
   static constexpr std::size_t links_max = 4096;  ///< The most nodes that may be linked.
-  /// The most connections that are not bound, because their nodes are fresh or have sent no hello
-  /// yet. If there is one more, the oldest one is cut.
+  /// The most connections that do not belong to a node of the cluster yet ("unbound"), because the
+  /// other node has sent no hello or is in no cluster. Above this limit the oldest such connection
+  /// is closed.
   static constexpr std::size_t unbound_max = 256;
   static constexpr std::size_t connections_max = links_max + unbound_max;
-  /// A connection that is not bound after this time is closed.
+  /// A connection is closed if it does not belong to a node of the cluster after this time.
   static constexpr Duration unbound_timeout = std::chrono::seconds{20};
   /// How long a link that is not used any more is still read before it is closed.
   static constexpr Duration retire_time = std::chrono::seconds{2};
-  /// The least age at which a voter replaces a link whose other side shows an old secret.
+  /// The minimum age of a link before a voter replaces it because the certificate of the other node
+  /// was made from an old secret.
   static constexpr Duration renew_after = std::chrono::seconds{5};
   static constexpr std::size_t calls_max = 1024;  ///< The most calls that may wait for replies.
 
@@ -233,7 +239,7 @@ class Peers {
     trust::KeyName shown;  ///< The secret behind the certificate that this node has shown.
     std::uint64_t hello_version = 0;  ///< `hello_version_` when this node sent its hello.
     Instant since = net::Loop::now();
-    /// This node has said on this link that it is fresh.
+    /// True if the hello that this node sent on this link said that it is in no cluster.
     bool was_fresh = false;
     net::Timer timer;  ///< Closes the connection if it stays unbound, or is not used any more.
   };
@@ -245,8 +251,9 @@ class Peers {
     /// When the node was pinged. Further pings do not change this time until the node has answered.
     /// None: the node was never pinged.
     std::optional<Instant> asked;
-    /// How the newer one of two links ended, if it ended first. The other node may close the older
-    /// link only because it believes in the newer one. Then this is the real reason.
+    /// How the newer of two links to the node ended, if it ended first. The other node may then
+    /// close the older link only because it still counts on the newer link. In that case this
+    /// member has the real reason for the loss of the node.
     LinkLoss newer_lost{.why = "a newer link to it has failed"};
     [[nodiscard]] Connection& current() const { return *links.back(); }
     /// When the last bytes came on any of the links.

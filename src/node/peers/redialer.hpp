@@ -27,8 +27,8 @@ struct Need {
   /// A link counts as dead if a ping on it has been unanswered for this time. Then the other node
   /// is dialled again. Only an observer without a goose sets this time. 0: no link counts as dead.
   Duration dead_after{0};
-  /// True for a voter without a goose or without a majority. That voter dials the other voters
-  /// every `hurry_every`, without a backoff.
+  /// True if this node is a voter without a goose or without a majority. It then dials the other
+  /// voters at the fixed interval `Redialer::hurry_every`, without a backoff.
   bool is_urgent = false;
   /// A link to a voter ends if sent data are not acknowledged by TCP within this time: see
   /// Link::limit_acknowledgement(). 0: the limit of the system applies.
@@ -48,7 +48,8 @@ struct LinkLoss {
   std::optional<Refuser> refused{};  ///< Set if one node has closed the link to refuse the other.
 };
 
-/// Dials the goals, again and again with a backoff, until they are linked.
+/// Dials the goals, which are the addresses to which this node wants links. A failed dial is
+/// retried with a backoff until the goal is linked.
 class Redialer {
  public:
   /// `reached` is called from the loop with each link that was dialled.
@@ -58,9 +59,9 @@ class Redialer {
   Redialer(const Redialer&) = delete;
   Redialer& operator=(const Redialer&) = delete;
 
-  /// Dials all goals that are not linked, and gives up all other dials. It does not matter which of
-  /// the two nodes has dialled a link. A new goal without an id waits first, for `need.timeout`
-  /// less a random part of up to a half.
+  /// Dials all goals that are not linked, and cancels all other dials. A link counts whichever of
+  /// its two nodes has dialled it. The first dial to a new goal without an id is delayed by a
+  /// random 50 to 100 % of `need.timeout`.
   void set(const std::vector<DialTarget>& goals, const std::function<bool(NodeId)>& is_linked,
            const Need& need);
 
@@ -69,32 +70,36 @@ class Redialer {
   void bound(const DialTarget& goal, NodeId who);
   void failed(const DialTarget& goal, const std::string& why);
 
-  /// The link to this node has ended, after it had lasted for `lasted`. A short one counts as a
-  /// failure, so the next dial waits. After a longer one the node is dialled after
-  /// `election_takes`, or, by an observer, after `Need::timeout` less a random part of up to a
-  /// half. If links are urgent, a short link that the network has ended is no failure.
+  /// Schedules the next dial after the link to the node `id` has ended. `lasted` is the age of the
+  /// link.
+  ///
+  /// A link younger than `settled_after` counts as a failed dial, so the backoff applies. There is
+  /// one exception: with `Need::is_urgent`, a link that the network has broken is no failure. After
+  /// an older link, a voter waits for `election_takes`, and an observer for a random 50 to 100 % of
+  /// `Need::timeout`.
   void lost(NodeId id, Duration lasted, const LinkLoss& loss);
 
   /// Dials a goal again although it is linked, so that the new link replaces the old one. False:
   /// the goal is being dialled already, or is no goal any more.
   bool renew(const DialTarget& goal);
-  /// Begins all dials that are under way anew, because this node has another certificate now.
+  /// Restarts all dials that are under way. To be called when this node has a new certificate.
   void dial_anew();
 
   /// Gives up all dials, and forgets the backoffs.
   void stop();
 
-  /// Why this node is not reached: "refused", "no answer". Empty: not known yet.
+  /// Why the node `id` cannot be reached: "refused", "no answer". Empty: the reason is not known
+  /// yet.
   [[nodiscard]] std::string why_not(NodeId id) const;
   /// True if the last dial to the node has failed because the two have different secrets.
   [[nodiscard]] bool has_other_secret(NodeId id) const;
 
   /// A link that ends sooner than this counts as a failed dial.
   static constexpr Duration settled_after = std::chrono::seconds{2};
-  /// The time between two dials of a voter while links are urgent.
+  /// The interval between two dials to a voter while `Need::is_urgent` is set.
   static constexpr Duration hurry_every = std::chrono::milliseconds{100};
   /// The wait before a lost node is dialled again. If that node was the goose and has died, the
-  /// voters elect the next one in less time, and dials would delay the election.
+  /// voters elect the next goose within this time. Earlier dials would delay the election.
   static constexpr Duration election_takes = std::chrono::milliseconds{10};
 
  private:

@@ -43,7 +43,7 @@ class TemporaryLink {
   [[nodiscard]] bool is_over() const { return over_; }
   /// True if the dial has failed because the two machines have different secrets.
   [[nodiscard]] bool has_other_secret() const { return has_other_secret_; }
-  /// The node that was reached is on another machine.
+  /// True if the node that was reached is on another machine.
   [[nodiscard]] bool is_apart() const { return link_ && !is_loopback_address(link_->remote()); }
 
  private:

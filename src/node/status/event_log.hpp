@@ -23,14 +23,16 @@ class EventLog {
   /// Logs a refusal by or of this node as a warning or an error, and all other traces for
   /// debugging.
   void trace(const Trace& trace);
-  /// This fresh node still waits for its cluster. `message` says for which nodes.
+  /// Logs that this node is still waiting to join or found a cluster. `message` says for which
+  /// nodes it waits.
   void waits(const std::string& message);
 
  private:
   const StatusInputs& facts_;
   const Engine& engine_ = facts_.engine;
   Log& log_ = facts_.context.log;
-  /// The last text about the work that this node cannot do. The log has that text only once.
+  /// The last logged text about the work that this node cannot do. It is kept so that the same text
+  /// is not logged twice.
   std::string lack_logged_;
 };
 

@@ -4,10 +4,10 @@
 
 namespace duckduckgoose::node {
 
-/// Completes the history of this node from that of others, and answers their calls about it. Nodes
-/// differ in what they know, because some were off or cut off. So they ask each other, and people
-/// see the words of a node that was there. Only the goose sees which machine has which name, so it
-/// sends that to the voters: if its machine dies, one of them has to know.
+/// Completes the history of this node from the histories of other nodes, and answers their requests
+/// for its own. A node that was off or cut off has gaps, so it asks a node that saw the events.
+/// Only the goose sees which machine has which name. The goose sends that to the voters, so that
+/// the facts survive the death of its machine.
 class HistorySync {
  public:
   HistorySync(const StatusInputs& facts, Peers& peers)
@@ -30,7 +30,8 @@ class HistorySync {
   /// Notes which machine has which name, and sends the changes to the voters. To be called when a
   /// machine has got a name or given it back.
   void update_names();
-  /// Sends the last turn of each name to these voters, which are new or newly linked.
+  /// Sends these voters, which are new or newly linked, the last turn of each name: which machine
+  /// has the name or had it last.
   void send_last_turns(const std::vector<Member>& voters);
 
  private:

@@ -16,8 +16,8 @@ class Reporter {
   Reporter(const StatusInputs& facts, Observed& observed, Metrics& metrics, HistorySync& history,
            std::function<void()> on_cause);
 
-  /// Sends the sentence that says what this node is, or waits for, to the service manager, by way
-  /// of the keeper.
+  /// Sends a status sentence to the service manager, by way of the keeper. The sentence says what
+  /// role this node has, or what it waits for.
   void report() const { context_.keeper.report(why_of(facts_, net::Loop::now()).message); }
 
   /// To be called after each step of the core, before all other functions.
@@ -29,7 +29,8 @@ class Reporter {
   void note_present();
   /// Warns that there has been no goose for long. To be called with a backoff while that lasts.
   void warn_of_no_goose(Instant now);
-  /// This fresh node still waits for its cluster. `message` says for which nodes.
+  /// Logs that this node is still waiting to join or found a cluster. `message` says for which
+  /// nodes it waits.
   void waits(const std::string& message) { log_.waits(message); }
 
   void linked(const wire::Hello& theirs);

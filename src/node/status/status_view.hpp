@@ -30,12 +30,12 @@ struct Observed {
   Instant since{};            ///< Since when there has been this goose, or none.
   wire::WallTime since_at{};  ///< `since` by the wall clock.
   Leadership leadership{};    ///< The goose, or none, as the core has announced it last.
-  /// Why the present goose was elected, or why there is none. A goose that had just started does
-  /// not know why the last one is gone. If this node knows, this is its own cause, and not the one
-  /// that the goose has sent.
+  /// Why the present goose was elected, or why there is none. Normally the goose sends this cause.
+  /// But a goose that had just started does not know why the previous goose is gone. If this node
+  /// does know, it keeps its own cause here.
   Cause cause{};
-  /// A sentence that replaces `cause`. A goose that had just started gets it from a node that has
-  /// voted for it. None: `cause` counts.
+  /// A sentence that is shown instead of `cause`. A goose that had just started gets the sentence
+  /// from a node that has voted for it. None: `cause` is shown.
   std::optional<std::string> told_cause{};
   /// The term of the last goose, and why that goose was elected. The cause stays the same if this
   /// node loses that goose for a while.
@@ -51,7 +51,8 @@ struct Observed {
   std::map<NodeId, std::string> refusals{};
   std::optional<NodeId> last_goose{};  ///< The present goose, or else the last one.
   std::map<NodeId, Instant> heard{};   ///< When each voter without a link was heard last.
-  /// The last voter that refused this node its vote because that voter has a goose, and when.
+  /// The last voter that refused to vote for this node because it still follows a goose, and the
+  /// time of the refusal.
   std::pair<NodeId, Instant> has_goose{};
   /// Another cluster of the same name that this node has met. None: it has met none.
   std::optional<ForeignPeer> foreigner{};
@@ -88,7 +89,8 @@ struct StatusInputs {
   const supervise::SupervisorDriver& work;  ///< Runs the command and the hooks of the goose.
   const Metrics& metrics;
   StatusSequence& sequence;  ///< Numbers each status that status_of() makes.
-  /// The search for a cluster. The pointer may be null, and counts only while the node is fresh.
+  /// The search for a cluster. The pointer may be null, and is meaningful only while the node is in
+  /// no cluster.
   const std::unique_ptr<Joiner>& joining;
   NameExchange& name_exchange;        ///< Knows which machine has which of the cluster's names.
   std::function<bool()> is_draining;  ///< Returns true while this node leaves its cluster or stops.
@@ -98,7 +100,8 @@ struct StatusInputs {
 [[nodiscard]] wire::Status status_of(const StatusInputs& facts, Instant now);
 /// The variables for the command and the hooks, each as NAME=VALUE. docs/services.md lists them.
 [[nodiscard]] std::vector<std::string> environment_of_work(const StatusInputs& facts);
-/// A status with only those keys that are the same in the status of each name.
+/// A status with only the keys that describe this node. The status of each name has the same values
+/// for these keys.
 [[nodiscard]] wire::Status about_this_node(const StatusInputs& facts);
 
 /// The first `limit` nodes with an id above `after`, ascending, of all nodes that this one knows
@@ -106,8 +109,8 @@ struct StatusInputs {
 [[nodiscard]] wire::MembersPage members_of(const StatusInputs& facts, NodeId after,
                                            std::size_t limit, Instant now);
 
-/// The address of this node for people. A node that listens on all addresses learns with its first
-/// link at which of them others reach it. Until then only this machine asks it.
+/// The address of this node, as shown to people. A node that listens on all addresses learns its
+/// real address from its first link. Before that, only clients on its own machine ask it.
 [[nodiscard]] std::string shown_address(const StatusInputs& facts);
 
 /// The address of any node for people. None: this node knows no address of that node.
@@ -132,24 +135,24 @@ struct Why {
 /// The sentence that says that the goose is too old to give names, and what to type now.
 [[nodiscard]] std::string why_no_names(const StatusInputs& facts);
 
-/// Why GET /readyz must not say yet that this node is ready, as a sentence. None: it is ready, and
-/// stays so.
+/// Why GET /readyz must not say yet that this node is ready, as a sentence. None: the node is
+/// ready. A ready node stays ready.
 [[nodiscard]] std::optional<std::string> why_not_ready(const StatusInputs& facts, Instant now);
 
 /// A voter that has contact with a goose, although this node knows none. None: no voter has said
 /// so.
 [[nodiscard]] std::optional<NodeId> voter_with_goose(const StatusInputs& facts, Instant now);
 
-/// The work that other nodes do while they lead, and that this one would not do. None: it can do
-/// all work, or has no profile here.
+/// The work that other nodes do while they lead, and that `node` would not do. None: `node` can do
+/// all work, or `profiles` has no entry for it.
 [[nodiscard]] std::optional<std::vector<std::string>> undone_by(
     const membership::Profiles& profiles, NodeId node);
 
 /// The voters that do not answer, in a sentence. Empty: all are there.
 [[nodiscard]] std::string silent_voters_text(const StatusInputs& facts, Instant now);
 
-/// The time from which on this node must not say any more that it is the goose. None if it is not
-/// the goose.
+/// The deadline after which this node must not say that it is the goose. None: this node is not the
+/// goose.
 [[nodiscard]] std::optional<Instant> claim_ends(const Engine& engine, Instant now);
 
 // The names of the cluster, as this node shows them. names_view.cpp has the definitions.
@@ -161,16 +164,19 @@ struct Why {
 [[nodiscard]] wire::SharedName shown_name(const StatusInputs& facts,
                                           const names::NameAllocator::View& view, Instant now);
 
-/// A name of which the goose knows nothing, because this machine has a runner for it and does not
-/// take it. The `cause` says why, and `runners` is 0. None: there is no such runner.
+/// The status entry for a name that has a runner on this machine, but that this machine does not
+/// ask the goose for. The `cause` of the entry says why, and its `runners` is 0. None: there is no
+/// such runner.
 [[nodiscard]] std::optional<wire::SharedName> not_taken_here(const StatusInputs& facts,
                                                              const std::string& name);
 
-/// The names that have a runner on this machine, while the goose gives none. `cause` says why.
+/// The status entries for the names that have a runner on this machine, for use while no goose
+/// grants names. `cause` says why no names are granted.
 [[nodiscard]] std::vector<wire::SharedName> names_here(const StatusInputs& facts,
                                                        const std::string& cause, Instant now);
 
-/// The turn of this machine with a name. Null: the machine does not have the name now.
+/// The agent's entry for a name that this machine has now. Null: the machine does not have the
+/// name.
 [[nodiscard]] const names::NameAgent::Entry* turn_here(const names::NameAgent& agent,
                                                        const std::string& name, Instant now);
 
