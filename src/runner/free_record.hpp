@@ -9,8 +9,9 @@
 
 namespace duckduckgoose::runner {
 
-/// Frees the record of a runner that has died, when all that it had started is dead. The process of
-/// its keeper does this. So another machine need not wait for the end of the turn.
+/// Releases the lease of a dead runner in the user's store (--elector), so that another machine
+/// need not wait for the lease to expire. The keeper's process does this when all programs of the
+/// runner are dead.
 class FreeRecord {
  public:
   /// `run_id` is the id of the dead runner, and `say` writes to the log. `on_end` is called once,

@@ -13,9 +13,9 @@
 
 namespace duckduckgoose::runner {
 
-/// Runs a hook for a command of --warm that uses the library. `what` is sent to the socket at
-/// `path`: "begin TOKEN" waits until the program has taken the turn, and "end" waits until all its
-/// work has ended. Returns the exit code.
+/// Runs a hook for a command of --warm that uses the library, and returns the exit code of the
+/// hook. `what` is sent to the socket at `path`: "begin TOKEN" waits until the program has begun
+/// its turn (its work under one lease), and "end" waits until all its work has ended.
 [[nodiscard]] int run_hook(const std::string& path, const std::string& what);
 
 /// The socket for a command of --warm that uses the library. To that program this runner acts as
@@ -28,7 +28,7 @@ class LibraryChannel {
 
   /// Begins to listen. Returns the error as a sentence, or an empty string.
   std::string listen();
-  /// All processes of the command are dead, so none of them has a turn.
+  /// Forgets that the program may work. To be called when all processes of the command are dead.
   void reset();
 
   /// A program has joined, and is still connected.
@@ -51,7 +51,8 @@ class LibraryChannel {
   std::list<std::unique_ptr<net::LocalConnection>> connections_;
   net::LocalConnection* program_ = nullptr;  ///< Null: no program has joined.
   net::LocalConnection* hook_ = nullptr;  ///< The hook that waits for its result. Null: none does.
-  /// The token of the turn, from the hook "begin" until the hook "end" has succeeded.
+  /// The token of the lease under which the program works. It is set from the hook "begin" until
+  /// the hook "end" has succeeded.
   std::optional<Token> turn_;
   bool ends_ = false;      ///< The latest hook was "end", so the program has to end its work.
   bool may_work_ = false;  ///< The program works, or has got a response that allows it to.

@@ -45,18 +45,20 @@ class LocalNode {
     return is_here_ && connection_->send(wire::encode_line(message));
   }
 
-  /// If `is_in_hurry`, this class connects again without a backoff. A runner that has a name sets
-  /// this, because the runner must reach the next start of its node before the lease ends.
+  /// Chooses how this class reconnects: every `delay_in_hurry` if `is_in_hurry`, and otherwise with
+  /// a backoff. A runner that holds a lease passes true, because it must reach a restarted node
+  /// before the lease ends.
   void hurry(bool is_in_hurry);
 
-  /// Where the node may listen, as connect(2) takes it.
+  /// The socket addresses at which the node may listen, as connect(2) takes them.
   [[nodiscard]] std::vector<std::string> places() const;
 
-  /// The wait between two tries to connect, in a hurry. Otherwise the wait is a backoff.
+  /// The fixed delay between two tries to connect after hurry(true). It replaces the backoff.
   static constexpr Duration delay_in_hurry = std::chrono::milliseconds{10};
   static constexpr Duration backoff_min = std::chrono::milliseconds{50};
   static constexpr Duration backoff_max = std::chrono::seconds{1};
-  /// Another program may listen at a path of the node. If it says no hello, the next path is tried.
+  /// The timeout for the hello of the node, after which the next path is tried. It is needed
+  /// because another program may listen at a path of the node.
   static constexpr Duration hello_time = std::chrono::seconds{2};
 
  private:

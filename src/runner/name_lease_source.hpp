@@ -16,15 +16,15 @@
 namespace duckduckgoose::runner {
 
 /// The lease source of a runner in a cluster: the runner has a lease while its name is on this
-/// machine. This class asks the node of this machine for the name, and gives the name back only
-/// when all processes of the turn are dead (N5).
+/// machine. This class asks the node of this machine for the name. It gives the name back only when
+/// all processes that ran under the lease are dead (docs/protocol.md, rule N5).
 class NameLeaseSource final : public RunnerLeaseSource {
  public:
   /// `settings` must outlive this object.
   NameLeaseSource(net::Loop& loop, const Settings& settings, Listener listener);
 
-  /// If a command has ended by itself and its name comes back to this machine, the command waits so
-  /// long before it starts again.
+  /// The delay before a command starts again, if the command has ended by itself and its name has
+  /// come back to this machine.
   static constexpr Duration restart_delay = supervise::RestartPolicy::backoff_min;
 
   /// How long a runner that stops waits for the node to confirm the release. Without a confirmation
@@ -76,8 +76,9 @@ class NameLeaseSource final : public RunnerLeaseSource {
   std::optional<ClusterId> cluster_;  ///< The cluster that gave the last lease.
   bool is_answered_ = false;          ///< The node has answered the last request.
   Instant restart_at_;                ///< The command does not start again before this time.
-  net::Timer offer_timer_;            ///< Ends an offer that no other machine takes.
-  net::Timer timer_;                  ///< Calls wake().
+  /// The timeout of give_back(): it expires if no other machine takes the name.
+  net::Timer offer_timer_;
+  net::Timer timer_;  ///< Calls wake().
 };
 
 }  // namespace duckduckgoose::runner

@@ -71,10 +71,11 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   virtual void end_lease() = 0;
   /// Stops the renewals, so that the lease ends with its time.
   virtual void stop_renewing() {}
-  /// Sets the timer for the next thing that is due.
+  /// Sets the timer of the derived class to its next deadline.
   virtual void arm() = 0;
-  /// To be called when a lease begins. `is_late`: the last holder fell silent, so its machine may
-  /// still have the addresses. `last_promise`: the promise of that holder.
+  /// Computes when this machine may take the addresses of --vip. To be called when a lease begins.
+  /// `is_late`: the last holder fell silent, so its machine may still have the addresses.
+  /// `last_promise`: the promise of that holder.
   void set_addresses_free(bool is_late, Duration last_promise) {
     addresses_free_ = {};
     if (is_late) addresses_free_ = keeper::take_addresses_after(net::Loop::now(), last_promise);
@@ -89,8 +90,10 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   bool is_stopping_ = false;           ///< stop() was called.
   Instant aside_until_;                ///< This machine wants no lease before this time.
   std::optional<ReleaseReason> ends_;  ///< Why this runner gives the lease back. None: it keeps it.
-  OnAnswer on_answer_;            ///< Set while this runner offers the lease to other machines.
-  ReleaseReason offer_reason_{};  ///< The reason of that offer.
+  /// The callback of give_back(). It is set while this runner offers the lease to other machines.
+  OnAnswer on_answer_;
+  /// Why this runner offers the lease to other machines: the argument of give_back().
+  ReleaseReason offer_reason_{};
 
  private:
   void end_lease_if_over();

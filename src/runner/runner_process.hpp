@@ -63,7 +63,8 @@ class RunnerProcess {
   supervise::KeeperChannel keeper_;
   std::unique_ptr<RunnerLeaseSource> lease_source_;
   store::SystemFiles files_;
-  /// The locked directory of the run marker. None: this runner still waits for the lock.
+  /// The locked directory that holds the os::RunMarker, by which the next runner finds leftover
+  /// processes. None: this runner still waits for the lock.
   std::optional<store::Directory> directory_;
   std::optional<LibraryChannel> library_;  ///< Set if the command uses the library under --warm.
   std::optional<supervise::SupervisorDriver> driver_;  ///< None until `directory_` is locked.

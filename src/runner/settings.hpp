@@ -27,8 +27,9 @@ struct StoreSettings {
   /// Makes the client of the store.
   std::function<std::unique_ptr<elector::Store>(net::Loop& loop, elector::StoreListener listener)>
       open;
-  /// A socket address, as connect(2) takes it. If the runner dies, its keeper connects there when
-  /// all processes of the turn are dead, and that connection starts a FreeRecord.
+  /// The socket address, as connect(2) takes it, that triggers the release after a crash. If the
+  /// runner dies, its keeper connects to this address when all programs of the runner are dead.
+  /// That connection starts a FreeRecord.
   std::string mailbox;
 };
 
@@ -42,8 +43,8 @@ struct Settings {
   std::string node;                     ///< The node as messages name it: "port 4001".
   /// The advice if no node runs: "`systemctl restart duckduckgoose`".
   std::string how_to_start_node;
-  /// The directories that may hold the run marker, which the next runner of this name needs. The
-  /// runner takes the first one that it can open.
+  /// The directories that may hold the os::RunMarker, by which the next runner of this name finds
+  /// leftover processes. The runner takes the first directory that it can open.
   std::vector<std::string> notes;
   /// Takes a lock that the keeper holds as well, and returns false if another runner or its keeper
   /// still has that lock. Empty: no such lock is needed, because this runner can see and kill all
@@ -53,10 +54,11 @@ struct Settings {
   /// Returns the risks that may come and go while the runner runs, each as a sentence. The call
   /// must not block. Empty: there are no such risks.
   std::function<std::vector<std::string>()> present_warnings{};
-  /// The command of --warm uses the library, and learns of its turns through the socket in
-  /// DUCK_LINE.
+  /// True if the command of --warm uses the library. The command then learns when it may work
+  /// through the socket that the variable DUCK_LINE names.
   bool uses_library = false;
-  /// Always set. A job without a command only holds the name.
+  /// The programs to run, and their timeouts. The value is always set. A job without a command only
+  /// holds the name.
   std::optional<supervise::JobSettings> job;
   /// The descriptor of the socket to the keeper. None: there is no keeper.
   std::optional<int> keeper;

@@ -14,8 +14,9 @@ namespace duckduckgoose::runner {
 /// The socket at which the ExecCondition= of a unit asks its runner whether the unit may start. The
 /// runner answers each connection with one line, "yes" or "no".
 ///
-/// A "yes" needs no time limit. The caller is in the control group of the unit, so it is killed
-/// with that group when the turn ends, and the next step of the start is frozen there.
+/// A "yes" needs no time limit, because the caller is in the control group of the unit. When the
+/// lease ends, the caller is killed with that group, and the next step of the unit's start is
+/// frozen in the group.
 class StartSocket {
  public:
   StartSocket(net::Loop& loop, std::string path, std::function<bool()> may_start)

@@ -23,12 +23,13 @@ class StorePoller {
   /// Begins no new request. A request that is under way goes on.
   void pause();
 
-  /// Several writes in a row have left the record as it was. If another machine had been earlier,
-  /// the record would have changed. So the store or its script refuses all writes.
+  /// True if the store or its script seems to refuse all writes, because several writes in a row
+  /// have left the record unchanged. A race lost to another machine would have changed the record.
   [[nodiscard]] bool are_writes_lost() const { return lost_writes_ >= lost_writes_max; }
 
  private:
-  /// A single write may come late, or the read after it may show an old record.
+  /// The number of writes in a row without effect at which are_writes_lost() is true. One write
+  /// proves nothing, because it may arrive late, or the next read may show an old record.
   static constexpr int lost_writes_max = 3;
 
   void read();

@@ -47,10 +47,10 @@ class KeeperChannel {
   /// lives, as often as the keeper expects.
   void beat();
 
-  /// Shows that the goose lives. To be called after each event, because the loop handles all that
-  /// is ready in its order. If a thousand links end at once, the timer of the next beat comes after
-  /// all of them. On a busy machine that takes so long that the keeper would kill this node as one
-  /// that hangs.
+  /// Gives the keeper a sign of life while this node is the goose. To be called after each event,
+  /// because the timer of the next beat waits behind all events that are ready. If a thousand links
+  /// end at once on a busy machine, that wait is so long that the keeper would kill this node as
+  /// hung.
   void keep_alive();
 
   /// To be called whenever this node may have become the goose, or stopped being the goose, before
@@ -71,11 +71,13 @@ class KeeperChannel {
   /// Sends a message. False: the keeper has not got the message, or there is no keeper.
   bool tell(const keeper::FromNode& message);
 
-  /// Tells the keeper of a hold, so that it releases nothing before `until`. False if the keeper
-  /// could not be told: then the node must not give the hold.
+  /// Tells the keeper of a hold: a guarantee that the lease is not released before `until`, even if
+  /// the node dies. Returns false if the keeper could not be told. In that case the node must not
+  /// give the hold.
   bool tell_hold(Instant until) { return !socket_ || tell(keeper::Held{until}); }
 
-  /// Gives the keeper this proof of the death of this process, unless it has it already.
+  /// Gives the keeper the request that it sends to the voters if this process dies. An unchanged
+  /// request is not sent to the keeper again.
   void arm(keeper::Proof proof);
 
  private:
@@ -92,7 +94,7 @@ class KeeperChannel {
   Instant keep_alive_after_;                       ///< keep_alive() does nothing before this time.
   std::optional<os::ProcessInspector> inspector_;  ///< Samples the process of the keeper.
   std::uint64_t heard_ = 0;  ///< The last value of os::Liveness::keeper_passes that was read.
-  /// The silence of the keeper since `heard_` has changed.
+  /// Measures how long the keeper has shown no sign of life: since `heard_` last changed.
   std::optional<keeper::Silence> silence_;
   bool silent_ = false;                 ///< The keeper has exceeded its timeout, or is dead.
   bool has_service_manager_;            ///< $NOTIFY_SOCKET is set.

@@ -44,10 +44,12 @@ class KeeperFallback {
     if (vip_release_.is_going_on()) static_cast<void>(vip_release_.finish());
   }
 
-  /// The connections to the addresses are not reset yet, so this process must not end.
+  /// True while connections to the addresses of --vip still have to be reset. This process must not
+  /// exit meanwhile.
   [[nodiscard]] bool releases_addresses() const { return vip_release_.is_going_on(); }
 
-  /// The wait before the first check whether the killed processes are dead. Mostly they are.
+  /// The delay between SIGKILL and the first check whether the processes are dead. The delay is
+  /// short, because most processes die at once.
   static constexpr Duration first_poll_delay = std::chrono::milliseconds{1};
 
  private:

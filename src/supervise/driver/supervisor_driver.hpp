@@ -62,7 +62,8 @@ class SupervisorDriver {
 
   [[nodiscard]] const Supervisor& supervisor() const { return supervisor_; }
   [[nodiscard]] bool is_healthy() const;
-  /// This process ends the work without the keeper. If it stopped now, not all would be done.
+  /// True while this process cleans up in place of the keeper: it kills the programs, runs the
+  /// on-duck hook, or releases the addresses. The process must not exit meanwhile.
   [[nodiscard]] bool is_busy_alone() const {
     return supervisor_.is_taking_over() || (fallback_ && fallback_->releases_addresses());
   }
@@ -75,7 +76,8 @@ class SupervisorDriver {
   [[nodiscard]] std::string address_trouble() const {
     return addresses_ ? addresses_->trouble() : "";
   }
-  /// Why the supervisor is not clean, in words that follow "this node ".
+  /// Why this machine may not take a lease yet (see Supervisor::is_clean()), in words that follow
+  /// "this node ".
   [[nodiscard]] std::string cleanup_text() const;
 
  private:

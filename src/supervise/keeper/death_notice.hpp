@@ -17,9 +17,9 @@ namespace duckduckgoose::keeper {
 /// repeated.
 class DeathNotice {
  public:
-  /// If one address of a voter does not answer for so long, its next address is tried as well. The
-  /// addresses are not tried at once, because most voters with two (localhost) have one listener,
-  /// which would get the request twice.
+  /// How long the keeper waits for one address of a voter before it also tries the next address.
+  /// The addresses are not tried at once, because most voters with two (localhost) have one
+  /// listener, which would get the request twice.
   static constexpr Duration timeout = std::chrono::milliseconds{5};
 
   void set(Proof proof);

@@ -53,7 +53,7 @@ class Host {
   virtual std::size_t prepare(Proof proof) = 0;
   /// Begins to send the proof to the voters.
   virtual void release() = 0;
-  /// The numbers of voters that are done since the last call of told().
+  /// The progress of sending the proof of the node's death, since the last call of told().
   struct Told {
     std::size_t taken = 0;    ///< The voters that have accepted the proof.
     std::size_t settled = 0;  ///< The voters that have accepted the proof or cannot be reached.

@@ -27,9 +27,9 @@ class JobProcesses {
   [[nodiscard]] bool has_standby() const { return is_warm() && runs(ProgramKind::command); }
   [[nodiscard]] std::expected<void, std::string> start_standby(
       std::vector<std::string> environment);
-  /// Sends SIGTERM to the standby, and returns how long the standby may take to end.
+  /// Sends SIGTERM to the standby (the command of --warm), and returns how long it may take to end.
   Duration end_standby() const;
-  /// From now on clear() kills the standby too, until a new one starts.
+  /// Makes clear() also kill the standby (the command of --warm), until a new standby starts.
   void kill_standby() { kills_standby_ = true; }
 
   /// Programs that start from now on have these entries in their environment.
@@ -78,7 +78,7 @@ class JobProcesses {
   [[nodiscard]] std::vector<std::string> argv_of(ProgramKind part) const;
   [[nodiscard]] pid_t& process(ProgramKind part) { return processes_.at(std::size_t(part)); }
   [[nodiscard]] pid_t process(ProgramKind part) const { return processes_.at(std::size_t(part)); }
-  /// The standby that end() and clear() leave alive. 0: no process is spared.
+  /// The process of the --warm command, which end() and clear() leave alive. 0: none is spared.
   [[nodiscard]] pid_t spared() const {
     return has_standby() && !kills_standby_ ? process(ProgramKind::command) : 0;
   }

@@ -32,7 +32,8 @@ struct LogNames {
 /// out its effects through a Host. The simulator runs this class on fake machines.
 class Keeper {
  public:
-  /// Signals that go on to the command. Without a command the first two stop the node.
+  /// The signals that the keeper forwards to the command. Without a command, SIGHUP and SIGQUIT
+  /// stop the node.
   static constexpr std::array signals_of_the_command{SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
 
   /// `job` has the programs that the node may start while it is the goose. None: it starts none.
@@ -91,11 +92,13 @@ class Keeper {
   pid_t node_;                                 ///< The process of the node. 0: the node is dead.
   bool node_was_over_ = false;                 ///< The core has got NodeEnded.
   std::optional<JobProcesses> job_processes_;  ///< None: the node has no job.
-  std::optional<VipHolder> addresses_;         ///< Set if `job_processes_` is.
-  std::optional<Beat> last_beat_;              ///< None: the node has not sent a Beat yet.
-  Instant liveness_at_;           ///< The last value of os::Liveness::goose that was read.
-  std::vector<ProgramKind> due_;  ///< The programs that start when all waiting messages are read.
-  /// A start of the warm command that waits until the rest of the last one is dead.
+  /// Holds the addresses of --vip. None: the node has no job.
+  std::optional<VipHolder> addresses_;
+  std::optional<Beat> last_beat_;  ///< None: the node has not sent a Beat yet.
+  Instant liveness_at_;            ///< The last value of os::Liveness::goose that was read.
+  std::vector<ProgramKind> due_;   ///< The programs that start when all waiting messages are read.
+  /// A pending start of the --warm command, which waits until all processes of the previous one are
+  /// dead. None: no start is pending.
   std::optional<StartWarmCommand> standby_due_;
   /// When the warm command gets SIGKILL. Set when it gets SIGTERM because the node is dead.
   std::optional<Instant> standby_killed_at_;

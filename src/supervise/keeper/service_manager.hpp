@@ -31,8 +31,8 @@ class ServiceManager {
 
   static constexpr Duration backoff_min = std::chrono::milliseconds{10};
   static constexpr Duration backoff_max = std::chrono::seconds{1};
-  /// The tries end after some five minutes. The next new message begins them again, with all
-  /// messages that were kept.
+  /// The limit of failed tries to send, which is reached after about five minutes. The next new
+  /// message restarts the tries, for all messages that are pending.
   static constexpr int tries_max = 300;
 
  private:

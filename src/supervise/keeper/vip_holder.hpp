@@ -45,8 +45,8 @@ class VipHolder {
   /// process must not end.
   [[nodiscard]] bool are_leaving() const { return vip_release_.is_going_on(); }
 
-  /// To be called last. If this process is killed, the rules of the guards stay, and have no effect
-  /// any more after 10 s.
+  /// Cleans up the guards (the nftables rules of the addresses) before the keeper exits. If this
+  /// process is killed instead, the rules stay, but have no effect after 10 s.
   void end() const;
 
   /// When maintain() has something to do. None: only if something happens.
@@ -62,7 +62,8 @@ class VipHolder {
   [[nodiscard]] std::optional<Instant> announce_at() const;
   [[nodiscard]] std::optional<AddressElsewhere> read_probes();
 
-  /// True: the node has taken over, so this process must not bring the addresses back.
+  /// True if the node has ended the work in place of this keeper. The keeper must not add the
+  /// addresses again in that case.
   [[nodiscard]] bool is_forbidden() const { return containment_.forbids(host_.id()); }
 
   const Host& host_;
@@ -78,12 +79,15 @@ class VipHolder {
   /// left an address behind.
   bool may_be_here_ = true;
   std::optional<Instant> here_since_;  ///< When the addresses were taken. None: they are not here.
-  Instant open_at_;   ///< When the guards are opened next. No regular renewal comes earlier.
+  /// When the nftables rules that keep the addresses open are renewed next. No regular renewal
+  /// comes earlier.
+  Instant open_at_;
   Instant renew_at_;  ///< When the lifetime of the addresses is renewed next.
   /// The time of the last renewal before the lease ends, unless the lease gets longer.
   /// Instant::max(): no such renewal is to come.
   Instant last_renewal_at_ = Instant::max();
-  std::size_t announced_ = 0;            ///< The number of announcements since `here_since_`.
+  /// The number of ARP or NDP announcements of the addresses since `here_since_`.
+  std::size_t announced_ = 0;
   Instant probe_at_;                     ///< When the next regular probe is sent.
   Instant probe_deadline_;               ///< When the answers to the present probe are read.
   std::vector<os::ArpNdpProbe> probes_;  ///< One for each address, while answers are awaited.

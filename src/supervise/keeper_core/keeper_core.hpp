@@ -12,7 +12,7 @@
 /// goose, and when it may tell the voters of a death. See docs/safety.md.
 namespace duckduckgoose::keeper {
 
-/// The node lives. A goose shows that every few milliseconds: see beat_every().
+/// A sign of life from the node. A goose gives one every few milliseconds: see beat_every().
 struct Beat {
   Duration promise = promise_default;
   /// The end of the node's lease, as far as the node knows now. None: the node is not the goose.
@@ -26,7 +26,8 @@ struct Saving {
 };
 /// The record is saved, or the disk has refused it.
 struct Saved {};
-/// The node has given a hold: no Release leaves before `until`, not even in a later tenure.
+/// The node has given a hold: a guarantee that its lease is not released before `until`. So the
+/// keeper sends no Release before that time, not even in a later tenure.
 struct Held {
   Instant until{};
 };
@@ -34,7 +35,7 @@ struct Held {
 struct Voters {
   std::size_t count = 0;
 };
-/// The goose starts something: a command or a hook.
+/// The goose is about to start its work: the command and the hooks.
 struct WorkBegan {
   Duration grace{0};  ///< The time from SIGTERM to SIGKILL, if the lease lasts so long.
   /// How long the last hook (--on-duck) may take. The hook starts when all other programs are dead,
@@ -87,9 +88,9 @@ struct Effects {
   bool release = false;              ///< Tell every voter of the node's death.
   bool end = false;                  ///< Nothing is left to do, and the keeper ends.
   std::optional<Instant> wake_at{};  ///< When the next Tick is due. An earlier one does no harm.
-  /// All processes of the goose must be dead by then, even if the keeper stands still. None: there
-  /// are no such processes, or they got SIGKILL, or the last hook runs, which may take longer than
-  /// the lease.
+  /// The deadline by which all processes of the goose must be dead, even if the keeper is stalled.
+  /// None: there are no such processes, or they got SIGKILL, or the last hook runs, which may take
+  /// longer than the lease.
   std::optional<Instant> dead_by{};
 };
 
@@ -99,22 +100,24 @@ struct Effects {
 [[nodiscard]] constexpr Duration beat_every(Duration promise) { return promise / 20; }
 inline constexpr Duration beat_every_as_duck = std::chrono::seconds{2};
 
-/// A goose hangs when so much of its silence counts (see Silence). On a busy machine a process may
-/// wait 25 ms for a core, so the timeout is never shorter than that.
+/// The keeper kills a goose as hung when the goose has given no sign of life for this time, as
+/// Silence counts it. On a busy machine a process may wait 25 ms for a core, so the timeout is
+/// never shorter than that.
 [[nodiscard]] constexpr Duration leader_hang_timeout(Duration promise) {
   constexpr Duration shortest = std::chrono::milliseconds{25};
   return std::max<Duration>(promise / 4, shortest);
 }
-/// A duck hangs when so much of its silence counts. The timeout is long, because a silent duck does
-/// no harm. A node that saves gets this timeout, too: if a save outlives the lease, only the tenure
-/// is lost, and the node may live.
+/// The keeper kills a duck as hung when the duck has given no sign of life for this time, as
+/// Silence counts it. The timeout is long, because a silent duck does no harm. A node that saves
+/// gets this timeout, too: if a save outlives the lease, only the tenure is lost, and the node may
+/// live.
 inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
 
 /// How often a keeper samples a silent goose. If the machine stood still meanwhile, the keeper
 /// wakes late, and so knows that the silence proves nothing.
 [[nodiscard]] constexpr Duration poll_interval(Duration promise) { return promise / 10; }
 
-/// SIGKILL is sent so long before the lease ends, because it takes time until all is dead.
+/// The time between SIGKILL and the end of the lease. Killed processes need some time to die.
 [[nodiscard]] constexpr Duration kill_margin(Duration promise) {
   constexpr Duration shortest = std::chrono::milliseconds{2};
   constexpr Duration longest = std::chrono::milliseconds{20};
@@ -139,8 +142,8 @@ inline constexpr Duration kill_timeout = std::chrono::seconds{10};
 /// The time from SIGTERM to SIGKILL, if --grace does not set it.
 [[nodiscard]] constexpr Duration grace_default(Duration promise) { return promise / 4; }
 
-/// The longest grace. A longer one would not fit into the lease of a goose that no voter answers
-/// any more.
+/// The upper limit of --grace, the time from SIGTERM to SIGKILL. A longer time would not fit into
+/// the lease of a goose that no voter answers any more.
 [[nodiscard]] constexpr Duration grace_max(Duration promise) { return promise / 2; }
 
 /// The decisions of the keeper of one node, from its start to its end. The work, which is all
@@ -171,12 +174,14 @@ class KeeperCore {
   [[nodiscard]] bool has_work() const { return work_ != Stage::none; }
   /// The programs of the goose have to end, or the last hook runs.
   [[nodiscard]] bool ends_work() const { return has_work() && work_ != Stage::runs; }
-  /// A step at `now` would not end the work. A keeper that stood still has to ask this before it
-  /// starts a program, because its last step may be older than the lease.
+  /// True if a program may start at `now`: the work runs, and its SIGTERM is not due yet. The
+  /// keeper has to ask before each start, because the lease may have ended while the keeper was
+  /// stalled.
   [[nodiscard]] bool may_start(Instant now) const {
     return work_ == Stage::runs && now < work_limit() - grace_;
   }
-  /// The command goes on after the work, if the last hook succeeds in time.
+  /// True if the present work has a command of --warm. Such a command stays alive after the work,
+  /// if the on-duck hook succeeds in time.
   [[nodiscard]] bool is_warm() const { return has_work() && is_warm_; }
 
  private:
@@ -210,7 +215,7 @@ class KeeperCore {
   [[nodiscard]] std::optional<Instant> work_is_dead_by() const;
 
   Instant now_;  ///< The time of the present step.
-  /// The last Effects::wake_at. A much later step shows a stall.
+  /// The last Effects::wake_at. If the next step comes much later, the keeper was stalled.
   std::optional<Instant> wake_at_;
 
   /// The silence of the node since its last sign of life. None: the node starts, and has sent
@@ -228,7 +233,8 @@ class KeeperCore {
   Duration grace_{0};  ///< WorkBegan::grace, cut to grace_max() at each Beat.
   /// How long the last hook may take. None: no hook is due, or the hook has begun.
   std::optional<Duration> last_hook_;
-  bool is_warm_ = false;     ///< The command goes on after the last hook, which must end in time.
+  /// WorkBegan::is_warm: the command outlives the work if the on-duck hook succeeds in time.
+  bool is_warm_ = false;
   bool makes_room_ = false;  ///< The command was killed early, to leave time for the last hook.
   Instant work_limit_;       ///< When a command that has to end, or the last hook, is killed.
   Instant work_killed_at_;   ///< When SIGKILL was sent for the last time.
@@ -239,10 +245,10 @@ class KeeperCore {
   /// No Release is sent before this time: the end of the latest hold, or of the wait after a last
   /// hook that has failed.
   Instant held_until_;
-  std::size_t voters_ = 0;                ///< The number of voters to which a Release can be sent.
-  std::size_t acks_ = 0;                  ///< The number of voters that have accepted the Release.
-  std::size_t settled_ = 0;               ///< The number of voters that are done: see VoterSettled.
-  bool is_forced_ = false;                ///< EndNow has come.
+  std::size_t voters_ = 0;   ///< The number of voters to which a Release can be sent.
+  std::size_t acks_ = 0;     ///< The number of voters that have accepted the Release.
+  std::size_t settled_ = 0;  ///< The number of voters that are done: see VoterSettled.
+  bool is_forced_ = false;   ///< An operator has sent a second signal to stop (EndNow).
   std::optional<Instant> release_began_;  ///< When Effects::release was given. None: not yet.
 
   Effects out_;  ///< The effects of the present step so far.

@@ -64,7 +64,7 @@ struct KillProgram {
   ProgramKind part{};
 };
 
-/// The command has to end, and the last hook to run.
+/// Tells the keeper to end the command, and then to run the on-duck hook.
 struct StopWork {
   EndWork work;
   std::string why;  ///< The reason for the end, which the last hook gets in DUCK_CAUSE.
@@ -89,7 +89,8 @@ struct AddressElsewhere {
 };
 /// The result of an ARP or NDP probe for the addresses, after the time for answers is over.
 struct AddressProbed {
-  std::optional<AddressElsewhere> other{};  ///< None: no other machine has one.
+  /// Another machine that has one of the addresses. None: the probe has found no such machine.
+  std::optional<AddressElsewhere> other{};
 };
 /// A program that the node has started is over: it has ended, and all that it started is dead.
 struct ProgramExited {

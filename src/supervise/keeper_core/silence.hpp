@@ -22,12 +22,13 @@ class Silence {
   /// The process was silent until `now`. Without a `sample` all of that time counts.
   void advance(Instant now, const std::optional<ProcessSample>& sample);
 
-  /// The earliest time at which `timeout` of the silence can have counted. If that time has not
-  /// come yet, it is at least `delay_min` ahead. After `longest` all of the silence counts.
+  /// The earliest time at which the counted part of the silence can reach `timeout`. A result in
+  /// the future is at least `delay_min` ahead. Once the silence has lasted for `longest`, all of it
+  /// counts.
   [[nodiscard]] Instant counts_at(Duration timeout) const;
 
-  /// If up to so many processes share a core, an endless loop among them is found as fast as on an
-  /// idle machine.
+  /// The factor by which the processor time of a silent process is multiplied. If at most this
+  /// number of processes share a core, an endless loop is detected as fast as on an idle machine.
   static constexpr int rivals = 8;
   /// The shortest time between two samples of a process that waits for a core.
   static constexpr Duration delay_min = std::chrono::milliseconds{1};

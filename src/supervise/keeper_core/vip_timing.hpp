@@ -13,14 +13,15 @@
 /// The kernel removes any other address at the end of a lifetime, which the keeper renews.
 namespace duckduckgoose::keeper {
 
-/// A kernel counts lifetimes in whole seconds, and mostly removes an address no more than this time
-/// too late.
+/// How long an address usually stays, at most, after its lifetime has expired. The kernel counts
+/// lifetimes in whole seconds, and removes addresses late.
 inline constexpr Duration kernel_is_late = std::chrono::milliseconds{1250};
 inline constexpr std::chrono::seconds lifetime_min{1};
 inline constexpr std::chrono::seconds lifetime_if_guarded{3};
 
-/// Each time a guarded address is opened, it stays open for this time. The time is short also with
-/// a long promise, because the keeper can only open the address while more is left of the lease.
+/// How long the nftables rules let traffic reach a guarded address after each renewal. The time is
+/// short even with a long promise, because the keeper can only renew while more than this time is
+/// left of the lease.
 [[nodiscard]] constexpr Duration address_open_for(Duration promise) {
   return std::min<Duration>(promise / 2, lifetime_if_guarded);
 }
@@ -45,18 +46,18 @@ inline constexpr std::chrono::seconds lifetime_if_guarded{3};
          std::min<Duration>(promise / 50, std::chrono::milliseconds{100});
 }
 
-/// The lifetime that the keeper gives while `left` is left of the lease. A guarded address needs
-/// one only in case that somebody removes the rules.
+/// The lifetime that the keeper sets on an address when the lease lasts for another `left`. A
+/// guarded address needs a lifetime only in case somebody removes its nftables rules.
 [[nodiscard]] constexpr std::chrono::seconds address_lifetime(Duration left, bool is_guarded) {
   if (is_guarded) return lifetime_if_guarded;
   return std::max(lifetime_min, std::chrono::floor<std::chrono::seconds>(left - kernel_is_late));
 }
-/// The lifetime is not renewed more often than this.
+/// The shortest interval between two renewals of the lifetime of an address.
 [[nodiscard]] constexpr Duration renew_address_after(bool is_guarded) {
   return is_guarded ? std::chrono::seconds{1} : std::chrono::milliseconds{200};
 }
 
-/// A guarded address is not opened more often than this.
+/// The shortest interval between two renewals of the nftables rules that keep an address open.
 [[nodiscard]] constexpr Duration open_address_every(Duration promise) {
   return std::min(promise / 12, renew_address_after(true));
 }

@@ -23,14 +23,14 @@ namespace duckduckgoose::supervise {
 /// stop() leads from each state to `off`.
 class HealthCheck {
  public:
-  /// The time from the start of a check to that of the next one, if it has ended by then.
+  /// The time between the starts of two checks. A check that takes longer delays the next one.
   static constexpr Duration interval = std::chrono::seconds{2};
 
   /// Does nothing if the job has no health command.
   void start(Step& step);
   void stop(Step& step);
   void on_timer(Step& step);
-  /// `ok`: the keeper has got the request to start a check.
+  /// Handles the response to Request::start_check. `ok` is true if the keeper has got the request.
   void on_start(bool ok) { state_ = ok ? State::running : State::waiting; }
   void on_exit(Step& step, int exit_code, RestartPolicy& policy);
 

@@ -35,7 +35,8 @@ struct JobSettings {
 
   [[nodiscard]] bool has_command() const { return !job.command.empty(); }
   [[nodiscard]] bool has_last_hook() const { return !job.on_duck.empty(); }
-  /// The grace that fits into a lease with this promise.
+  /// The time from SIGTERM to SIGKILL: `grace` or its default, cut so that it fits into a lease
+  /// with this promise (the failover time).
   [[nodiscard]] Duration grace_for(Duration promise) const {
     return std::min(grace.value_or(keeper::grace_default(promise)), keeper::grace_max(promise));
   }

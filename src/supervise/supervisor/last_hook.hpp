@@ -11,7 +11,8 @@ namespace duckduckgoose::supervise {
 
 /// How the on-duck hook has failed: "exit code 2". None: it has succeeded.
 using HookFailure = std::optional<std::string>;
-/// `killed_after` is the time limit of the hook, if the hook was killed for exceeding it.
+/// Turns the exit of the on-duck hook into a HookFailure. `killed_after` is the time limit of the
+/// hook, if the hook was killed for exceeding it.
 [[nodiscard]] HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after);
 
 /// Knows whether the on-duck hook has to run, which undoes the work on this machine. The machine
@@ -33,14 +34,15 @@ class LastHook {
   static constexpr Duration backoff_min = std::chrono::milliseconds{100};
   static constexpr Duration backoff_max = std::chrono::seconds{30};
 
-  /// This machine has something to undo, or may have: the process starts, or the work does.
+  /// Makes the on-duck hook due. To be called when the process starts and when the work starts,
+  /// because this machine may have something to undo from then on.
   void require(const Step& step);
   /// The keeper will run the hook when the work ends. Until it reports, the run counts as failed.
   void expect_run() { reported_ = "it was not run"; }
   /// The keeper reports the exit of the hook. `stops_standby`: if the hook has failed, the keeper
   /// ends the command of --warm.
   void on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby);
-  /// A run is over, and its result counts.
+  /// Records the result of a run of the hook, and moves to the next state (see the table).
   void on_result(Step& step, const HookFailure& failure, bool was_interrupted);
 
   [[nodiscard]] bool is_due() const { return state_ != State::done; }
@@ -49,8 +51,9 @@ class LastHook {
   [[nodiscard]] const HookFailure& reported() const { return reported_; }
   /// How the hook has failed last. None: the hook has not failed, or has succeeded since.
   [[nodiscard]] const HookFailure& failure() const { return failure_; }
-  /// The result of failure(), or else a failure for which the command of --warm was stopped. The
-  /// machine is clean then, but the hook may have had more to undo than the work of the command.
+  /// Returns failure() if that is set, and otherwise the failure of the hook for which the command
+  /// of --warm was stopped. After such a stop the machine may take a lease again. The failure is
+  /// still reported, because the hook may have had more to undo than the work of the command.
   [[nodiscard]] const HookFailure& any_failure() const {
     return failure_ ? failure_ : warm_failure_;
   }

@@ -23,35 +23,38 @@ class LeaseSource {
     /// No other machine gets the lease before this time, so the command may run until then.
     Instant at{};
   };
-  /// The right of this machine to work: the tenure of a leader, or the turn of a name.
+  /// The right of this machine to run its programs. A node has this right while it leads, and a
+  /// runner while its service is granted to this machine.
   struct WorkLease {
-    /// All programs must be dead by then. Each renewal puts this time off.
+    /// The end of the lease, by which all programs must be dead. Each renewal extends it.
     Instant until{};
-    std::optional<Revocation> end{};  ///< None: the lease may go on.
+    /// The order to give the lease back. None: the lease is not revoked.
+    std::optional<Revocation> end{};
   };
-  /// None: this machine has no lease.
+  /// The present lease of this machine. None: this machine has no lease.
   [[nodiscard]] virtual std::optional<WorkLease> lease() const = 0;
 
-  /// The promise of the cluster, as far as it counts for this lease. The times of the keeper depend
-  /// on the promise.
+  /// The promise (the failover time) that applies to this lease. The timeouts of the keeper are
+  /// fractions of the promise.
   [[nodiscard]] virtual Duration promise() const = 0;
 
-  /// When no other machine has the addresses of --vip any more, even if no process was left there
-  /// to remove them.
+  /// The times from which this machine may take the addresses of --vip. The previous holder has
+  /// lost the addresses by those times, even if all its processes died without removing them.
   [[nodiscard]] virtual keeper::TakeAddresses addresses_free() const = 0;
 
-  /// A program is about to run, and the lease must not be given back before work_ended(). False:
-  /// nothing may run.
+  /// To be called before a program starts. The lease source then keeps the lease until
+  /// work_ended(). Returns false if no program may start.
   [[nodiscard]] virtual bool work_begins() = 0;
 
-  /// All programs are dead. If not `ok`, something may be left undone, so the next machine must not
-  /// begin earlier than it would if this one were silent.
+  /// To be called when all programs are dead. `ok` is false if the cleanup may be incomplete. In
+  /// that case the next machine has to wait as long as if this machine had fallen silent.
   virtual void work_ended(bool ok) = 0;
 
   /// This machine must not get a lease before `until`.
   virtual void stand_aside(Instant until) = 0;
 
-  /// The argument is true if another machine gets the lease, and false if none can take it.
+  /// The callback of give_back(). `is_taken` is true if another machine gets the lease, and false
+  /// if no machine can take it.
   using OnAnswer = std::function<void(bool is_taken)>;
   /// Gives the lease back, if another machine can take it. `on_answer` may be empty. It is not
   /// called if the lease ends for another reason.

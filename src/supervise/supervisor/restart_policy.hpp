@@ -34,7 +34,8 @@ class RestartPolicy {
   /// start_time() is not doubled beyond this, or beyond --start-timeout if that is longer.
   static constexpr Duration start_time_max = std::chrono::seconds{90};
 
-  /// `start_timeout`: 0 if nothing has to start before a check can succeed.
+  /// `has_checks`: the job has a health command. `start_timeout` is --start-timeout, or 0 if the
+  /// job starts no program for which a check has to wait.
   RestartPolicy(bool has_checks, Duration start_timeout)
       : has_checks_{has_checks},
         shortest_{start_timeout},
@@ -63,7 +64,8 @@ class RestartPolicy {
     command_since_ = now;
     if (has_checks_ && !starts_since_) starts_since_ = now;
   }
-  /// True: another machine should try, because the command fails again and again.
+  /// Records an exit of the command, and updates the backoff. Returns true if the command is in a
+  /// crash loop, so that another machine should try.
   [[nodiscard]] bool command_ended(Instant now, int exit_code) {
     const bool is_failure = exit_code != 0 && now - command_since_ < soon;
     backoff_ = is_failure && has_failed_ ? std::min(2 * backoff_, backoff_max) : backoff_min;
@@ -74,7 +76,8 @@ class RestartPolicy {
   /// How long the next start waits.
   [[nodiscard]] Duration backoff() const { return backoff_; }
 
-  /// True: another machine should try, because of this check.
+  /// Records the result of a health check. Returns true if this check is failure number
+  /// `checks_max` in a row, so that another machine should try.
   [[nodiscard]] bool check_ended(Instant now, bool ok) {
     if (ok) {
       failed_checks_ = 0;
@@ -94,18 +97,20 @@ class RestartPolicy {
                              : "");
   }
 
-  /// The time for the on-goose hook, and then for the first check that succeeds.
+  /// The present start timeout. It limits the on-goose hook, and also the time until the first
+  /// successful health check.
   [[nodiscard]] Duration start_time() const { return start_time_; }
 
-  /// Another machine tries now.
+  /// Resets the backoff and the count of failures, because another machine has taken the work.
   void moved() {
     backoff_ = backoff_min;
     has_failed_ = false;
     failures_ = 0;
   }
-  /// No other machine can try, so the work stays here, and the backoff stays as long as it is. The
-  /// command was not killed for this, so the next machine that comes may try at once. A hook starts
-  /// anew.
+  /// To be called when no other machine can take the failing work. The counts of failures are
+  /// reset, and the backoff is kept. The command was not killed for the offer, so its start timeout
+  /// is not renewed, and a machine that appears later may try at once. An on-goose hook that has
+  /// not succeeded starts anew.
   void stayed() {
     failures_ = 0;
     failed_checks_ = 0;
@@ -138,8 +143,10 @@ class RestartPolicy {
   /// The checks that have failed in a row, since the work came to this machine or stayed().
   int failed_checks_ = 0;
   Duration backoff_ = backoff_min;
-  bool has_failed_ = false;  ///< The last run of the command has failed soon.
-  int failures_ = 0;  ///< The runs in a row that have failed soon, since moved() or stayed().
+  /// The last run of the command has failed within `soon` after its start.
+  bool has_failed_ = false;
+  /// The number of runs in a row that have failed within `soon`, since moved() or stayed().
+  int failures_ = 0;
 };
 
 }  // namespace duckduckgoose::supervise

@@ -25,9 +25,11 @@ namespace duckduckgoose::supervise {
 /// |               |                              | stop()                    | stopping      |
 /// | stopping      | the command got SIGTERM      | its exit, or reset()      | inactive      |
 ///
-/// In the other states stop() leads to `inactive`. A job skips the states of the parts that it does
-/// not have. A command of --warm may run in all states, so a job with one waits in
-/// `start_command` only for its addresses, and skips `stopping`.
+/// In the other states stop() leads to `inactive`. If the kernel has refused an address, the
+/// addresses are taken again in any active state. A job skips the states of the parts that it does
+/// not have. A command of --warm may run in all states, so a job with one waits in `start_command`
+/// only for its addresses, and skips `stopping`. When a warm command dies, the lease is given back,
+/// and the command starts again as a standby.
 ///
 /// The command does not always start again. With --on-exit `stop`, or in a job that runs once, this
 /// process exits. With --on-exit `handover`, or in a crash loop, an offer comes first. An address
@@ -45,11 +47,13 @@ class Service {
   void start(Step& step);
   /// Starts the part that is due. To be called when Timer::start expires.
   void start_next(Step& step);
-  /// No other machine takes the work, so this one tries again.
+  /// Schedules the next start after a backoff, unless all parts run already. To be called when no
+  /// other machine has accepted the offer to take the work.
   void retry(Step& step);
-  /// The keeper ends all programs, or the KeeperFallback does. Nothing is started any more.
+  /// Cancels all pending starts and the health checks. To be called when the keeper or the
+  /// KeeperFallback begins to end the programs.
   void stop(Step& step);
-  /// All programs are dead, and the addresses are gone.
+  /// Returns to `inactive`. To be called when all programs are dead and the addresses are removed.
   void reset(Step& step);
   void on_addresses_removed(Step& step);
 
@@ -71,7 +75,7 @@ class Service {
   [[nodiscard]] bool command_runs() const {
     return is_warm_ ? warm_command_runs_ : has_command_ && state_ >= State::running;
   }
-  /// This machine has the addresses of --vip, or is at work and has no --vip.
+  /// True if this machine has the addresses of --vip. Without --vip, true while the job is started.
   [[nodiscard]] bool has_addresses() const { return has_addresses_; }
   [[nodiscard]] const HealthCheck& health() const { return health_; }
   [[nodiscard]] RestartPolicy& restart_policy() { return policy_; }

@@ -10,7 +10,7 @@ namespace duckduckgoose::supervise {
 /// The reason with which the lease is given back for this cause.
 [[nodiscard]] ReleaseReason release_reason_of(GiveUpCause cause);
 
-/// A failure of the work on this machine, which counts for a while.
+/// A failure of the work on this machine, which is remembered until the time `until`.
 struct RecentFailure {
   Instant until;
   GiveUpCause cause{};
@@ -21,24 +21,28 @@ struct RecentFailure {
 /// machine wants no lease.
 class StandAside {
  public:
-  /// How long a machine stands aside when another one has taken the work that failed here.
+  /// How long this machine refuses a new lease after another machine has taken over the work that
+  /// failed here.
   static constexpr Duration aside_time = std::chrono::minutes{1};
-  /// How long a failure counts if no other machine has taken the work. This machine may need that
-  /// much time to fail again.
+  /// How long a failure is remembered if no other machine has taken the work. The work may need
+  /// that much time to fail again on this machine.
   static constexpr Duration kept_time = std::chrono::minutes{2};
 
   void on_moved(Step& step, GiveUpCause cause);
   void on_kept(Step& step, GiveUpCause cause);
-  /// This cause has gone away.
+  /// Forgets a remembered failure with this cause, because the cause has gone away.
   void forget(GiveUpCause cause);
-  /// Tells the lease source of a change. `is_blocked`: this machine cannot begin to work now.
+  /// Tells the lease source until when this machine wants no lease, if that time has changed.
+  /// `is_blocked`: this machine cannot begin to work now.
   void update(Step& step, bool is_blocked);
 
-  /// The failure because of which this machine stands aside. Null: it does not.
+  /// The recent failure that moved the work to another machine, and for which this machine refuses
+  /// a lease. Null: there is no such failure.
   [[nodiscard]] const RecentFailure* moved(Instant now) const {
     return now < moved_.until ? &moved_ : nullptr;
   }
-  /// The failure in spite of which this machine has kept the work. Null: there was none lately.
+  /// The recent failure after which the work stayed here, because no other machine took it. Null:
+  /// there is no such failure.
   [[nodiscard]] const RecentFailure* kept(Instant now) const {
     return now < kept_.until ? &kept_ : nullptr;
   }

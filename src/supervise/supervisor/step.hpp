@@ -16,13 +16,17 @@ namespace duckduckgoose::supervise {
 
 /// The words of the log that differ between the command of the goose and that of a service.
 struct LogVocabulary {
-  std::string self;         ///< This process: "this node".
-  std::string owner;        ///< The owner of the programs: "the goose".
-  std::string begin;        ///< The thing that this process waits to do: "become the goose".
-  std::string stays_away;   ///< This machine stands aside: "this node stays a duck".
+  std::string self;   ///< This process: "this node".
+  std::string owner;  ///< The owner of the programs: "the goose".
+  std::string begin;  ///< The thing that this process waits to do: "become the goose".
+  /// The words for refusing the lease after a failure: "this node stays a duck".
+  std::string stays_away;
   std::string nobody_else;  ///< The words if no successor exists: "no other node can be the goose".
-  std::string has_started;  ///< DUCK_CAUSE of the hook at the start: "its node starts".
-  /// DUCK_CAUSE if the keeper ends the work unasked: "its node could not stay the goose".
+  /// The reason that the on-duck hook gets in the variable DUCK_CAUSE when it runs at the start of
+  /// the process: "its node starts".
+  std::string has_started;
+  /// The reason that the on-duck hook gets in the variable DUCK_CAUSE if the keeper ends the work
+  /// on its own: "its node could not stay the goose".
   std::string was_late;
   /// The name of the last hook in the log. If the command uses the library, duckduckgoose supplies
   /// that hook, and the user knows of no on-duck hook.
@@ -32,8 +36,9 @@ struct LogVocabulary {
 /// The facts that the driver reads anew before each step.
 struct Inputs {
   Instant now;
-  std::optional<LeaseSource::WorkLease> lease{};  ///< None: this machine has no lease.
-  Duration promise{};                             ///< The result of LeaseSource::promise().
+  /// The present lease. None: this machine has no lease.
+  std::optional<LeaseSource::WorkLease> lease{};
+  Duration promise{};  ///< The result of LeaseSource::promise().
   bool keeper_answers = false;
   bool keeper_is_silent = false;     ///< There is a keeper, and it does not answer.
   bool watchdog_has_killed = false;  ///< The watchdog thread has begun to kill all programs.
@@ -48,11 +53,12 @@ enum class Timer : std::uint8_t {
   start,          ///< The work begins, or its next program starts.
   start_timeout,  ///< The on-goose hook has taken too long.
   health,         ///< The next health check is due, or the present one has taken too long.
-  hold,           ///< The lease is revoked, and the last hold is over now.
-  stop,           ///< The keeper is told again that the work has to stop.
-  takeover,       ///< The keeper should have killed all programs by now.
-  last_hook,      ///< The on-duck hook runs again.
-  warm_restart,   ///< The command of --warm starts again.
+  /// The lease is revoked, and the time that the command was given (Revocation::at) is over.
+  hold,
+  stop,          ///< The keeper is told again that the work has to stop.
+  takeover,      ///< The keeper should have killed all programs by now.
+  last_hook,     ///< The on-duck hook runs again.
+  warm_restart,  ///< The command of --warm starts again.
 };
 inline constexpr std::size_t timers = 8;
 
@@ -87,14 +93,17 @@ struct Effects {
   struct LogEntry {
     LogLevel level{};
     std::string event{};
-    std::string message{};  ///< Empty: the trouble of `topic` is over.
-    std::string topic{};    ///< Not empty: the entry may come again and again (Log::repeat).
+    /// The text of the entry. Empty: the problem that `topic` names is over.
+    std::string message{};
+    /// The key under which a repeating entry is throttled (Log::repeat). Empty: no throttling.
+    std::string topic{};
     std::optional<int> exit_code{};
   };
   /// The time at which the keeper kills the command, and the reason for the last hook.
   struct Stop {
     Instant deadline;
-    std::optional<ReleaseReason> why{};  ///< None: the reason of `begin` stays.
+    /// The reason that the on-duck hook gets. None: the hook gets the reason in Effects::begin.
+    std::optional<ReleaseReason> why{};
   };
   /// The process is to stop, and to exit with this code.
   struct Exit {
@@ -107,10 +116,14 @@ struct Effects {
 
   // These effects are for the KeeperFallback.
   bool disarm_watchdog = false;
-  std::optional<Instant> arm_watchdog{};    ///< The watchdog thread kills all programs then.
-  bool kill_all = false;                    ///< AllKilled follows.
-  bool remove_containment = false;          ///< The keeper is dead, and so are all its programs.
-  std::optional<ReleaseReason> run_hook{};  ///< HookExited follows.
+  /// Arms the watchdog thread to kill all programs at this time.
+  std::optional<Instant> arm_watchdog{};
+  /// Kills all programs. The driver reports the end with Supervisor::AllKilled.
+  bool kill_all = false;
+  /// Removes the containment, such as the cgroup, because the keeper and its programs are dead.
+  bool remove_containment = false;
+  /// Runs the on-duck hook with this reason. The driver reports Supervisor::HookExited.
+  std::optional<ReleaseReason> run_hook{};
 
   /// This machine must not get a lease before this time. The lease source hears of it before
   /// `work_ended`, because it could otherwise give the next lease at once.
@@ -120,17 +133,20 @@ struct Effects {
   std::optional<keeper::ProgramKind> kill{};  ///< The keeper kills this program, which is too slow.
   std::optional<bool> work_ended{};           ///< The argument of LeaseSource::work_ended().
   std::optional<Stop> stop{};                 ///< The keeper has to end the work.
-  std::optional<ReleaseReason> give_back{};   ///< This machine cannot keep its lease.
-  std::optional<GiveUpCause> offer{};  ///< Another machine should try. OfferAnswered follows.
-  bool status_changed = false;         ///< The Supervisor has something new to show.
+  /// Gives the lease back for this reason, because this machine cannot keep it.
+  std::optional<ReleaseReason> give_back{};
+  /// Offers the lease to other machines for this cause. The answer is Supervisor::OfferAnswered.
+  std::optional<GiveUpCause> offer{};
+  bool status_changed = false;  ///< The state that `status` shows of the Supervisor has changed.
   std::optional<Exit> exit{};
   bool reconcile = false;  ///< The Supervisor needs a LeaseChanged with new Inputs.
 };
 
 /// One step of the Supervisor while it runs: the inputs, and the effects so far.
 struct Step {
-  const JobSettings* job =
-      nullptr;  ///< Null: nothing runs here, and only an earlier run is waited for.
+  /// The settings of the job. Null: this process has no job, and only waits until the programs of
+  /// an earlier run are dead.
+  const JobSettings* job = nullptr;
   const LogVocabulary& words;
   const Inputs& in;
   Effects out{};

@@ -45,8 +45,10 @@ class Supervisor {
   };
   struct OrphansReaped {};  ///< All programs of the earlier run are dead.
   struct LeaseChanged {};   ///< The lease or the state of the keeper may have changed.
-  struct AboutToSave {};    ///< This process will wait for its disk, and needs its watchdog then.
-  struct ShuttingDown {};   ///< The process is about to stop, and takes no lease any more.
+  /// This process is about to block on a disk write, so the watchdog thread must first get the
+  /// present end of the lease.
+  struct AboutToSave {};
+  struct ShuttingDown {};  ///< The process is about to stop, and takes no lease any more.
   /// The answer to Effects::request, which the supervisor gets before any other event.
   struct Response {
     Request request{};
@@ -57,7 +59,8 @@ class Supervisor {
     bool ok = false;
     bool are_in_use = false;  ///< Another program has set one of them on this machine.
   };
-  struct AddressesFree {};  ///< No other program has set one of the addresses here any more.
+  /// An address of --vip that another program had set on this machine is free again.
+  struct AddressesFree {};
   /// The answer to Effects::offer.
   struct OfferAnswered {
     GiveUpCause cause{};
@@ -82,7 +85,8 @@ class Supervisor {
                              AllKilled, HookExited, keeper::WorkStopping, keeper::LastHookBegan,
                              keeper::WorkUnkillable, keeper::WorkEnded, keeper::ProgramExited>;
 
-  /// `job` outlives this object. Null: nothing runs, and only an earlier run is waited for.
+  /// `job` outlives this object. With a null `job` the supervisor starts nothing, and only waits
+  /// until the programs of an earlier run are dead.
   Supervisor(const JobSettings* job, LogVocabulary words)
       : job_{job}, words_{std::move(words)}, service_{job} {}
 
@@ -93,14 +97,16 @@ class Supervisor {
   [[nodiscard]] bool is_clean() const {
     return !has_orphans_ && !last_hook_.is_due() && (!is_warm() || service_.command_runs());
   }
-  /// The command runs all the time, and the hooks tell it when this machine has the lease.
+  /// True with --warm: the command runs all the time, and the hooks tell it when this machine has
+  /// the lease.
   [[nodiscard]] bool is_warm() const { return job_ != nullptr && job_->job.warm; }
   /// The health command and the last hook have not failed, or have succeeded since. All that was
   /// killed is dead, and this machine has not given up the work lately.
   [[nodiscard]] bool is_healthy(Instant now) const;
   /// A program is still alive, although it got SIGKILL keeper::kill_timeout ago.
   [[nodiscard]] bool is_unkillable() const { return is_unkillable_; }
-  /// This process does the keeper's work. If it stopped now, that would stay undone.
+  /// True while this process kills the programs or runs the on-duck hook in place of the keeper.
+  /// The process must not exit meanwhile, or the cleanup would stay incomplete.
   [[nodiscard]] bool is_taking_over() const {
     return takeover_.runs_hook() ||
            (takeover_.state() == Takeover::State::killing && !is_unkillable_);
@@ -165,7 +171,7 @@ class Supervisor {
   void close(Step& step, bool ok);
   void warn_if_outlived(Step& step, Instant dead) const;
   void set_unkillable(Step& step, bool is_unkillable);
-  /// The keeper knows of work, and will report its end.
+  /// True if the keeper has got keeper::BeginWork, and the end of that work is still awaited.
   [[nodiscard]] bool is_open() const { return state_ >= State::active; }
 
   const JobSettings* job_;
@@ -179,10 +185,11 @@ class Supervisor {
   /// True from the moment the lease source knows that a program may run here, until the last hook
   /// has ended. While it is true, no release is sent.
   bool holds_lease_ = false;
-  bool has_orphans_ = false;       ///< Programs of an earlier run may still live.
-  bool is_unkillable_ = false;     ///< A program has survived SIGKILL for keeper::kill_timeout.
-  bool is_shutting_down_ = false;  ///< ShuttingDown has come.
-  bool has_exited_ = false;        ///< Effects::exit was given, so no work begins any more.
+  bool has_orphans_ = false;    ///< Programs of an earlier run may still live.
+  bool is_unkillable_ = false;  ///< A program has survived SIGKILL for keeper::kill_timeout.
+  /// The event ShuttingDown has arrived, so this machine takes no new lease.
+  bool is_shutting_down_ = false;
+  bool has_exited_ = false;   ///< Effects::exit was given, so no work begins any more.
   bool is_first_run_ = true;  ///< Neither the work nor the last hook has begun in this process.
   /// The end of the lease when the work last tried to begin. If too little of the lease is left,
   /// the work waits for a renewal beyond this time. None: the work has not tried with this lease.

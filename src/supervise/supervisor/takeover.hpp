@@ -41,7 +41,8 @@ class Takeover {
   /// Lets the work go on until the present lease ends, and moves the watchdog to that end.
   /// `is_at_work`: programs may run.
   void follow_lease(Step& step, bool is_at_work);
-  /// True: the keeper should have killed all programs by now. False: Timer::takeover is set.
+  /// Returns true if the keeper's deadline to kill all programs has passed. Otherwise sets
+  /// Timer::takeover and returns false.
   [[nodiscard]] bool is_keeper_late(Step& step);
   /// To be called when Timer::takeover expires. True: the loop has read all messages of the keeper
   /// that were waiting. False: the timer is set again, for one more pass of the loop.
@@ -71,7 +72,7 @@ class Takeover {
 
  private:
   State state_ = State::keeper;
-  ReleaseReason reason_{};  ///< The argument of the last begin().
+  ReleaseReason reason_{};  ///< Why this process has taken over: the argument of the last begin().
   Instant lease_end_;
   std::optional<Instant> watchdog_at_;  ///< When the watchdog thread kills. None: it is disarmed.
   /// Passes of the event loop to wait before this process kills the command itself. If this process
