@@ -10,12 +10,14 @@
 
 namespace duckduckgoose::elector {
 
-/// A Lease of Kubernetes that holds a record, and how a pod reaches it.
+/// The location of the Kubernetes Lease that stores the LeaseRecord, and how a pod reaches the API
+/// server.
 struct LeasePlace {
   std::string space;     ///< The namespace of the Lease.
   std::string name;      ///< The name of the Lease (metadata.name).
   wire::Address server;  ///< The API server.
-  std::string account;   ///< The folder with `token` and `ca.crt`. Each request reads them anew.
+  /// The service account's folder, with `token` and `ca.crt`. Each request reads both files again.
+  std::string account;
 };
 
 /// Reads `kubernetes:NAMESPACE/NAME`. The result has no server and no account yet. None: the text
@@ -40,17 +42,19 @@ struct LeaseError {
 // If holderIdentity does not fit the record, another elector or a person has written the Lease.
 // Then that holder counts, and the longer one of the two waits.
 
-/// Reads the record, with `version=` as its last key. A new Lease gives only that key.
+/// Reads the Lease, and returns the text of its LeaseRecord with `version=` as the last key. For a
+/// Lease that has no record yet, the text has only that key.
 [[nodiscard]] std::expected<std::string, LeaseError> read_lease(const LeasePlace& place);
 
-/// Replaces the record by `after` if the Lease still has the version in `before`, which
-/// read_lease() has given. Otherwise this changes nothing, and is no error.
+/// Compare-and-swap: replaces the record in the Lease by `after` if the Lease still has the version
+/// in `before`, a result of read_lease(). If the version differs, nothing changes, and that is no
+/// error.
 [[nodiscard]] std::expected<void, LeaseError> swap_lease(const LeasePlace& place,
                                                          std::string_view before,
                                                          std::string_view after);
 
-/// Calls `on_change` whenever the Lease may have changed. Returns only if that is not possible
-/// any more.
+/// Calls `on_change` whenever the Lease may have changed. Blocks until the watch fails, and returns
+/// the error.
 [[nodiscard]] LeaseError watch_lease(const LeasePlace& place,
                                      const std::function<void()>& on_change);
 

@@ -15,17 +15,18 @@
 
 namespace duckduckgoose::elector {
 
-/// The time for which a machine must see the same record before it may take it (`--lease`).
+/// The default lease duration (`--lease`). A machine may take over a record that it has seen
+/// unchanged for this time.
 inline constexpr Duration wait_default = std::chrono::seconds{60};
 inline constexpr Duration wait_min = std::chrono::seconds{5};
 inline constexpr Duration wait_max = std::chrono::minutes{10};
-/// A request to the store is killed after this time.
+/// The timeout of a request to the store, for the lease duration `wait`.
 [[nodiscard]] constexpr Duration request_time(Duration wait) {
   constexpr Duration shortest = std::chrono::seconds{1};
   return std::max<Duration>(wait / 10, shortest);
 }
-/// The time for which only the heir, the successor that the holder has chosen, may take a record
-/// that was freed for it.
+/// The time for which a released record is reserved for the successor that its holder has chosen
+/// (LeaseRecord::heir).
 inline constexpr Duration heirs_time = std::chrono::seconds{5};
 
 /// The rules by which machines share one record: whether this machine has the turn, and until when.
@@ -69,27 +70,31 @@ inline constexpr Duration heirs_time = std::chrono::seconds{5};
 /// the dead start, wants(false) and turn_is_over().
 class LeaseElector {
  public:
-  /// The settings, which stay the same from the start of a runner to its end.
+  /// The settings of a LeaseElector. They do not change while the runner runs.
   struct Settings {
-    std::string me{};  ///< The name of this start of the runner: see name_of_start().
-    /// The name of the previous start on this machine, all of whose processes are dead.
+    /// The name of this runner process in the record, such as "mail-1.4f1e9a20": see
+    /// name_of_start().
+    std::string me{};
+    /// The name that the previous runner process on this machine had in the record. All processes
+    /// of that runner are dead, so its record may be taken at once.
     std::string former{};
     Duration wait = wait_default;  ///< The duration of the lease (`--lease`).
   };
   explicit LeaseElector(Settings settings) : settings_{std::move(settings)} {}
 
-  /// Sets whether this machine wants the record. False: it stands aside, or is about to stop. A
-  /// turn that it has goes on.
+  /// Sets whether this machine tries to acquire the lease. Pass false if the runner cannot do the
+  /// work for now, or is about to stop. A lease that the machine holds already is not ended by this
+  /// call.
   void wants(bool wants) { wants_ = wants; }
   [[nodiscard]] bool wants() const { return wants_; }
-  /// Asks for a successor that is to take over if it waits: `anybody`, or the name of a machine. An
-  /// empty `who` withdraws the request.
+  /// Asks for a successor to which this machine can hand the lease over. `who` is `anybody`, or the
+  /// name of a machine. An empty `who` withdraws the request.
   void seeks_heir(std::string_view who) { sought_heir_ = word_of(who); }
-  /// Says that all processes of the turn are dead, so the record is to be freed. `why` is for
-  /// people, and becomes LeaseRecord::why.
+  /// Reports that all processes of the command are dead, so the elector releases the record with
+  /// its next write. `why` is the reason for people, and becomes LeaseRecord::why.
   void turn_is_over(std::string_view why);
 
-  /// Takes in what the store has shown. `now` is the time at which the answer came.
+  /// Takes in the result of a read from the store. `now` is the time at which the response arrived.
   void read(Instant now, const ReadResult& read_result);
 
   /// Returns the write that is due. The caller must send the write to the store at once. None:
@@ -101,25 +106,27 @@ class LeaseElector {
   /// no write is due.
   [[nodiscard]] Instant read_at(Instant now, bool is_watched) const;
 
-  /// The end of the turn. All its processes must be dead by then. None: this machine has no turn.
+  /// When this machine's lease expires. All processes of the command must be dead by this time.
+  /// None: this machine does not hold the lease.
   [[nodiscard]] std::optional<Instant> until() const { return until_; }
-  /// The token of the present or last turn.
+  /// The fencing token under which this machine holds the lease, or last held it.
   [[nodiscard]] Token token() const { return turn_.token; }
   /// The successor that the holder asks for: `anybody`, a machine, or empty for none. An operator
   /// may have written the request into the record.
   [[nodiscard]] const std::string& sought_heir() const { return sought_heir_; }
-  /// True if the successor that the holder asks for is there, so the command is to end.
+  /// True if a successor has answered this holder's request for a handover, so the command must
+  /// stop.
   [[nodiscard]] bool has_heir() const;
-  /// True if the last holder fell silent, so its machine may still have what its turn has set up,
-  /// for example an address.
+  /// True if the previous holder timed out instead of releasing the record. That holder's machine
+  /// may then still have what its command set up, for example an IP address.
   [[nodiscard]] bool is_late() const { return is_late_; }
-  /// True if the record names this machine, or a write that is under way may still bring that
-  /// about.
+  /// True if the record names this machine as its holder, or may still do so because of a write in
+  /// flight. Also true before the first read.
   [[nodiscard]] bool may_hold(Instant now) const;
   /// The result of the last read, for people.
   [[nodiscard]] const std::optional<ReadResult>& seen() const { return seen_; }
 
-  /// All state on which the next steps depend.
+  /// All members that determine the elector's future behaviour.
   [[nodiscard]] auto state() const {
     return std::tie(settings_.me, settings_.former, wants_, sought_heir_, asked_, must_free_, why_,
                     seen_, since_, top_, write_, until_, turn_, is_late_);
@@ -132,7 +139,8 @@ class LeaseElector {
     LeaseRecord record{};
     std::string replaces{};  ///< The version of the record that the write replaces.
     Instant sent{};
-    /// The gain of this machine when a read shows the write: nothing, a new turn, or more time.
+    /// What this machine gains when a read confirms the write: nothing, the lease (`turn`), or a
+    /// renewal of the lease (`time`).
     Gives gives{};
   };
 
@@ -142,8 +150,8 @@ class LeaseElector {
   [[nodiscard]] bool is_trusted() const;
   [[nodiscard]] bool may_take(Instant now) const;
   [[nodiscard]] bool must_renew(Instant now) const;
-  /// The time at which the last write left that a read has confirmed. A write that was lost does
-  /// not count, so the holder writes again at once. Call it only during a turn.
+  /// When the last write that a read has confirmed was sent. A lost write does not count, so the
+  /// holder retries at once. Call this only while this machine holds the lease.
   [[nodiscard]] Instant written_at() const { return *until_ - minus_clock_drift(settings_.wait); }
   [[nodiscard]] std::optional<Write> next_write(Instant now, Token wall_clock);
   [[nodiscard]] Write taking(Token wall_clock);
@@ -155,14 +163,18 @@ class LeaseElector {
   std::string sought_heir_;
   /// The nonce of the last write by which this machine asked for a successor.
   std::uint64_t asked_ = 0;
-  bool must_free_ = false;          ///< The turn is over, and the record still has to be freed.
-  std::string why_;                 ///< Why the last turn has ended.
+  /// True: the command has ended, and the record still has to be released.
+  bool must_free_ = false;
+  /// Why this machine last gave up the lease: the argument of turn_is_over().
+  std::string why_;
   std::optional<ReadResult> seen_;  ///< The result of the last read.
-  Instant since_;                   ///< The first time that `seen_` was read.
-  Token top_;                       ///< The highest token that was read.
+  /// When the version in `seen_` was first read.
+  Instant since_;
+  Token top_;  ///< The highest token that was read.
   std::optional<Write> write_;
   std::optional<Instant> until_;
-  LeaseRecord turn_;  ///< The record by which the last turn began.
+  /// The record that this machine wrote when it last acquired the lease.
+  LeaseRecord turn_;
   bool is_late_ = false;
 };
 

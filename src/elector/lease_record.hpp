@@ -9,10 +9,10 @@
 
 #include "base/types.hpp"
 
-/// One record in a store that the user has already says which machine runs the command of
-/// `duckduckgoose run --elector`. The store only compares and swaps.
-///
-/// - LeaseRecord: what the store holds, and its text.
+/// Leader election through a store that the user already runs. One record in the store says which
+/// machine runs the command of `duckduckgoose run --elector`. The store only needs read and
+/// compare-and-swap.
+/// - LeaseRecord: the record in the store, and its text.
 /// - LeaseElector: the rules, as a value. Each runner has one.
 /// - Store: reads and replaces the record. Script does this with a script of the user.
 namespace duckduckgoose::elector {
@@ -23,26 +23,31 @@ namespace duckduckgoose::elector {
 ///
 /// Each start of a runner has a name of its own, see name_of_start().
 struct LeaseRecord {
-  std::string holder{};  ///< The start of a runner whose command may run. Empty: nobody.
-  Token token{};         ///< The fencing token of the present or last turn.
-  /// Another machine may take the record after it has seen the same record for this time. 0: the
-  /// record is free.
+  /// The runner process that holds the lease, as name_of_start() names it. Empty: nobody holds the
+  /// lease.
+  std::string holder{};
+  /// The fencing token of the present or last holder.
+  Token token{};
+  /// The lease duration: another machine may take the record after it has seen the record unchanged
+  /// for this time. 0: the record is free.
   Duration wait{0};
   /// A random number that is new in each write, so no two records are alike.
   std::uint64_t nonce = 0;
   /// The successor that the holder asks for: `anybody`, or a machine. Empty: it asks for none.
   std::string asks{};
-  /// The start of a runner that gets the record when the holder frees it. Empty: none.
+  /// The successor: the runner process (see name_of_start()) that gets the record when the holder
+  /// releases it. Empty: there is no successor.
   std::string heir{};
-  /// `why` says why the last turn ended, and `from` whose turn it was. Both are only for people,
-  /// and may be empty. See cause_of().
+  /// `from` is the previous holder, and `why` says why that holder's lease ended. Both are only for
+  /// people, and may be empty. See cause_of().
   std::string why{};
   std::string from{};
   bool operator==(const LeaseRecord&) const = default;
 };
 
 inline constexpr std::string_view anybody = "any";
-/// The `why` of a record that was taken because its time was over, and not because it was free.
+/// The LeaseRecord::why after a takeover: the previous holder did not release the record, and its
+/// lease expired.
 inline constexpr std::string_view was_silent = "was-silent";
 /// The `why` of a record whose holder has let its time run out, because its on-duck hook had
 /// failed.
@@ -56,17 +61,19 @@ inline constexpr std::string_view not_undone = "has-not-undone-its-work";
 
 /// The longest text of a record. A store may add a key of its own, such as `version=`.
 inline constexpr std::size_t record_bytes_max = 500;
-/// The highest token of a record: see Strong.
+/// The highest token that a record may have: 2^53, up to which a double holds every integer
+/// exactly.
 inline constexpr Token token_max{std::uint64_t{1} << 53U};
-/// The longest wait that a record may have. It is far longer than --lease may be, so an earlier
-/// release also waits for the holder of a later one.
+/// The largest LeaseRecord::wait that is accepted. It is far above the limit of --lease, so that
+/// this program still respects a holder whose newer version allows longer leases.
 inline constexpr Duration record_wait_max = std::chrono::hours{24};
 
 /// Turns a text, such as the name of a machine, into a value that may stand in a record. Characters
 /// that a record must not have become `-`, and the text is cut after 64.
 [[nodiscard]] std::string word_of(std::string_view text);
 
-/// Why the last turn ended: "mail-3 was silent". Empty: the record does not say it.
+/// Why the previous holder's lease ended, for people: "mail-3 was silent". Empty: the record has no
+/// reason.
 [[nodiscard]] std::string cause_of(const LeaseRecord& record);
 
 /// The name of one start of a runner, such as "mail-1.4f1e9a20": the machine, and the first 8

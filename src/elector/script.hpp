@@ -19,12 +19,14 @@ namespace duckduckgoose::elector {
 struct ScriptFile {
   /// The path of the script, and perhaps arguments. `read`, `swap` or `watch` follows them.
   std::vector<std::string> words;
-  std::string name;    ///< DUCK_NAME: the name of the record, such as `mail`.
-  std::string run_id;  ///< Marks all processes of the script: see os::SideProcess.
-  /// The timeout of `read` and `swap`. Then they are killed, with all that they have started.
+  std::string name;  ///< DUCK_NAME: the name of the record, such as `mail`.
+  /// An id that marks all processes of the script, so that they can be found: see os::SideProcess.
+  std::string run_id;
+  /// The timeout of `SCRIPT read` and `SCRIPT swap`. At the timeout the script is killed, with all
+  /// processes that it has started.
   Duration limit{0};
   std::span<char* const> main_words{};  ///< The arguments of main(), for os::show_as().
-  /// More environment variables than this process has, such as "PGHOST=db".
+  /// Additional environment variables for the script, such as "PGHOST=db".
   std::vector<std::string> variables{};
 };
 
@@ -60,7 +62,7 @@ class Script final : public Store {
   void watch(std::function<void()> on_change) override;
   [[nodiscard]] bool is_watched() const override { return is_watched_; }
 
-  /// A `watch` that has ended starts again after this time.
+  /// The delay before `SCRIPT watch` is restarted after it has exited.
   static constexpr Duration watch_interval = std::chrono::minutes{1};
 
  private:
@@ -77,7 +79,8 @@ class Script final : public Store {
   StoreListener listener_;
   std::uint64_t number_ = 0;  ///< The number of the last request.
   OnReport on_report_;  ///< The callback of the request that is under way. Empty: there is none.
-  net::Timer timer_;    ///< The timeout of that request.
+  /// The timeout of the request that is in flight.
+  net::Timer timer_;
   std::function<void()> on_change_;
   bool is_watched_ = false;
   net::Timer watch_timer_;

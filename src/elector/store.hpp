@@ -23,10 +23,10 @@ struct CompareAndSwap {
   bool operator==(const CompareAndSwap&) const = default;
 };
 
-/// The reports of a Store, besides its answers.
+/// The callbacks by which a Store reports failures.
 struct StoreListener {
-  /// Gets a sentence about why a request has failed. The same sentence may come again and again:
-  /// see Log::repeat().
+  /// Called with a sentence that says why a request has failed. The same sentence may come again
+  /// and again: see Log::repeat().
   std::function<void(const std::string& message)> say;
   /// Called when the store can never answer again.
   std::function<void()> on_dead;
@@ -46,7 +46,7 @@ class Store {
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
 
-  /// Gets the result of a read. None: no answer came.
+  /// The callback that receives the result of a read. None: the store did not respond.
   using OnRead = std::function<void(const std::optional<ReadResult>& read_result)>;
   virtual void read(OnRead on_read) = 0;
 

@@ -7,19 +7,22 @@
 
 namespace duckduckgoose::names {
 
-/// The right of a goose to grant names (N1). Call authority_of() anew for every response, because a
-/// lease may end at any moment.
+/// The proof that the goose may grant names (services) to machines now (docs/protocol.md, rule N1).
+/// Call authority_of() again for every response, because the goose's lease may end at any moment.
 struct GrantAuthority {
   /// The end of the goose's lease. Compare it with the clock just before the response is written.
   Instant lease_end{};
-  Duration promise{0};  ///< The promise in the goose's configuration, which is in force.
-  /// The version of that configuration. The tokens of names are made from it (N7).
+  /// The promise (the failover time) in the goose's configuration, which a majority has
+  /// acknowledged.
+  Duration promise{0};
+  /// The version of the goose's configuration. The tokens of names are computed from this version
+  /// (docs/protocol.md, rule N7).
   std::uint64_t version = 0;
 };
 
-/// The authority of this node now. None: this node is no goose, or its configuration is not in
-/// force yet. In that case the next goose could have another promise, and wait for a shorter time
-/// than the grants of this goose last.
+/// Returns this node's present right to grant names. None: this node is not the goose, or a
+/// majority has not acknowledged its configuration yet. Without that majority the next goose could
+/// have a shorter promise, and would not wait until the grants of this goose have expired.
 [[nodiscard]] std::optional<GrantAuthority> authority_of(const Raft& raft);
 
 }  // namespace duckduckgoose::names

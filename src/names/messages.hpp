@@ -57,7 +57,6 @@
 ///
 /// A handover of the goose, a lost lease and a restart need nothing else: the NameAllocator is
 /// dropped, and all nodes claim their names from the next one.
-/// dropped, and all nodes claim their names from the next one.
 namespace duckduckgoose::names {
 
 /// A name has 1 to 64 letters, digits, '.', '_' and '-', and begins with a letter or a digit. So it
@@ -73,12 +72,13 @@ inline constexpr std::size_t names_max = 256;
 /// the highest priority.
 inline constexpr std::uint8_t priority_default = 100;
 
-/// How long a grant lasts: a response gives a node all its names for this time, counted from its
-/// request (N1).
+/// The duration of a grant, which is a node's lease on its names. Each response of the goose renews
+/// all names of the node for this time, counted from the node's request (docs/protocol.md, rule
+/// N1).
 [[nodiscard]] constexpr Duration grant_of(Duration promise) { return 2 * promise; }
 
-/// The longest promise with which a cluster grants names (N8). So no grant lasts longer than 10 s,
-/// and `recover` waits for that long.
+/// The longest promise (failover time) with which a cluster grants names (docs/protocol.md, rule
+/// N8). So no grant lasts longer than 10 s, and the command `recover` waits 10 s.
 inline constexpr Duration promise_max_with_names = std::chrono::seconds{5};
 
 /// How a RenewRequest and its response travel: with a heartbeat and its acknowledgement, or in
@@ -104,12 +104,13 @@ struct Claim {
   std::string name{};
   ClaimState is = ClaimState::waits;
   /// With `runs` and `leaves`: the token under which the node has the name. With `waits` and
-  /// `over`: the token of the last turn of this start of the node, which says that all processes of
-  /// that turn are dead (N5).
+  /// `over`: the token under which this node process last had the name. By sending that token the
+  /// node confirms that all processes which ran under it are dead (docs/protocol.md, rule N5).
+  /// None: the node has nothing to confirm.
   std::optional<Token> token{};
   std::uint8_t priority = priority_default;
-  /// The machine has virtual addresses for the name, and stops answering there when the grant ends,
-  /// even if all its processes are dead. Set only with `runs` and `leaves`.
+  /// True: the machine has virtual IP addresses for the name, and stops answering at them when the
+  /// grant expires, even if all its processes are dead. Set only with `runs` and `leaves`.
   bool frees_vip = false;
   /// The time that the command may need to stop. Set only with `runs` and `leaves`. 0: unknown.
   Duration stop{0};
@@ -120,23 +121,24 @@ struct Claim {
 /// them belong to the node, and until when.
 struct RenewRequest {
   /// The serial number of the request. Two starts of a node never use the same number, so a
-  /// response to an earlier start fits no request (N6).
+  /// response to an earlier start fits no request (docs/protocol.md, rule N6).
   std::uint64_t number = 0;
-  /// The term of the goose that is asked. A goose of another term ignores the request (N6).
+  /// The term of the goose that is asked. A goose of another term ignores the request
+  /// (docs/protocol.md, rule N6).
   Term term{};
-  /// Set in place of `list` if nothing has changed: the claims are those of the request with this
-  /// number, which this goose has answered.
+  /// The number of an earlier request whose `list` is still valid, and which this goose has
+  /// answered. It saves sending an unchanged list again. None: this request carries `list`.
   std::optional<std::uint64_t> as{};
   std::vector<Claim> list{};  ///< The claims, ascending by name. Empty if `as` is set.
   bool operator==(const RenewRequest&) const = default;
 };
 
-/// A name that belongs to the node that has asked.
+/// One name that the goose grants to the requesting node, with its fencing token.
 struct Grant {
   std::string name{};
   Token token{};
-  /// The previous holder of the name fell silent, and had not announced Claim::frees_vip. So its
-  /// machine may still answer at a virtual address of the name.
+  /// True: the previous holder of the name timed out, and had not announced Claim::frees_vip. So
+  /// that holder's machine may still answer at a virtual IP address of the name.
   bool late = false;
   bool operator==(const Grant&) const = default;
 };
@@ -144,7 +146,8 @@ struct Grant {
 /// The goose's response to a RenewRequest.
 struct RenewResponse {
   std::uint64_t number = 0;  ///< The number of the request.
-  /// How long the grants last, counted from the time at which the node sent the request (N2).
+  /// How long the grants last, counted from the time at which the node sent the request
+  /// (docs/protocol.md, rule N2).
   Duration lasts{0};
   std::vector<Grant> yours{};      ///< All names that the node has now.
   std::vector<std::string> end{};  ///< The names among `yours` that the node must hand over.

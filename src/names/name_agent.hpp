@@ -16,9 +16,9 @@ namespace duckduckgoose::names {
 /// The id of one connection of a runner to its node. The node never uses an id twice.
 using RunnerId = Strong<struct RunnerTag>;
 
-/// The node's side of names: it renews the names of all runners of its machine at the goose, and
-/// tells each runner until when it has its name. Nothing is saved. After a restart the node learns
-/// from the runners what runs here.
+/// The node's part in granting names (services). The agent asks the goose for the names of all
+/// runners on this machine, and tells each runner until when it has its name. The agent saves
+/// nothing: after a restart the runners tell it which names they have.
 class NameAgent {
  public:
   /// The process and the cluster to which a NameAgent belongs.
@@ -29,14 +29,15 @@ class NameAgent {
     Duration promise = promise_default;
   };
   NameAgent(const Options& options, Instant now);
-  /// A fresh node has joined a cluster.
+  /// Sets the cluster id. Call it when a node that was in no cluster has joined one.
   void join(ClusterId cluster) { cluster_ = cluster; }
 
   // ---- The runners.
 
-  /// Adds a runner that has connected, and gets the node's hello now. False: this node has too many
-  /// names already, so the caller drops the runner. Only the first runner for a name can get it,
-  /// and the others wait until the first one leaves.
+  /// Registers a runner that has just connected, and to which the caller sends the NodeHello now.
+  /// False: this node has `names_max` names already, so the caller disconnects the runner. If
+  /// several runners want one name, only the oldest can get it, and the others wait until the
+  /// oldest disconnects.
   [[nodiscard]] bool come(Instant now, RunnerId runner, const std::string& name,
                           std::uint8_t priority);
   /// Handles a runner's request, and returns the response, which the caller sends at once.
@@ -51,7 +52,7 @@ class NameAgent {
   [[nodiscard]] std::optional<RenewRequest> question(Instant now, Term term, Transport transport);
   void read(Instant now, const RenewResponse& answer);  ///< Takes in the goose's response.
 
-  /// The work that the node has to do after a call.
+  /// The actions that the node must carry out after it has called a method of the agent.
   struct Effects {
     /// The runners that get a RunnerWakeup, because there is news for them.
     std::vector<RunnerId> call{};
@@ -65,8 +66,8 @@ class NameAgent {
 
   // ---- The operators and their scripts.
 
-  /// Asks for a hold: until the returned time no other node gets the name. None: this node does not
-  /// have it.
+  /// Keeps the name on this node for up to `wanted` (a "hold"). Returns the time until which no
+  /// other node gets the name. None: this node does not have the name, or must hand it over.
   [[nodiscard]] std::optional<Instant> hold(Instant now, const std::string& name, Duration wanted);
   /// Sets whether this node is cordoned. A cordoned node gets no name, and gives up each name for
   /// which another node waits.
@@ -76,12 +77,14 @@ class NameAgent {
   /// its command.
   enum class TurnState {
     none,
-    offered,  ///< The goose has given the name, and its runner does not know yet.
-    runs,     ///< The runner knows that it has the name.
+    /// The goose has granted the name, but the runner has not been told yet.
+    offered,
+    runs,  ///< The runner knows that it has the name.
     /// The runner's connection has ended. Its command may still run.
     alone
   };
-  /// The state of one name, as this start of the node knows it.
+  /// The state of one name, as this node process knows it. A "turn" is the period from getting the
+  /// name to the end of its command.
   struct Entry {
     /// A runner that is connected to this node.
     struct AttachedRunner {
@@ -92,47 +95,60 @@ class NameAgent {
     };
     /// The runners that want the name, the oldest first. Only the first one can get it.
     std::vector<AttachedRunner> runners{};
-    ClaimState is = ClaimState::over;  ///< The state in the last request of the first runner.
-    Instant heard{};                   ///< When that runner sent its last request.
+    /// The state that the oldest runner reported in its last request.
+    ClaimState is = ClaimState::over;
+    /// When the oldest runner sent its last request.
+    Instant heard{};
     TurnState turn = TurnState::none;
-    /// The token of the last turn of this process. A grant with a lower token is ignored (N7).
+    /// The token under which this node process has the name, or last had it. A grant with a lower
+    /// token is ignored (docs/protocol.md, rule N7).
     Token token{};
-    /// The end of the grant, by this node's clock. The turn may go on until then.
+    /// When the grant expires, by this node's clock. The command may run until this time.
     Instant until{};
-    Instant offered{};       ///< When the grant that began the turn arrived.
-    bool late = false;       ///< Grant::late of the grant that began the turn.
+    /// When the goose's first grant under `token` arrived.
+    Instant offered{};
+    /// True: the previous holder timed out, and may still answer at the name's virtual IP address
+    /// (Grant::late).
+    bool late = false;
     bool frees_vip = false;  ///< Claim::frees_vip, from the runner's last request.
     Duration stop{0};        ///< Claim::stop, from the runner's last request.
     bool must_end = false;   ///< The goose wants the name for another node.
-    /// All processes of the turn are dead, so the node may tell the goose that the name is free
-    /// (N5).
+    /// True: all processes that ran under `token` are dead, so the node may tell the goose that the
+    /// name is free (docs/protocol.md, rule N5).
     bool is_over = false;
-    Instant ended{};  ///< When the node learned that all processes of the turn are dead.
-    /// The end of the last hold. Until then the goose is not told that the turn is over.
+    /// When the node learned that all processes that ran under `token` are dead.
+    Instant ended{};
+    /// The time until which hold() has reserved the name for this node. Before this time the node
+    /// does not tell the goose that the name is free.
     Instant held_until{};
-    /// The goose wants the name back, but the runner is told so only when the hold is over.
+    /// True: the goose wants the name back, but the node delays telling the runner until
+    /// `held_until`.
     bool end_waits = false;
     bool operator==(const Entry&) const = default;
   };
-  /// All names of this machine. A turn counts only before its `until`.
+  /// The state of each name on this machine. An entry may be stale: the machine has a name only
+  /// before Entry::until.
   [[nodiscard]] const std::map<std::string, Entry>& entries() const { return entries_; }
 
   /// A RenewRequest whose response may still come.
   struct SentRequest {
     std::uint64_t number = 0;
-    Instant at{};  ///< When the request was sent. A grant counts from this time (N2).
+    /// When the request was sent. A grant counts from this time (docs/protocol.md, rule N2).
+    Instant at{};
     bool operator==(const SentRequest&) const = default;
   };
-  /// All state on which the next answers depend. The simulator's search compares it.
+  /// All members that determine the agent's future behaviour. The simulator compares them to
+  /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(entries_, sent_requests_, number_, term_, sent_claims_, sent_claims_in_,
                     is_confirmed_, unanswered_, is_cordoned_, to_wake_);
   }
 
-  /// The most requests that are remembered. A response to an older one is ignored.
+  /// The most sent requests that the agent remembers. A response to an older request is ignored.
   static constexpr std::size_t asked_max = 32;
-  /// The most requests that a node sends in frames of their own within a tenth of a promise. Many
-  /// runners may change their state at once, and each frame has the whole list.
+  /// A rate limit: the most requests that a node sends as separate frames within a tenth of a
+  /// promise. The limit is needed because many runners may change their state at once, and each
+  /// frame has the whole list of claims.
   static constexpr int frames_max = 8;
   /// After this number of requests without a response, a node sends its whole list again.
   static constexpr int unanswered_max = 8;
@@ -161,7 +177,8 @@ class NameAgent {
   Instant sent_at_;
   Transport transport_ = Transport::heartbeat;  ///< How the last request travelled.
   Term term_;                                   ///< The term of the goose that was asked last.
-  std::vector<Claim> sent_claims_;  ///< The last list of claims that was sent to that goose.
+  /// The last list of claims that was sent to the goose of `term_`.
+  std::vector<Claim> sent_claims_;
   /// The number of the request that carried `sent_claims_`. 0: none was sent.
   std::uint64_t sent_claims_in_ = 0;
   /// The goose has answered the request `sent_claims_in_`, or a later one.
@@ -171,7 +188,8 @@ class NameAgent {
 
   // For the rate of frames only, so they are no part of state().
   Instant frames_since_;  ///< The start of the present window for `frames_max`.
-  int frames_ = 0;        ///< The number of frames that were sent in that window.
+  /// The number of frames that were sent since `frames_since_`.
+  int frames_ = 0;
 };
 
 }  // namespace duckduckgoose::names

@@ -14,23 +14,26 @@
 
 namespace duckduckgoose::names {
 
-/// The goose's side of names: which node has which name, under which token, and until when. An
-/// allocator lives as long as one tenure. Nothing of it is saved, and no other node has a copy. So
-/// the next goose learns from the nodes which names they have, and gives no unclaimed name away
-/// before all grants of this goose are over (N3, N4).
+/// The goose's table of names (services): which node has which name, under which token, and until
+/// when. An allocator lives as long as this node is the goose in one term. The table is neither
+/// saved nor replicated. So the next goose learns from the nodes which names they have, and grants
+/// no unclaimed name until all grants of this goose have expired (docs/protocol.md, rules N3 and
+/// N4).
 class NameAllocator {
  public:
   /// `promise` is the promise in the goose's configuration at its election. `is_first`: the cluster
   /// had no goose before, so no machine has a name.
   NameAllocator(const Tenure& tenure, Duration promise, Instant now, bool is_first = false);
 
-  /// Takes in a node's request. A request for another term has no effect (N6).
+  /// Takes in a node's request. A request for another term has no effect (docs/protocol.md, rule
+  /// N6).
   void on_request(Instant now, const Incarnation& from, const RenewRequest& question,
                   Transport way);
 
-  /// Answers the last request of the node `to`, and notes that the node keeps its names for one
-  /// grant from now on. So the response must be sent now, or not at all. None: no request has come
-  /// since the last response, or this goose may not answer (N1).
+  /// Builds the response to the last request of the node `to`, and renews that node's grants from
+  /// `now` on. So the caller must send the response at once, or not at all. None: no request has
+  /// come since the last response, or this goose has no valid `authority` (docs/protocol.md, rule
+  /// N1).
   [[nodiscard]] std::optional<RenewResponse> answer(Instant now,
                                                     const std::optional<GrantAuthority>& authority,
                                                     const Incarnation& to);
@@ -40,11 +43,12 @@ class NameAllocator {
     Incarnation to{};
     RenewResponse answer{};
   };
-  /// The work that the goose has to do after a call.
+  /// The actions that the goose must carry out after it has called a method of the allocator.
   struct Effects {
     /// The responses to send now, without waiting for a heartbeat.
     std::vector<Addressed> answers{};
-    /// The tokens of this configuration are used up, so it needs its next version (N7).
+    /// True: all tokens of this configuration version are used up, so the goose must raise the
+    /// version (docs/protocol.md, rule N7).
     bool renew_version = false;
     /// When to call effects() next. An earlier call does no harm.
     std::optional<Instant> wake_at{};
@@ -54,28 +58,34 @@ class NameAllocator {
 
   /// The answer to an operator who wants to move a name.
   enum class Moved {
-    begun,  ///< The holder is asked to end its turn. view() shows when another node has the name.
+    /// The holder is asked to stop its command. view() shows when another node has the name.
+    begun,
     not_held,
     no_other_waits,
     heir_does_not_wait
   };
-  /// Moves a name to `heir`, or else to the best of the others that wait (N9).
+  /// Begins to move a name to the node `heir`. Without `heir` the goose chooses among the other
+  /// nodes that wait for the name, by priority (docs/protocol.md, rule N9).
   [[nodiscard]] Moved move(Instant now, const std::string& name, std::optional<NodeId> heir);
 
-  /// Returns the promise that the configuration may get now, by a ChangeSettings, on the way to the
-  /// promise `wanted` that an operator has asked for (N8). Call it again until it returns `wanted`.
-  /// None: no change is possible yet. From now on grants last only as long as the shorter promise
-  /// allows, so call it again when the longer grants are over. If the operator gives up, call it
-  /// with the present promise.
+  /// Returns the next step in changing the cluster's promise (failover time) to the value `wanted`
+  /// of an operator (docs/protocol.md, rule N8). The caller puts the result into the configuration
+  /// with a ChangeSettings, and calls again until the result is `wanted`. None: no change is
+  /// possible yet.
   ///
-  /// A promise gets shorter by half at most, and then by half again. Heartbeats keep the pace of
-  /// the present one, and a much shorter grant would be over before the next answer.
+  /// A call that asks for a shorter promise shortens all new grants at once. The result is None
+  /// until the older, longer grants have expired. If the operator gives up, call this with the
+  /// present promise.
   ///
-  /// In a cluster without names this returns `wanted`. But until the wait of N3 is over, a new
-  /// goose may not know yet that there are names: their runners may outlive their nodes.
+  /// Each step halves the promise at most. Heartbeats keep the interval of the present promise, so
+  /// a much shorter grant would expire before the next response.
+  ///
+  /// In a cluster without names the result is `wanted` at once. But for two promises after its
+  /// election (docs/protocol.md, rule N3) a goose assumes that there are names, because runners may
+  /// outlive their nodes.
   [[nodiscard]] std::optional<Duration> next_promise(Instant now, Duration wanted);
 
-  /// A name as an operator sees it.
+  /// The state of one name, for showing to an operator.
   struct View {
     std::string name{};
     std::optional<NodeId> holder{};  ///< The node that has the name. None: nodes only wait for it.
@@ -88,21 +98,23 @@ class NameAllocator {
   };
   /// All names that a node has or wants, ascending.
   [[nodiscard]] std::vector<View> view(Instant now) const;
-  /// True once a node has asked for names in this tenure.
+  /// True if any node has sent a RenewRequest to this allocator.
   [[nodiscard]] bool has_names() const { return !nodes_.empty(); }
-  /// A counter that grows when a node gets a name, or says that its turn is over.
+  /// A counter that grows whenever a node gets a name or releases one.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
-  /// The state of one name, as the goose knows it. A name without an entry was not claimed in this
-  /// tenure, or its last grant is over.
+  /// The state of one name, as the goose knows it. A name has no entry if no node has claimed it
+  /// from this goose, or if its last grant has expired.
   struct Entry {
     /// The node that has the name. None: the last holder has said that the name is free.
     std::optional<Incarnation> holder{};
     Token token{};
-    /// When the last grant of this goose is over. If the name is free: when the entry is forgotten.
+    /// When the holder's last grant from this goose expires. If the name has no holder: when this
+    /// entry is deleted.
     Instant until{};
     Instant since{};  ///< When this goose first knew of the holder.
-    /// Grant::late for the holder's grant, or for the next grant if the name is free.
+    /// True: the previous holder timed out, and may still answer at the name's virtual IP address.
+    /// Sent as Grant::late to the holder, or to the next holder if the name is free.
     bool late = false;
     bool frees_vip = false;  ///< Claim::frees_vip, from the holder's last request.
     /// The node that has just given the name up. It comes last in the choice of the next holder.
@@ -118,20 +130,24 @@ class NameAllocator {
     std::uint64_t number = 0;  ///< The number of the node's last request.
     /// The number of the last request that carried a list of claims.
     std::uint64_t list_number = 0;
-    std::vector<Claim> list{};             ///< The claims of that request, ascending by name.
-    Instant heard{};                       ///< When the node's last request arrived.
-    Transport way = Transport::heartbeat;  ///< How that request travelled.
-    bool has_asked = false;                ///< A request has come since the last response.
-    bool hurries = false;  ///< The next response to the node must not wait for a heartbeat.
+    /// The claims of the request `list_number`, ascending by name.
+    std::vector<Claim> list{};
+    Instant heard{};  ///< When the node's last request arrived.
+    /// How the node's last request travelled.
+    Transport way = Transport::heartbeat;
+    bool has_asked = false;  ///< A request has come since the last response.
+    bool hurries = false;    ///< The next response to the node must not wait for a heartbeat.
     bool operator==(const Node&) const = default;
   };
-  /// All state on which the next answers depend. The simulator's search compares it.
+  /// All members that determine the allocator's future behaviour. The simulator compares them to
+  /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_made_, promise_,
                     shorter_, may_give_, is_waiting_);
   }
 
-  /// The most tokens that can be made under one version of the configuration (N7).
+  /// The most tokens that can be made under one version of the configuration (docs/protocol.md,
+  /// rule N7).
   static constexpr std::uint64_t turns_max = 999;
   /// The most nodes whose requests the goose keeps. Further nodes get no response.
   static constexpr std::size_t nodes_max = 1024;
@@ -153,21 +169,23 @@ class NameAllocator {
 
   Tenure tenure_;
   Duration promise_;
-  /// The grants of earlier geese are over at this time. Until then an unclaimed name is not free
-  /// (N3).
+  /// The time by which all grants of earlier geese have expired. Before this time the goose does
+  /// not grant a name that nobody has claimed (docs/protocol.md, rule N3).
   Instant wait_until_;
   std::map<std::string, Entry> entries_;
   std::map<NodeId, Node> nodes_;
   /// The version of the configuration under which tokens are made now.
   std::uint64_t version_ = 0;
   std::uint64_t tokens_made_ = 0;  ///< The number of tokens that were made under `version_`.
-  /// The shorter promise that the configuration gets next. Grants last only as long as it allows.
-  /// None: no operator wants one.
+  /// The next promise of the configuration, while an operator shortens the promise. New grants are
+  /// computed from this value already. None: no operator wants a shorter promise.
   std::optional<Duration> shorter_;
-  bool may_give_ = false;      ///< Something has changed, so a name may have to be given.
-  bool is_waiting_ = true;     ///< True until a call has noticed that `wait_until_` has passed.
-  bool is_first_;              ///< The cluster had no goose before this one.
-  std::uint64_t changes_ = 0;  ///< See changes().
+  /// A dirty flag: the state has changed, so effects() must look for free names to grant.
+  bool may_give_ = false;
+  bool is_waiting_ = true;  ///< True until a call has noticed that `wait_until_` has passed.
+  bool is_first_;           ///< The cluster had no goose before this one.
+  /// The value of changes(): grows whenever a node gets a name or releases one.
+  std::uint64_t changes_ = 0;
 };
 
 }  // namespace duckduckgoose::names

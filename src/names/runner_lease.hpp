@@ -8,30 +8,33 @@
 
 namespace duckduckgoose::names {
 
-/// The runner's side of names: whether the runner has its name, and until when. The runner counts
-/// by its own clock from the time of its request, because its node may be on another machine (N2).
+/// A runner's lease on its name: whether the runner has the name, and until when. The runner counts
+/// by its own clock from the time of its request, because its node may be on another machine
+/// (docs/protocol.md, rule N2).
 ///
-/// At `until` all processes of the command must be dead. Then the runner says so:
+/// All processes of the command must be dead at until(). The runner reports their death with
 /// `is(ClaimState::waits)`.
 class RunnerLease {
  public:
-  /// Sets the state that the next request reports: the runner begins to wait, wants to give the
-  /// name away, or has ended a turn. `waits` and `over` say that all processes of the last turn are
+  /// Sets the state that the next request reports to the node. `leaves` offers the name to another
+  /// machine. `waits` and `over` end the lease, and confirm that all processes of the command are
   /// dead.
   void is(ClaimState is);
 
   /// The request that the caller must send to the node now.
   [[nodiscard]] RunnerRequest ask(Instant now);
-  /// Takes in the node's response. The response may begin a turn: then until() has a value.
+  /// Takes in the node's response. If the response grants the name, until() has a value afterwards.
   void read(const RunnerResponse& response);
 
   /// The runner has the name until this time. None: the runner does not have the name.
   [[nodiscard]] std::optional<Instant> until() const { return until_; }
-  /// The token of the present or last turn. None: there was no turn.
+  /// The token under which the runner has the name, or last had it. None: the runner never had the
+  /// name.
   [[nodiscard]] std::optional<Token> token() const { return token_; }
   /// The command must end, because another node gets the name.
   [[nodiscard]] bool must_end() const { return must_end_; }
-  /// Grant::late of the present turn.
+  /// True if the previous holder timed out, and may still answer at the name's virtual IP address
+  /// (Grant::late).
   [[nodiscard]] bool is_late() const { return is_late_; }
   /// The cluster's promise, from the last response that had a token.
   [[nodiscard]] Duration promise() const { return promise_; }
@@ -39,7 +42,7 @@ class RunnerLease {
   /// waits for a RunnerWakeup.
   [[nodiscard]] std::optional<Instant> ask_at() const { return ask_at_; }
 
-  /// All state on which the next steps depend, while no response is under way.
+  /// All members that determine the future behaviour, provided that no response is in flight.
   [[nodiscard]] auto state() const { return std::tie(is_, token_, until_, must_end_, is_late_); }
 
  private:

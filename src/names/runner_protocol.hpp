@@ -37,7 +37,8 @@ struct RunnerProtocolRange {
 struct RunnerHello {
   RunnerProtocolRange versions{};
   std::string version{};  ///< The version of the runner's program. It is only shown to people.
-  /// The DUCK_RUN_ID that all processes of this runner carry, as bytes.
+  /// The DUCK_RUN_ID, as bytes: the id of this start of the runner, which all its processes have in
+  /// their environment.
   std::array<std::uint8_t, 16> run{};
   std::string name{};
   std::uint8_t priority = priority_default;
@@ -65,9 +66,11 @@ struct NodeHello {
 struct RunnerRequest {
   std::uint64_t number = 0;  ///< The serial number of the request on this connection.
   ClaimState is = ClaimState::waits;
-  /// The token of the present turn, or of the last one if that is over. See Claim::token.
+  /// The token under which the runner has the name, or last had it (see Claim::token). None: the
+  /// runner never had the name.
   std::optional<Token> token{};
-  /// The cluster that gave `token`. A node of another cluster does not take the turn over.
+  /// The cluster that issued `token`. A node of another cluster does not renew a name under this
+  /// token.
   std::optional<ClusterId> cluster_id{};
   /// The time for which the runner still has the name. Set only with `runs` and `leaves`.
   Duration left{0};
@@ -76,7 +79,8 @@ struct RunnerRequest {
   bool operator==(const RunnerRequest&) const = default;
 };
 
-/// News for people about the work on this machine. No decision depends on it.
+/// A runner's report about problems with its service on this machine. The report is only shown to
+/// people, and no decision depends on it.
 struct Report {
   /// Why this machine may not do the work, as a sentence. Empty: nothing is wrong.
   std::string trouble{};
@@ -89,20 +93,23 @@ struct Report {
 /// The node's response to a RunnerRequest.
 struct RunnerResponse {
   std::uint64_t number = 0;  ///< The number of the request.
-  /// The token under which the runner has the name. None: the runner does not have the name, or a
-  /// turn that it has is not prolonged.
+  /// The token under which the runner has the name. None: this response neither grants nor renews
+  /// the name.
   std::optional<Token> token{};
-  /// How long the runner has the name, counted from the time at which it sent the request (N2).
+  /// How long the runner has the name, counted from the time at which it sent the request
+  /// (docs/protocol.md, rule N2).
   Duration lasts{0};
   /// The cluster's promise, from which the runner's keeper computes how long the runner may be
   /// silent. Set only with a token.
   Duration promise{0};
   std::optional<ClusterId> cluster_id{};  ///< The cluster that gives the name. Only with a token.
-  bool late = false;                      ///< Grant::late of this turn.
+  /// True: the previous holder timed out, and may still answer at the name's virtual IP address
+  /// (Grant::late).
+  bool late = false;
   bool end = false;  ///< The runner must end its command and hand the name over.
-  /// `goose` says which machine has the name, and `why` says why this machine does not. They are
-  /// only for people and for programs that wait. Both come in a response of their own, because the
-  /// node may have to ask the goose first.
+  /// `goose` says which machine has the name, and `why` says why this machine does not have it.
+  /// Both are only information for people and for programs that wait for the name. The node sends
+  /// them in a separate response, because it may have to ask the cluster's goose first.
   std::string goose{};
   std::string why{};
   bool operator==(const RunnerResponse&) const = default;

@@ -11,15 +11,15 @@
 
 namespace duckduckgoose::wire {
 
-/// The place where a node listens: a host, as a name or a numeric address, and a port. An IPv6 host
-/// has no brackets here.
+/// The address at which a node listens: a host, as a name or a numeric address, and a port. An IPv6
+/// host is stored without brackets.
 struct Address {
   std::string host{};
   std::uint16_t port = 0;
   auto operator<=>(const Address&) const = default;
 };
 
-/// Where a node listens if nothing else is said.
+/// The port on which a node listens by default.
 inline constexpr std::uint16_t port_default = 4001;
 
 /// True for a character that may stand in the name of a host or cluster: a letter, a digit, '.',

@@ -17,11 +17,12 @@ namespace duckduckgoose::wire {
 /// reason for it.
 [[nodiscard]] std::string_view code_of(const Cause& cause);
 
-/// Why `goose` is the goose: "localhost:4002 was stopped by its operator and handed over to
-/// localhost:4001". Without `goose`: why the last one stopped being the goose.
+/// A sentence that says why `goose` became the goose: "localhost:4002 was stopped by its operator
+/// and handed over to localhost:4001". Without `goose` the sentence says why the last goose lost
+/// its role.
 ///
-/// `why_silent`: why nothing was heard from the former goose, as "n1 refuses n3 (its certificate
-/// ...)". Empty: not known.
+/// `why_silent` says why nothing was heard from the former goose: "n1 refuses n3 (its certificate
+/// ...)". Empty: the reason is unknown.
 [[nodiscard]] std::string message_of(const Cause& cause, std::optional<NodeId> goose,
                                      const Names& names, std::string_view why_silent = {});
 
@@ -37,24 +38,28 @@ struct WaitingToFound {
   std::string message{};  ///< The missing nodes, and why. Empty: no node has answered yet.
 };
 
-/// This node is linked to too few voters. It counts itself if it votes.
+/// This node is connected to fewer than a majority of the voters. If this node is a voter, it
+/// counts as connected.
 struct NoMajority {
   std::size_t voters = 0;
   std::vector<Unreachable> unreachable{};  ///< The voters that this node does not reach.
-  /// The voters were silent for long, or other nodes answer at their addresses.
+  /// True: the majority may never come back, because the voters have been silent for a long time,
+  /// or other nodes answer at their addresses.
   bool may_be_for_ever = false;
 };
 
 /// This node may not vote or campaign yet.
 struct Promised {
   Duration left{0};  ///< The time until this node may vote.
-  /// Set after a restart: the node waits until everything that it may have promised before has
-  /// ended (docs/protocol.md, rule 6). None: it has promised its vote to the node `to`.
+  /// How long ago this node restarted. After a restart a node does not vote until all promises that
+  /// it may have given before have expired (docs/protocol.md, rule 6). None: the node waits for
+  /// another reason: it has promised its vote to the node `to`.
   std::optional<Duration> restarted_ago{};
   std::string to{};
 };
 
-/// This node has met another cluster with the name of its own. The two are never merged.
+/// This node has met another cluster that has the same name as its own cluster. The two clusters
+/// are never merged.
 struct ForeignCluster {
   std::string address{};  ///< The address of a node of the other cluster.
   std::string cluster{};  ///< The name that both clusters have.
@@ -64,7 +69,8 @@ struct ForeignCluster {
 
 /// The record could not be saved, so this node stops.
 struct DiskFailed {
-  std::string what{};  ///< The call, the path and the error.
+  /// The system call that failed, its path and the error.
+  std::string what{};
 };
 
 /// This node could not do the goose's work, and waits for another node to become the goose.
@@ -84,8 +90,9 @@ struct CleaningUp {
   std::string what{};
 };
 
-/// This node is linked to a majority, and no promise is in the way. So there will be a goose in a
-/// moment, unless the links are dead without anybody knowing it yet, or all nodes stand aside.
+/// An election is possible: this node is connected to a majority, and no promise keeps it from
+/// voting. So there will be a goose in a moment, unless the connections are dead and nobody has
+/// noticed yet, or all nodes decline to be the goose.
 struct Electing {
   Term term{};
   std::string since_then{};  ///< Why the last goose is gone. Empty: this node has known no goose.

@@ -12,7 +12,7 @@
 
 #include "base/types.hpp"
 
-/// The questions that the JSON reader and the writer ask about a type.
+/// The type traits that the JSON reader and the JSON writer use.
 namespace duckduckgoose::wire::json {
 
 template <class T>
@@ -58,7 +58,7 @@ constexpr std::size_t arity() {
 template <class T>
 inline constexpr bool fully_described = arity<T>() == boost::mp11::mp_size<MembersOf<T>>::value;
 
-/// The number of an enum's described words.
+/// The number of enumerators that BOOST_DESCRIBE_ENUM lists for E.
 template <DescribedEnum E>
 inline constexpr std::size_t words_of =
     boost::mp11::mp_size<boost::describe::describe_enumerators<E>>::value;
@@ -90,13 +90,14 @@ struct Mirror;
 template <class T>
 concept Mirrored = requires { typename Mirror<T>::Text; };
 
-/// True for types that are only shown and decide nothing. If a newer program writes an unknown word
-/// into an optional member of such a type, the reader takes the member as missing.
+/// True for a type that is only shown to people, so no decision depends on it. If a newer program
+/// writes an unknown enumerator into an optional member of such a type, the reader treats the
+/// member as missing.
 template <class T>
 inline constexpr bool informative = false;
 
-/// The enumerator that stands for the unknown words of a newer program. None: the reader refuses
-/// them.
+/// The fallback that the reader uses if the JSON has an unknown enumerator of E, as a newer program
+/// may write. None: an unknown enumerator is an error.
 template <DescribedEnum E>
 inline constexpr std::optional<E> unknown_word{};
 

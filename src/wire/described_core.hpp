@@ -41,7 +41,8 @@ inline constexpr bool informative<Cause> = true;
 template <>
 inline constexpr std::optional<CauseCode> unknown_word<CauseCode>{CauseCode::none_yet};
 
-/// The JSON of a Configuration: the two numbers of its stamp stand beside the other members.
+/// The JSON shape of a Configuration. `term` and `version` of Configuration::stamp are top-level
+/// keys here, not a nested object.
 struct ConfigurationText {
   Term term;
   std::uint64_t version = 0;

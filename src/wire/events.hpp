@@ -6,15 +6,17 @@
 #include "wire/names_status.hpp"
 #include "wire/status.hpp"
 
-/// The events that a node sends (docs/api.md): server-sent events, as the HTML standard
-/// defines them.
+/// The event stream that a node sends to HTTP clients (docs/api.md): server-sent events, as the
+/// HTML standard defines them.
 namespace duckduckgoose::wire {
 
 /// The whole status of a node or of a name, as the first event of each connection.
 [[nodiscard]] std::string state_event(const NameStatus& status);
 
-/// One event for each difference between two statuses of one node, or only for a move between two
-/// statuses of a name. Empty: there is none. `history` has the last two tenures that this node saw.
+/// The server-sent events that describe the change from `before` to `after`. For the status of a
+/// node, each difference gives one event. For the status of a name, only a new holder or the loss
+/// of the holder gives one. Empty: there is nothing to report. `history` has the last two tenures
+/// (periods of one goose) that this node saw.
 [[nodiscard]] std::string events_between(const NameStatus& before, const NameStatus& after,
                                          const History& history);
 

@@ -12,7 +12,8 @@
 #include "raft/message.hpp"
 #include "wire/error.hpp"
 
-/// The peer protocol: one JSON object a WebSocket text frame. docs/protocol.md says it in full.
+/// The protocol between nodes. Each WebSocket text frame is one JSON object. docs/protocol.md is
+/// the specification.
 namespace duckduckgoose::wire {
 
 /// The lowest and the highest protocol version that a node speaks.
@@ -28,37 +29,43 @@ struct ProtocolRange {
 /// The highest version that both nodes speak. None: there is no such version.
 [[nodiscard]] std::optional<std::uint32_t> agree(ProtocolRange mine, ProtocolRange theirs);
 
-/// The data of a fresh node that founds a cluster together with others: its own age, and the
-/// settings that all founders must share.
+/// The bootstrap data of a node that is in no cluster yet, and founds one together with other
+/// nodes: the node's age, and the settings that all founders must share.
 struct Founding {
-  std::uint64_t born = 0;              ///< When the node's id was made, in Unix milliseconds.
-  std::vector<std::string> slots{};    ///< The host:port of all founders, ascending.
-  Duration promise = promise_default;  ///< The promise of the new cluster.
+  std::uint64_t born = 0;            ///< When the node's id was made, in Unix milliseconds.
+  std::vector<std::string> slots{};  ///< The host:port of all founders, ascending.
+  /// The promise (the failover time) of the new cluster.
+  Duration promise = promise_default;
   Limits limits{};
   bool operator==(const Founding&) const = default;
 };
 
-/// The first frame of each side. It says which node speaks on this link.
+/// The first frame that each side sends on a link. It identifies the sending node, here called the
+/// speaker.
 struct Hello {
   ProtocolRange protocol = protocol_spoken();
-  /// The speaker's membership::Profile, as words that a receiver may ignore.
+  /// The speaker's membership::Profile, encoded as a list of words. A receiver may ignore them.
   std::vector<std::string> features{};
   std::string version{};  ///< The version of the speaker's program. It is only shown to people.
-  /// The name of the cluster. A fresh node gives the name of the one that it looks for.
+  /// The name of the speaker's cluster. A node that is in no cluster yet sends the name of the
+  /// cluster that it wants to join.
   std::string cluster = "default";
-  std::optional<ClusterId> cluster_id{};  ///< None: the node is fresh and in no cluster yet.
+  /// The id of the speaker's cluster. None: the speaker is in no cluster yet.
+  std::optional<ClusterId> cluster_id{};
   Incarnation incarnation{};
-  /// Record::saves of the speaker, by which the receiver recognises an old copy of the data (rule
+  /// How often the speaker has saved its durable state (Record::saves). By this counter the
+  /// receiver detects a node that runs on an old copy of its data directory (docs/protocol.md, rule
   /// 9).
   std::uint64_t saves = 0;
   std::string address{};  ///< The address at which others can reach the speaker.
   bool may_lead = true;
   std::optional<NodeId> to{};  ///< The node that the speaker wants to reach, if it knows.
-  /// How many links the speaker has had since its start, with this one. If there are two links
-  /// between the same nodes, this number tells which one is newer. 0: the speaker does not count
-  /// them.
+  /// The serial number of this link among all links of the speaker since its start. If two links
+  /// connect the same nodes, this number tells which link is newer. 0: the speaker does not count
+  /// its links.
   std::uint64_t link = 0;
-  /// Set only if the speaker is fresh and founds a cluster with others.
+  /// The speaker's bootstrap data. Set only if the speaker is in no cluster yet, and founds one
+  /// with other nodes.
   std::optional<Founding> founding{};
   bool operator==(const Hello&) const = default;
 };
@@ -70,7 +77,8 @@ struct KnownGoose {
   bool operator==(const KnownGoose&) const = default;
 };
 
-/// The answer to the hello of a fresh node: the cluster that it can join, if there is one.
+/// The response to the Hello of a node that is in no cluster yet. It names the cluster that this
+/// node can join, if there is one.
 struct Welcome {
   struct Enrolment {
     ClusterId cluster_id{};
@@ -78,19 +86,21 @@ struct Welcome {
     bool operator==(const Enrolment&) const = default;
   };
   std::string cluster = "default";
-  std::optional<Enrolment> enrolment{};  ///< The cluster to join. None: the speaker is fresh too.
-  std::optional<KnownGoose> goose{};     ///< None: the speaker knows no goose.
+  /// The cluster to join. None: the sender is in no cluster either.
+  std::optional<Enrolment> enrolment{};
+  /// The goose that the sender knows. None: the sender knows no goose.
+  std::optional<KnownGoose> goose{};
   bool operator==(const Welcome&) const = default;
 };
 
-/// Asks a fresh node to join the cluster that answers at `address`.
+/// Asks a node that is in no cluster yet to join the cluster that answers at `address`.
 struct Invite {
   std::string address{};
   bool operator==(const Invite&) const = default;
 };
 
-/// A request for the goose that came to a duck. The duck passes it on over its link to the goose,
-/// and the goose never passes it on again.
+/// An HTTP request that a duck forwards to the goose over their link. The receiver never forwards a
+/// Call again.
 struct Call {
   /// The number of the call on this link. The Reply carries the same number.
   std::uint64_t id = 0;
@@ -113,12 +123,13 @@ struct Unsupported {
   bool operator==(const Unsupported&) const = default;
 };
 
-/// The key `names` of a heartbeat (a RenewResponse) and of a heartbeat_reply (a RenewRequest).
-/// Programs that know no names ignore it.
+/// The request or response about names that is piggybacked under the key `names`: a RenewResponse
+/// on a heartbeat, a RenewRequest on a heartbeat_reply. Programs that do not support names ignore
+/// the key.
 using AboutNames = std::variant<std::monostate, names::RenewRequest, names::RenewResponse>;
 
-/// A message of the core as it travels. The frame does not name the sender and the receiver,
-/// because the hellos of the link did.
+/// A Raft message as it is on the wire, without cluster, sender and receiver. The Hello frames of
+/// the link have named those already, and bound() adds them.
 struct Unbound {
   std::uint64_t saves = 0;
   Term term{};
@@ -136,24 +147,26 @@ struct Unknown {
   bool operator==(const Unknown&) const = default;
 };
 
-/// All kinds of frames. A RenewRequest or RenewResponse is a frame of its own only if it cannot
-/// wait for a heartbeat.
+/// All kinds of frames. A RenewRequest or RenewResponse is usually piggybacked on a heartbeat or
+/// its reply, and is a separate frame only if it cannot wait for a heartbeat.
 using Frame = std::variant<Hello, Welcome, Invite, Call, Reply, Unsupported, names::RenewRequest,
                            names::RenewResponse, Unbound, Unknown>;
 
-/// Reads one frame. Any bytes give a frame or an error. An error ends this link, and has no other
-/// effect.
+/// Decodes one frame. Every input is safe, and gives a frame or an error. After an error the caller
+/// closes the link, and nothing else happens.
 [[nodiscard]] std::expected<Frame, WireError> decode_frame(std::string_view text);
 
 /// The nodes at both ends of a link, as their hellos have said.
 struct Binding {
-  ClusterId cluster{};  ///< The cluster of the other side. 0 while the other side is fresh.
-  Incarnation from{};   ///< The process at the other side.
-  NodeId to{};          ///< The id of this node.
+  /// The peer's cluster. 0: the peer is in no cluster yet.
+  ClusterId cluster{};
+  Incarnation from{};  ///< The process at the other side.
+  NodeId to{};         ///< The id of this node.
   bool operator==(const Binding&) const = default;
 };
 
-/// Completes a message that arrived on the link with this binding.
+/// Makes a full Message of one that was received: adds the cluster, the sender and the receiver
+/// from the link's `binding`.
 [[nodiscard]] Message bound(Unbound unbound, const Binding& binding);
 
 /// Writes one frame that decode_frame() can read. It has at most `frame_bytes_max` bytes if its

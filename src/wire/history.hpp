@@ -21,24 +21,25 @@ struct NamedGoose {
   bool operator==(const NamedGoose&) const = default;
 };
 
-/// One tenure as one node saw it.
+/// One tenure, the period in which one node was the goose, as one observing node saw it.
 struct PastTenure {
   NamedGoose goose{};
   Term term{};
   Token token{};
   WallTime from{};  ///< When the tenure began, by the wall clock of the node that saw it.
-  /// When the tenure ended, by the same clock. None: the node did not see it end.
+  /// When the tenure ended, by the wall clock of the node that saw it. None: that node did not see
+  /// the end.
   std::optional<WallTime> until{};
-  /// How long the tenure lasted, or has lasted until now, by a clock that nobody can set. None: an
-  /// older version of the program has recorded the tenure.
+  /// How long the tenure lasted, or has lasted until now, by a monotonic clock. None: an older
+  /// version of the program recorded the tenure.
   std::optional<std::uint64_t> lasted_ms{};
-  /// The time without a goose before this tenure. None: unknown.
+  /// How long the cluster had no goose before this tenure. None: the gap is unknown.
   std::optional<std::uint64_t> gap_ms{};
   std::string cause{};  ///< Why the tenure began, in one sentence.
   std::string cause_code{};
   std::optional<std::string> because{};  ///< The reason that an operator gave for the handover.
-  /// The keys among `from`, `until`, `lasted_ms` and `gap_ms` whose values are guesses, because the
-  /// node was not there at that moment. None: there is no guess.
+  /// The keys among `from`, `until`, `lasted_ms` and `gap_ms` whose values are estimates, because
+  /// the node did not observe that moment. None: no value is an estimate.
   std::optional<std::vector<std::string>> about{};
   bool operator==(const PastTenure&) const = default;
 
@@ -65,8 +66,9 @@ struct History {
   std::optional<std::vector<NamedHistory>> names{};
   bool operator==(const History&) const = default;
 };
-/// Moves the times of a history by the difference between the clock of its node and that of the
-/// reader, which shows `now`. Clocks that differ by a moment only are left as they are.
+/// Converts the times in `history` from the wall clock of the node that sent it to the wall clock
+/// of the caller, which shows `now`. If the two clocks differ only slightly, the times stay
+/// unchanged.
 [[nodiscard]] History by_clock_of_reader(History history, WallTime now);
 
 [[nodiscard]] std::string to_json(const History& history);

@@ -37,10 +37,11 @@ struct NodeName {
   std::string address;
 };
 
-/// The nodes that an operator means by `word`. First choice: the node with this address, where
-/// `port_default` may be left out. Second choice: the nodes on the host with this name, where the
-/// domain may be left out, so that `a` means a.example:4002. Last choice: the nodes whose id begins
-/// with `word`, which needs `id_digits_min` digits, because otherwise `a` could mean any node.
+/// Finds the nodes that an operator means by `word`. The first rule that matches wins:
+/// 1. The node with this address. `port_default` may be left out.
+/// 2. The nodes on this host. The domain may be left out, so `a` means a.example:4002.
+/// 3. The nodes whose id begins with `word`. This needs at least `id_digits_min` digits, because
+///    otherwise `a` could mean any node.
 [[nodiscard]] std::vector<NodeId> nodes_meant(std::string_view word,
                                               const std::vector<NodeName>& nodes);
 inline constexpr std::size_t id_digits_min = 4;

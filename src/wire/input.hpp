@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-/// Reads text as people, their editors and their templates write it. What these functions return is
-/// then checked by the strict rules.
+/// Lenient reading of text as people, editors and templates write it. The caller validates the
+/// results of these functions strictly afterwards.
 namespace duckduckgoose::wire {
 
 /// How the bytes of a text file stand for characters.
@@ -26,9 +26,9 @@ enum class Encoding : std::uint8_t {
 [[nodiscard]] std::size_t utf8_sequence_at(std::string_view text);
 [[nodiscard]] bool is_utf8(std::string_view text);
 
-/// A value without what came with it by accident: blanks and line ends around it, a pair of quotes,
-/// and invisible characters. Quotes, dashes and blanks of word processors and web pages become
-/// those of a keyboard.
+/// Cleans a value that a person has typed or pasted. Removes surrounding blanks and line ends, a
+/// pair of quotes, and invisible characters. Replaces typographic quotes, dashes and blanks by
+/// their ASCII forms.
 [[nodiscard]] std::string normalize(std::string_view value);
 
 /// The items of a list. They have commas, blanks or line ends between them, and may stand in
@@ -39,7 +39,7 @@ enum class Encoding : std::uint8_t {
 /// Empty: the value shows no such mistake.
 [[nodiscard]] std::string common_mistake(std::string_view value);
 
-/// Changes the letters of ASCII only. Names of hosts have no others (RFC 4343).
+/// Changes the case of ASCII letters only. Host names have no other letters (RFC 4343).
 [[nodiscard]] std::string to_lower(std::string_view text);
 [[nodiscard]] std::string to_upper(std::string_view text);
 

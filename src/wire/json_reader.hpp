@@ -48,9 +48,9 @@ template <DescribedEnum E>
 /// rules.hpp are checked. Reading ends at the first error.
 class Reader {
  public:
-  /// `is_of_people`: the JSON is a request of a person or a script. There an integer may be a
-  /// string, because templates such as those of Ansible make a string of each value. Between nodes
-  /// it may not.
+  /// `is_of_people` is true if a person or a script wrote the JSON. In such JSON an integer may be
+  /// given as a string, because templates such as those of Ansible make a string of each value. In
+  /// JSON from another node that is an error.
   explicit Reader(bool is_of_people = false) : is_of_people_{is_of_people} {}
 
   template <class T>
@@ -59,12 +59,13 @@ class Reader {
   template <class T>
   [[nodiscard]] bool read_member(const boost::json::object& from, std::string key, T& to);
 
-  /// Notes the broken rule as the error, with the present place in the tree. Returns false.
+  /// Records `rule` as the error message, with the path of the value that is being read. Returns
+  /// false.
   bool fail(std::string rule);
   [[nodiscard]] WireError error() const { return WireError{reason_}; }
 
  private:
-  /// One step into the tree: a key, or an index where the key is empty.
+  /// One element of a JSON path: an object key or, if `key` is empty, an array index.
   struct Step {
     std::string key;
     std::size_t index = 0;
@@ -109,9 +110,11 @@ class Reader {
   template <Mirrored T>
   [[nodiscard]] bool read_as(const boost::json::value& from, T& to);
 
-  std::vector<Step> path_;  ///< The way from the root to the value that is being read.
+  /// The path from the root to the value that is being read.
+  std::vector<Step> path_;
   std::string reason_;
-  /// The reader is inside a type that is informative<>, so unknown words are no error.
+  /// True while the reader is inside a type that is informative<>. Unknown enumerators in optional
+  /// members are then no error.
   bool lenient_ = false;
   bool is_of_people_;
 };

@@ -19,8 +19,8 @@
 namespace duckduckgoose::wire::json {
 
 void write_integer(std::string& out, std::uint64_t number);
-/// Writes a JSON string. Bytes that are not UTF-8 become U+FFFD, because the other side would end
-/// the link otherwise.
+/// Writes a JSON string. Bytes that are not UTF-8 become U+FFFD, because a WebSocket peer closes
+/// the connection on invalid UTF-8.
 void write_text(std::string& out, std::string_view text);
 
 inline void write(std::string& out, bool truth) { out += truth ? "true" : "false"; }

@@ -23,10 +23,12 @@ struct Lease {
 
 [[nodiscard]] std::expected<Lease, WireError> parse_lease(std::string_view json);
 
-/// A JSON merge patch (RFC 7396) that writes a Lease if it still has that version.
+/// A JSON merge patch (RFC 7396) that writes `lease`. The API server applies the patch only if the
+/// stored Lease still has `lease.version`.
 [[nodiscard]] std::string patch_of(const Lease& lease, WallTime acquired, WallTime renewed);
 
-/// Why the API server of Kubernetes has refused a request. Empty: the text does not say it.
+/// Extracts the error message from a response of the Kubernetes API server. Empty: `json` has no
+/// message.
 [[nodiscard]] std::string message_in(std::string_view json);
 
 }  // namespace duckduckgoose::wire

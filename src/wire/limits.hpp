@@ -6,8 +6,8 @@
 /// All limits for input from outside. docs/protocol.md lists them for other implementations.
 namespace duckduckgoose::wire {
 
-/// Every integer is below 2^53. So languages whose only number is a double read it exactly (RFC
-/// 8259, 6).
+/// The largest integer in JSON. It is below 2^53, so languages whose only number type is a double
+/// read every integer exactly (RFC 8259, section 6).
 inline constexpr std::uint64_t integer_max = (std::uint64_t{1} << 53U) - 1;
 
 inline constexpr std::size_t depth_max = 32;  ///< How deep objects and arrays may be nested.
@@ -30,8 +30,8 @@ inline constexpr std::size_t host_bytes_max = 253;
 inline constexpr std::size_t address_bytes_max = host_bytes_max + sizeof("[]:65535") - 1;
 /// The most addresses in a list such as DUCK_JOIN.
 inline constexpr std::size_t addresses_max = 64;
-/// The longest target of a Call. HTTP takes only shorter targets, so this is enough even if each
-/// byte becomes U+FFFD.
+/// The longest request target of a Call. The HTTP server accepts only much shorter targets, so a
+/// forwarded target fits even if each of its bytes is replaced by U+FFFD.
 inline constexpr std::size_t target_bytes_max = std::size_t{8} * 1024;
 
 static_assert(2 * body_bytes_max + 6 * target_bytes_max + 1024 <= frame_bytes_max,

@@ -10,18 +10,19 @@
 
 #include "base/types.hpp"
 
-/// Figures for a monitoring system: how they are counted, and the text that it reads.
+/// Metrics for Prometheus: counters, histograms, and their text format.
 namespace duckduckgoose::wire {
 
-/// A count for each of a few kinds of events. The words are literals. Each word is there from the
-/// start, with 0: a monitoring system would not see the first event in a series that begins with 1.
+/// A counter with one label: maps each label value, a string literal, to its count. Insert every
+/// label value with 0 at the start, because a monitoring system misses the first event of a series
+/// that begins with 1.
 using Tally = std::map<std::string_view, std::uint64_t>;
 
 /// Counts durations, in ranges between fixed bounds.
 class Histogram {
  public:
   /// The upper bounds of the buckets: 1, 2, 3 and 5 times each power of ten from 100 us to 10 s. So
-  /// there is a bound near every fraction of a usual promise.
+  /// any fraction of a usual failover time has a bound near it.
   static constexpr std::array<Duration, 24> bounds = [] {
     std::array<Duration, 24> all{};
     Duration power{100};
@@ -49,7 +50,8 @@ class Histogram {
   Duration sum_{0};
 };
 
-/// The two formats have the same samples, and differ in the lines that describe them.
+/// The text format of the metrics. Both formats have the same samples, and differ in their metadata
+/// lines.
 enum class MetricsFormat : std::uint8_t {
   prometheus,   ///< Prometheus' own text, version 0.0.4, which every tool reads.
   openmetrics,  ///< OpenMetrics 1.0, with units and an end mark, for tools that ask for it.
@@ -74,7 +76,8 @@ class MetricsWriter {
 
   /// Writes a complete metric.
   void histogram(std::string_view name, std::string_view help, const Histogram& histogram);
-  /// Writes a complete counter with one sample for each word.
+  /// Writes a complete counter with one sample for each key of `tally`. The key becomes the value
+  /// of the label `label`.
   void tally(std::string_view name, std::string_view help, std::string_view label,
              const Tally& tally);
 

@@ -11,8 +11,8 @@
 #include "wire/error.hpp"
 #include "wire/status.hpp"
 
-/// The answers over HTTP about names (docs/api.md). Each name has one machine at a time. The node
-/// of that machine is the goose of the name.
+/// The HTTP responses about names, that is, services such as `mail` (docs/api.md). One machine at a
+/// time has a name. The node of that machine is called the goose of the name, or its holder.
 namespace duckduckgoose::wire {
 
 inline constexpr std::string_view names_path = "/names";
@@ -22,8 +22,8 @@ struct NamePath {
   std::string_view name{};
   std::string_view rest{};
 };
-/// Splits a path about one name. None: the path is not below /names/, or its name breaks the rule
-/// for names.
+/// Splits a path about one name. None: the path is not below /names/, or the name in it is not
+/// valid (names::is_name()).
 [[nodiscard]] std::optional<NamePath> parse_name_path(std::string_view path);
 /// The reverse of parse_name_path(). With an empty name the result is `rest` alone, which is about
 /// the whole cluster.
@@ -42,7 +42,7 @@ struct SharedName {
   /// The node that has the name. Its machine may be silent: see `free_in_ms`. None: no node has the
   /// name, or its holder has not yet claimed it from a new goose.
   std::optional<GooseStatus> goose{};
-  /// Why no machine gets the name, however long it waits. None: a machine has the name, or gets it
+  /// Why no machine can get the name, even by waiting. None: a machine has the name, or gets it
   /// soon.
   std::optional<std::string> cause{};
   std::optional<Token> token{};
@@ -55,7 +55,7 @@ struct SharedName {
   std::optional<std::uint64_t> free_in_ms{};
   /// True: another machine gets the name as soon as the holder's command has ended.
   std::optional<bool> leaves{};
-  /// The number of machines that answer, and that have the name or wait for it.
+  /// The number of reachable machines that have the name or wait for it.
   std::uint64_t runners = 0;
   /// The nodes that wait for the name, ascending by id, at most `waiting_shown_max`.
   std::vector<WaitingNode> waiting{};
@@ -63,11 +63,11 @@ struct SharedName {
 
   static constexpr std::size_t waiting_shown_max = 64;
 };
-/// Checks that the name keeps the rule for names, because it becomes part of commands that people
-/// type.
+/// Checks that the name is valid (names::is_name()), because it becomes part of commands that
+/// people type. Returns the error, or none.
 [[nodiscard]] std::optional<std::string> flaw_in(const SharedName& name);
-/// Says why no machine surely has the name: "its machine c:4001 is silent; free in 1.1 s". Empty: a
-/// machine has the name, or gets it in a moment.
+/// A sentence that says why the name has no confirmed holder: "its machine c:4001 is silent; free
+/// in 1.1 s". Empty: a machine has the name, or gets it in a moment.
 [[nodiscard]] std::string trouble_with(const SharedName& name);
 
 /// The answer to GET /names, ascending by name. A duck reads it from the goose in pages, because a
@@ -81,11 +81,11 @@ struct NamesPage {
 [[nodiscard]] std::string to_json(const NamesPage& page);
 [[nodiscard]] std::expected<NamesPage, WireError> parse_names(std::string_view json);
 
-/// The answer to GET /names/NAME/status. Each key that GET /status has too means the same for the
-/// name as it means there for the cluster. The others are not in the answer.
+/// The response to GET /names/NAME/status. It has some of the keys of GET /status, and these
+/// describe the name instead of the cluster. The other keys of GET /status are left out.
 ///
-/// Without a name this is the status of the cluster itself, and only the keys of GET /status are
-/// written. So the same code answers both.
+/// If `name` is empty, this is the status of the cluster itself, and only the keys of GET /status
+/// are written. So one piece of code serves both paths.
 struct NameStatus : Status {
   std::string name{};
   /// True: the holder has had the name for longer than `since_ms`, because an earlier goose granted
@@ -93,8 +93,8 @@ struct NameStatus : Status {
   std::optional<bool> longer{};
   /// The priority of the runner on this machine. None: this machine has no runner for the name.
   std::optional<std::uint64_t> priority{};
-  /// False: the runner on this machine says that the work may not be done here. This member hides
-  /// Status::healthy, which is about the node.
+  /// The health of the service on this machine. False: the runner reports that this machine may not
+  /// run the service. This member hides Status::healthy, which is about the node.
   std::optional<bool> healthy{};
   bool operator==(const NameStatus&) const = default;
 };

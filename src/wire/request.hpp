@@ -24,8 +24,8 @@ struct InviteRequest {
 };
 [[nodiscard]] std::string to_json(const InviteRequest& request);
 
-/// POST /handover {"to":null}: the id or address of the node that should be the next goose. None:
-/// the present goose chooses.
+/// The body of POST /handover: {"to":null}. `to` is the id or address of the node that should be
+/// the next goose. None: the present goose chooses.
 struct HandoverRequest {
   std::optional<std::string> to{};
   std::optional<std::string> because{};  ///< The operator's reason, for the history.
@@ -33,8 +33,8 @@ struct HandoverRequest {
 };
 [[nodiscard]] std::string to_json(const HandoverRequest& request);
 
-/// POST /cordon and POST /uncordon {"node":null}: the id or address of the node that must not be
-/// the goose, or may be it again. None: the node that is asked.
+/// The body of POST /cordon and POST /uncordon: {"node":null}. `node` is the id or address of the
+/// node to cordon or uncordon. None: the node that receives the request.
 struct CordonRequest {
   std::optional<std::string> node{};
   bool operator==(const CordonRequest&) const = default;

@@ -9,8 +9,9 @@
 #include "wire/frame.hpp"
 #include "wire/request.hpp"
 
-/// The rules for values from outside, beyond their shape. Because they are checked here, the code
-/// inside does not check them again. Each function returns the broken rule with the value, or none.
+/// Validation of values from outside, after their JSON shape has been checked. The rest of the
+/// program relies on these checks, and does not repeat them. Each function returns a message with
+/// the broken rule and the value, or none if the value is valid.
 namespace duckduckgoose::wire {
 
 [[nodiscard]] std::optional<std::string> flaw_in(const Member& member);

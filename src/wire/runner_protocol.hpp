@@ -9,12 +9,12 @@
 #include "names/runner_protocol.hpp"
 #include "wire/error.hpp"
 
-/// The protocol between a runner and the node of its machine, as bytes: one JSON object a line.
-/// docs/protocol.md says it in full. Any bytes give a value or an error, and an error ends the
-/// connection.
+/// The encoding of the protocol between a runner and the node of its machine: one JSON object per
+/// line. docs/protocol.md is the specification. Every input is safe to decode, and gives a value or
+/// an error. After an error the caller closes the connection.
 namespace duckduckgoose::wire {
 
-/// The longest line, without its end.
+/// The longest line, without its newline.
 inline constexpr std::size_t line_bytes_max = 4096;
 
 /// A line of a type that this program does not know. It is ignored.
@@ -31,10 +31,11 @@ using NodeMessage =
 [[nodiscard]] std::expected<RunnerMessage, WireError> decode_runner_message(std::string_view text);
 [[nodiscard]] std::expected<NodeMessage, WireError> decode_node_message(std::string_view text);
 
-/// Writes a line with its end.
+/// Encodes a message as one line, with its newline.
 [[nodiscard]] std::string encode_line(const names::RunnerHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerRequest& request);
-/// Leaves out the last notes if the line would be too long, because the node would cut it.
+/// Encodes a Report as one line. If the line would exceed `line_bytes_max`, the last of
+/// Report::notes are left out, because the node would cut the line.
 [[nodiscard]] std::string encode_line(names::Report report);
 [[nodiscard]] std::string encode_line(const names::NodeHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerResponse& response);

@@ -33,14 +33,16 @@ enum class ShownRole : std::uint8_t {
   removed,
 };
 
-/// Says which line of the answering node's secret file has the secret of a member's certificate.
+/// Which secret a member's certificate belongs to, compared with the secret file of the node that
+/// answers. The file may have several secrets, one per line.
 enum class KeyStanding : std::uint8_t {
   current,  ///< The secret is the first line of the file.
   old,      ///< The secret is another line of the file.
   none,     ///< The secret is not in the file, or the member has shown no certificate.
 };
 
-/// A member as the node that answers sees it. None means unknown.
+/// A cluster member as the node that answers sees it. An optional without a value means that this
+/// node does not know the value.
 struct MemberStatus {
   NodeId id{};
   std::string address{};
@@ -53,12 +55,13 @@ struct MemberStatus {
   std::optional<KeyStanding> key{};
   /// Why the node that answers has no link to the member, as words for people.
   std::optional<std::string> trouble{};
-  /// The trouble as a word for programs, if there is a word for it: `other_secret_code`. Read it
-  /// with has_other_secret().
+  /// `trouble` as a code for programs. The only code is `other_secret_code`. None: the trouble has
+  /// no code. Read it with has_other_secret().
   std::optional<std::string> trouble_code{};
   std::optional<bool> cordoned{};  ///< True: an operator does not want the member to be the goose.
-  /// The work that other nodes have announced, and that this member cannot do, in the words of
-  /// Status::undone. None: the member can do all work, or too little is known of it.
+  /// The work that other nodes are configured to do as the goose, and that this member cannot do.
+  /// The items have the same form as in Status::undone. None: the member can do all work, or too
+  /// little is known about the member.
   std::optional<std::vector<std::string>> lacks{};
   bool operator==(const MemberStatus&) const = default;
 };
@@ -66,7 +69,8 @@ struct MemberStatus {
 inline constexpr std::string_view other_secret_code = "other_secret";
 
 /// True if the node that answers has no link to the member because the two have different secrets.
-/// An older node sends only the sentence in `trouble`. This is the one function that searches it.
+/// An older node sends no `trouble_code`, so this function also searches the sentence in `trouble`.
+/// No other code should do that.
 [[nodiscard]] bool has_other_secret(const MemberStatus& member);
 
 /// The goose as the node that answers knows it.
@@ -78,12 +82,13 @@ struct GooseStatus {
   bool operator==(const GooseStatus&) const = default;
 };
 
-/// A host without which there is no goose, because it has so many votes.
+/// A single point of failure: a host that has so many voters that the others are no majority
+/// without it.
 struct FatalHost {
   std::string host{};
   std::uint64_t votes = 0;
-  /// The lower number of voters with which any one host could fail. None: only nodes on other hosts
-  /// would help.
+  /// A smaller number of voters with which the cluster would survive the failure of any one host.
+  /// None: only more nodes on other hosts would help.
   std::optional<std::uint64_t> better_voters{};
   bool operator==(const FatalHost&) const = default;
 };
@@ -103,7 +108,8 @@ struct RoundTrip {
   bool operator==(const RoundTrip&) const = default;
 };
 
-/// A risk in the settings of a machine. All works as long as nothing else goes wrong.
+/// A warning about a risky setting of a machine. The setting does no harm until something else
+/// fails.
 struct Note {
   /// The service that the note is about. None: the note is about the settings of the node.
   std::optional<std::string> name{};
@@ -111,7 +117,8 @@ struct Note {
   bool operator==(const Note&) const = default;
 };
 
-/// The figures of a node from which `status --all` judges its machine.
+/// The diagnostic data of one node, in which `status --all` looks for problems of the node's
+/// machine.
 struct Figures {
   Slowness saves{};   ///< The saves of the node's record.
   Slowness timers{};  ///< The node's timers, which count as slow if they fired late.
@@ -123,14 +130,16 @@ struct Figures {
   std::vector<Note> notes{};
   bool operator==(const Figures&) const = default;
 };
-/// Checks that all names keep the rule for names, because they become parts of commands that people
-/// type.
+/// Checks that all names in `figures` are valid (names::is_name()), because they become parts of
+/// commands that people type. Returns the error, or none.
 [[nodiscard]] std::optional<std::string> flaw_in(const Figures& figures);
 
-/// Two parts of Status::cause, for a reader that shows the rest in another place.
+/// Two excerpts of the sentence in Status::cause, for a client that shows the other details
+/// separately.
 struct CauseParts {
   std::string summary{};  ///< The cause without the list of the voters that are unreachable.
-  std::string own{};      ///< The part about the node that answers. Empty: there is none.
+  /// The part of the cause that is about the node that answers. Empty: the cause has no such part.
+  std::string own{};
   bool operator==(const CauseParts&) const = default;
 };
 
@@ -147,7 +156,8 @@ struct Status {
   std::optional<Term> term{};
   std::optional<Token> token{};
   std::optional<std::uint64_t> lease_ms{};
-  /// The least time that was left of the lease at a renewal, within the last hour.
+  /// The lease's safety margin: the shortest time that was left of the lease at any renewal within
+  /// the last hour.
   std::optional<std::uint64_t> lease_slack_ms{};
   std::optional<GooseStatus> goose{};
   std::vector<MemberStatus> members{};
@@ -178,9 +188,9 @@ struct Status {
   bool draining = false;
   bool guarded = false;
   std::optional<std::string> containment{};
-  /// The things that this node does while it is the goose, ascending: "command=3f2a",
-  /// "vip=10.0.0.5". The digits are a short hash of the words, so two nodes can be compared. None:
-  /// it does nothing, or its program is older.
+  /// The work that this node is configured to do while it is the goose, sorted: "command=3f2a",
+  /// "vip=10.0.0.5". "3f2a" is a short hash of the command line, so that two nodes can be compared.
+  /// None: the node has no such work, or its program is older.
   std::optional<std::vector<std::string>> job{};
   /// True: this host has the addresses of --vip now. None: the node has no --vip.
   std::optional<bool> has_vip{};
@@ -190,9 +200,9 @@ struct Status {
   /// Why clients may not reach the goose at an address of --vip, and what to do. None: this node
   /// knows of no such reason.
   std::optional<std::string> vip_trouble{};
-  /// The work that other nodes have announced, and that the goose cannot do, so that nobody does
-  /// it. The words are those of the `features` of a hello (docs/protocol.md, section 3). None: the
-  /// goose can do all work.
+  /// The work that nobody does: other nodes are configured to do it as the goose, but the present
+  /// goose cannot. The items have the form of Hello::features (docs/protocol.md, section 3). None:
+  /// the goose can do all work.
   std::optional<std::vector<std::string>> undone{};
   bool insecure = false;
   /// True: the node has a secret. None: the node runs a version without secrets.
@@ -202,9 +212,10 @@ struct Status {
   std::string version{};
   std::optional<WallTime> started{};
   std::uint64_t starts = 0;
-  /// The node's figures. Set only if the request asked for them.
+  /// The node's diagnostic data for `status --all`. Set only if the request asked for them.
   std::optional<Figures> figures{};
-  /// How long the hold lasts. Set only if the request asked for a `hold`.
+  /// The length of the hold: the time in which no other node may become the goose. Set only if the
+  /// request asked for a `hold`.
   std::optional<std::uint64_t> held_for_ms{};
   /// A majority has just confirmed the goose. Set only if the request asked for `confirm`.
   std::optional<bool> confirmed{};
@@ -223,19 +234,21 @@ struct Status {
 /// error names what is missing or wrong.
 [[nodiscard]] std::expected<Status, WireError> parse_status(std::string_view json);
 
-/// Names of work, such as those in `undone`, as the options of a node: "a command, --vip 10.0.0.5".
+/// Formats items of work, such as those in Status::undone, as the options that configure them: "a
+/// command, --vip 10.0.0.5".
 [[nodiscard]] std::string options_text(const std::vector<std::string>& work);
 
 /// The environment variables for a program that runs on the goose, each as "NAME=value"
 /// (docs/services.md).
 [[nodiscard]] std::vector<std::string> variables_of(const Status& status);
 
-/// The parts of the cause of a node that is not healthy, or knows no goose. An older node sends
-/// only the sentence. This is the one function that cuts such a sentence up.
+/// The CauseParts of the status of a node that is unhealthy or knows no goose. An older node sends
+/// no `cause_parts`, so this function then splits the sentence in `cause`. No other code should do
+/// that.
 [[nodiscard]] CauseParts cause_parts_of(const Status& status);
 
-/// The answer to GET /members: the members with the next higher ids after the given one, ascending,
-/// up to the given limit.
+/// The response to GET /members: one page of members, ascending by id. The request gives the id
+/// after which the page begins, and the most members that it may have.
 struct MembersPage {
   std::vector<MemberStatus> members{};
   /// The id after which the next page begins. None: this is the last page.

@@ -13,12 +13,13 @@
 #include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
 
-/// Frames and the lines of a runner are JSON objects that begin with their type: {"type":"hello",
-/// ...}. Each kind has a variant `V` for all its objects. `types` has the word of each alternative,
-/// in their order. The last alternative of `V` is for all other words.
+/// Frames between nodes and messages of runners are JSON objects whose first key is their type:
+/// {"type":"hello", ...}. In the templates below, `V` is a variant of all messages of one protocol.
+/// `types` has the type string of each alternative of `V`, in order. The last alternative stands
+/// for all unknown types.
 namespace duckduckgoose::wire::json {
 
-/// An object with its type. Its other keys depend on that.
+/// A parsed JSON object, and the value of its key "type".
 struct Typed {
   boost::json::value tree;
   std::string type;
@@ -53,7 +54,8 @@ template <class V, std::size_t N>
   });
 }
 
-/// Begins an object; its other members and the brace are still to come.
+/// Returns the start of a JSON object: `{"type":"..."`. The caller appends the other members and
+/// the closing brace.
 [[nodiscard]] inline std::string begin_typed(std::string_view type) {
   std::string out{"{"};
   write_member(out, "type", std::string{type});
