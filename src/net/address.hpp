@@ -7,7 +7,7 @@
 #include "base/types.hpp"
 #include "wire/address.hpp"
 
-/// Tells where a host is. Only numbers_of() looks a name up.
+/// Classifies host names and IP addresses. Only numbers_of() does a name lookup.
 namespace duckduckgoose::net {
 
 /// True for a numeric IPv4 or IPv6 address, without brackets.
@@ -26,13 +26,14 @@ namespace duckduckgoose::net {
 /// True for a numeric address that this machine has now.
 [[nodiscard]] bool is_here(const std::string& host);
 
-/// True if the text of the address names another machine. A host name counts as elsewhere, even if
-/// a lookup would lead back to this machine.
+/// True if `host` is neither loopback nor an IP address of this machine. No lookup is done, so a
+/// host name counts as elsewhere even if it resolves to this machine.
 [[nodiscard]] inline bool is_elsewhere(const std::string& host) {
   return !is_loopback(host) && !is_here(host);
 }
 
-/// The address as connect(2) takes it: two sockaddrs for `localhost`, none for a name.
+/// Returns the socket addresses for connect(2), each as raw bytes. An IP address gives one,
+/// `localhost` gives two, and any other host name gives none.
 [[nodiscard]] std::vector<std::string> sockaddrs_of(const wire::Address& address);
 
 /// The numeric addresses of a host, as this machine knows it: from /etc/hosts, DNS, or whatever

@@ -19,7 +19,8 @@ struct Connected {
   std::string remote;  ///< The numeric address and port of the other side.
 };
 
-/// One attempt to connect. Destroying it gives up, and `done` is never called.
+/// One attempt to open a TCP connection. The destructor cancels the attempt, and `done` is not
+/// called after that.
 class Connect {
  public:
   using OnDone = std::function<void(std::expected<Connected, DialError>)>;

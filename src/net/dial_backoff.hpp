@@ -9,9 +9,9 @@
 
 namespace duckduckgoose::net {
 
-/// How long to wait before a peer is dialled again: 50 ms, then twice as long each time, up to 2 s.
-/// A random part of up to a half is taken off, so that many nodes do not dial at the same moment.
-/// This is a value: its random numbers come from a seed.
+/// The exponential backoff before a peer is dialled again: 50 ms, then twice as long each time, up
+/// to 2 s. Jitter takes off up to half of each wait, so that many nodes do not dial at the same
+/// moment. The class is deterministic: its random numbers come from a seed.
 class DialBackoff {
  public:
   static constexpr Duration wait_min = std::chrono::milliseconds{50};
@@ -26,7 +26,7 @@ class DialBackoff {
     return longest - prng_.up_to(longest / 2);
   }
 
-  /// Starts the backoff again, because the peer has answered. The next one is at most `first`.
+  /// Resets the backoff after the peer has answered. The next backoff is at most `first`.
   void reset(Duration first = wait_min) noexcept { wait_ = first; }
 
  private:

@@ -19,18 +19,19 @@ namespace duckduckgoose::net {
 struct DialOptions {
   /// The credentials for TLS. None: the dial uses no TLS.
   std::optional<trust::Credentials> credentials{};
-  bool or_plain = false;  ///< If TLS is refused, tries again without it. For tests only.
+  /// If true, the dial is retried without TLS when the peer refuses TLS. Only tests set this.
+  bool or_plain = false;
   Duration lookup_time = std::chrono::seconds{2};  ///< The timeout for resolving a host name.
   /// The timeout for connecting, for all addresses together.
   Duration connect_time = std::chrono::seconds{3};
-  /// The time after which another attempt begins, while earlier ones still wait. The kernel repeats
-  /// a lost packet only after a second, and then after longer and longer waits. 0: each address is
-  /// tried once.
+  /// The interval at which another connection attempt starts while earlier attempts are still
+  /// pending. This is faster than TCP, which repeats a lost SYN only after a second, and then with
+  /// a growing backoff. 0: each address is tried once.
   Duration repeat_after{0};
   LinkLimits link;
 };
 
-/// Why there is no link, or no answer to exchange().
+/// Why a Dial has given no link, or why exchange() has got no response.
 struct DialError {
   enum class Kind : std::uint8_t {
     bad_address,      ///< The address is not host:port.
@@ -38,15 +39,17 @@ struct DialError {
     name_unanswered,  ///< No name server answered in time.
     refused,          ///< The machine answers, but no process listens on that port.
     unreachable,      ///< No route leads to the host.
-    no_answer,        ///< No answer came in time.
-    not_a_peer,       ///< Another program listens there, or it refused TLS or the upgrade.
+    no_answer,        ///< The attempt to connect has timed out.
+    /// The program at that port is no node, or has refused TLS or the WebSocket upgrade.
+    not_a_peer,
     // Only of exchange():
     timeout,  ///< The process took the connection, and gave no complete answer in time.
     cut_off,  ///< The connection ended in the middle: the process may have died.
   };
   Kind kind = Kind::no_answer;
   std::string address{};  ///< The address that was dialled. Empty if it is not host:port.
-  std::string clause{};   ///< The words that follow the address: "refused the connection".
+  /// The error message without the address at its start: "refused the connection".
+  std::string clause{};
   /// TLS has failed because the two machines have different secrets. `kind` is not_a_peer then.
   bool has_other_secret = false;
 
@@ -55,7 +58,8 @@ struct DialError {
   }
 };
 
-/// One attempt to reach a peer. Destroying it gives up, and `done` is never called.
+/// One attempt to open a link to a peer. The destructor cancels the attempt, and `done` is not
+/// called after that.
 class Dial {
  public:
   struct Impl;

@@ -23,12 +23,13 @@ struct ClientRequest {
   const trust::Credentials* credentials = nullptr;
   /// The bearer token for a server that is no node (RFC 6750). Empty: there is none.
   std::string_view token{};
-  /// The timeout for connecting. If it is shorter than the limit of exchange(), a machine that does
-  /// not answer gives `no_answer`, and only a process that does not answer gives `timeout`. None:
-  /// the limit of exchange() counts.
+  /// The timeout for connecting. None: only the `limit` of exchange() applies. A timeout shorter
+  /// than `limit` tells two failures apart: a silent machine gives the DialError `no_answer`, and a
+  /// process that accepts the connection and stays silent gives `timeout`.
   std::optional<Duration> connect_limit{};
-  /// Gets each part of the body of a 200 as soon as it is there. The ClientResponse does not have
-  /// the body then, and the limit of the exchange begins anew with each part.
+  /// An optional callback for streaming. It gets each part of the body of a 200 response as the
+  /// part arrives. If the callback is set, ClientResponse::body stays empty for such a response,
+  /// and each part restarts the timeout of exchange().
   std::function<void(std::string_view part)> on_part{};
 };
 

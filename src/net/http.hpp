@@ -23,15 +23,15 @@ enum class Method : std::uint8_t { get, head, options, post, delete_, other };
   return target.substr(0, target.find('?'));
 }
 
-/// The value of `key` in the query: "quorum" for `confirm` in "/status?confirm=quorum&x". Empty for
-/// `x`, which has no value.
+/// Returns the value of the query parameter `key`. In "/status?confirm=quorum&x", `confirm` has the
+/// value "quorum", and `x` has an empty value. None: the query has no such parameter.
 [[nodiscard]] std::optional<std::string_view> value_of(std::string_view target,
                                                        std::string_view key);
 
-/// The text for which `encoded` stands: "n1:4001" for "n1%3A4001" (RFC 3986, section 2.1).
+/// Decodes percent-encoding: "n1%3A4001" becomes "n1:4001" (RFC 3986, section 2.1).
 [[nodiscard]] std::string decoded(std::string_view encoded);
 
-/// A request that keeps all limits and browser rules.
+/// An HTTP request that is within the ServerLimits, and has passed the checks of browser_rules.hpp.
 struct Request {
   Method method = Method::get;
   std::string target;  ///< The target as it was sent: "/status?confirm=quorum". It begins with '/'.
@@ -55,25 +55,27 @@ struct Response {
   /// More headers, such as Allow, Retry-After or Location.
   std::vector<std::pair<std::string, std::string>> headers{};
 
-  /// The body is true only until this time: `mode:"goose"` until the end of the lease. The session
-  /// looks at the clock just before it writes. If the time is over, it calls `refresh` for another
-  /// answer.
+  /// The time at which the body stops being true. For example, `mode:"goose"` is true only until
+  /// the lease ends. The session checks the clock just before it writes, and calls `refresh` for a
+  /// new response if this time has passed. None: the body does not expire.
   std::optional<Instant> valid_until{};
-  /// Makes a new answer when `valid_until` has passed. It is called on the loop, at most a few
-  /// times. If it is empty, the session sends 503 instead.
+  /// A callback that makes a new response when `valid_until` has passed. The session calls it on
+  /// the loop, at most a few times. If the callback is empty, the session sends 503 instead.
   std::function<Response()> refresh{};
-  /// More follows after the body: see Responder::begin().
+  /// True for a streamed response, in which more data follows `body`: see Responder::begin().
   bool goes_on = false;
 };
 
-/// An error as RFC 9457 has it: {"type","title","status","detail"}.
+/// Makes an error response in the format of RFC 9457: {"type","title","status","detail"}.
 [[nodiscard]] Response problem_answer(unsigned status, std::string_view type,
                                       std::string_view title, std::string_view detail);
 
 class Feed;
 
-/// Answers one request, once, now or later, on the loop. If it is destroyed unused, the answer is
-/// 503. An answer that comes after the end of the connection or of its time limit is dropped.
+/// The handle through which a handler answers one request. The handler may answer at once or later,
+/// but only once, and only on the loop's thread. If the Responder is destroyed without an answer,
+/// the client gets 503. An answer is dropped if the connection has ended or the request has timed
+/// out.
 class Responder {
  public:
   class Sink;  ///< The session that gets the answer: see net/sink.hpp.
@@ -89,7 +91,8 @@ class Responder {
   /// Sends the answer. A second call has no effect.
   void answer(Response answer);
 
-  /// Begins an answer that goes on until one side ends it.
+  /// Begins a streamed response, which lasts until the server or the client ends it. The returned
+  /// Feed sends the rest of the body.
   [[nodiscard]] Feed begin(Response answer);
 
  private:
@@ -110,7 +113,8 @@ class Feed {
     not_now,  ///< Earlier text still waits in the socket. Nothing was sent.
     never,    ///< The connection has ended.
   };
-  /// Sends `text`. An empty text only asks for the state.
+  /// Sends `text` to the client. With an empty `text`, the call only reports whether sending is
+  /// possible.
   Sent send(std::string_view text);
 
  private:

@@ -9,7 +9,8 @@
 
 #include "net/http.hpp"
 
-/// Private to src/net: parses HTTP/1.1 messages. Any bytes give a message, "more", or an error.
+/// Private to src/net: parses HTTP/1.1 messages. For any input, a parser gives a message, asks for
+/// more bytes, or gives an error.
 namespace duckduckgoose::net {
 
 /// The parts of a request's header that this program reads.
@@ -20,8 +21,8 @@ struct RequestHead {
   bool upgrade = false;                 ///< The request has "Connection: upgrade".
   bool to_websocket = false;            ///< The request has "Upgrade: websocket".
   bool expect_continue = false;         ///< The request has "Expect: 100-continue".
-  bool takes_openmetrics = false;       ///< Accept names "application/openmetrics-text".
-  bool takes_html = false;              ///< Accept names "text/html".
+  bool takes_openmetrics = false;       ///< The Accept header has "application/openmetrics-text".
+  bool takes_html = false;              ///< The Accept header has "text/html".
   std::string target{};                 ///< The target as it was sent: "/status?hold=400".
   std::optional<std::string> host{};    ///< The Host header. Only HTTP/1.0 may leave it out.
   std::optional<std::string> origin{};  ///< The Origin header (RFC 6454).
@@ -53,8 +54,9 @@ class RequestParser {
   explicit RequestParser(const RequestBounds& bounds);
   ~RequestParser();
 
-  /// Takes bytes from the front of `bytes` and returns how many. A header is only taken whole:
-  /// offer the remaining bytes again together with those that follow. Not to be called once done().
+  /// Parses bytes from the front of `bytes`, and returns how many it has consumed. The parser
+  /// consumes a header only when it is complete. So the caller must pass the unconsumed bytes
+  /// again, together with the next bytes. Do not call this when done() is true.
   [[nodiscard]] std::expected<std::size_t, Rejection> put(std::string_view bytes);
 
   [[nodiscard]] bool header_done() const;
@@ -79,8 +81,8 @@ class ResponseParser {
 
   /// Takes bytes like RequestParser::put(). The error is one sentence.
   [[nodiscard]] std::expected<std::size_t, std::string> put(std::string_view bytes);
-  /// Says that the other side has closed the connection. That is an error unless the response may
-  /// end this way.
+  /// Tells the parser that the server has closed the connection. The result is an error if the
+  /// response is incomplete.
   [[nodiscard]] std::expected<void, std::string> put_end();
 
   [[nodiscard]] bool done() const;

@@ -19,10 +19,12 @@ struct AnswerForm {
 /// Replaces the content of `out` by the whole response.
 void write_answer(const Response& answer, const AnswerForm& form, std::string& out);
 
-/// Why a request is no WebSocket upgrade (RFC 6455 4.2.1), in one sentence. None: it is one.
+/// Checks that a request is a valid WebSocket upgrade (RFC 6455 4.2.1). Returns one sentence that
+/// says what is wrong, or none if the request is valid.
 [[nodiscard]] std::optional<std::string> websocket_problem(const RequestHead& head);
 
-/// A new upgrade request with only the needed fields of `head`.
+/// Returns the text of a WebSocket upgrade request that has only those fields of `head` which the
+/// upgrade needs.
 [[nodiscard]] std::string websocket_request(const RequestHead& head);
 
 }  // namespace duckduckgoose::net

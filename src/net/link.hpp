@@ -24,11 +24,13 @@ struct LinkLimits {
   /// The link ends if more bytes than this wait to be sent.
   std::size_t queue_bytes_max = 1024U * 1024U;
   std::size_t queue_frames_max = 1024;  ///< The link ends if more frames than this wait to be sent.
-  /// The timeout for the upgrade, and for closing.
+  /// The timeout for the WebSocket upgrade, and for the closing handshake.
   Duration handshake_time = std::chrono::seconds{5};
   /// The link ends if the peer is silent for this time, even to pings.
   Duration idle_time = std::chrono::seconds{30};
-  Duration acknowledgement_time{0};  ///< See Link::limit_acknowledgement().
+  /// The link ends if TCP gets no acknowledgement for sent data for this time. 0: the kernel's
+  /// default applies. See Link::limit_acknowledgement().
+  Duration acknowledgement_time{0};
 };
 
 /// Why a link ended.
@@ -44,9 +46,9 @@ enum class LinkEnd : std::uint8_t {
   protocol_error,
 };
 
-/// One WebSocket connection for text frames, the same for both sides. It has one owner and is used
-/// on the loop only. Destroying it ends the connection, but lets a close frame that is under way
-/// still go out. After that no callback comes.
+/// One WebSocket connection for text frames. The dialling side and the accepting side both use this
+/// class. A Link has one owner, and is used only on the loop's thread. The destructor ends the
+/// connection, but a pending close frame is still sent. No callback is called after the destructor.
 class Link {
  public:
   struct Impl;
@@ -58,8 +60,8 @@ class Link {
 
   /// Called with each text message. The view is valid during the call only.
   using OnFrame = std::function<void(std::string_view)>;
-  /// Called once, as the last callback, and never from inside send() or close(). `text` is one
-  /// sentence.
+  /// The callback for the end of the link. It is called once, as the last callback, and never from
+  /// inside send() or close(). `text` gives the reason in one sentence.
   using OnClosed = std::function<void(LinkEnd end, std::string_view text)>;
 
   /// Begins to read. A callback may do anything with the link, also destroy it.
@@ -70,12 +72,12 @@ class Link {
   bool send(std::string frame);
   bool send(Text frame);
 
-  /// Sends a ping (RFC 6455 5.5.2). The answer shows in heard().
+  /// Sends a ping (RFC 6455 5.5.2). The peer's pong updates heard().
   void ping();
 
-  /// Ends the link when the other machine has not acknowledged a packet for this time. A process
-  /// that stands still does not count, because its kernel acknowledges for it. 0: the limit of the
-  /// kernel, some 15 minutes.
+  /// Sets the TCP user timeout: the link ends if the peer's machine does not acknowledge sent data
+  /// within `time`. A hung peer process does not trigger this timeout, because its kernel still
+  /// acknowledges. 0: the kernel's default applies, some 15 minutes.
   void limit_acknowledgement(Duration time);
 
   /// Sends a close frame (RFC 6455 7.4: 1000, 1001, 1002, 1008, ...) after the queued frames.

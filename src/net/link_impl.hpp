@@ -16,16 +16,18 @@ namespace duckduckgoose::net {
 /// much at once.
 inline constexpr std::size_t upgrade_bytes_max = 1536;
 
-/// How much is read and dropped after a refusal. Without this reading the kernel would send a
-/// reset, which could overtake the answer.
+/// The maximum number of bytes that are read and discarded after the server has refused a request.
+/// If the socket were closed with unread data, the kernel would send a TCP reset, and the client
+/// could lose the error response.
 inline constexpr std::size_t drain_bytes_max = 1024U * 1024U;
 
-/// Answers the upgrade. `request` has its bytes and those that followed. If the upgrade fails,
-/// `done` is not called.
+/// Answers a WebSocket upgrade request, and passes the new link to `done`. `request` has the bytes
+/// of the request, and any bytes that were received after it. If the upgrade fails, `done` is not
+/// called.
 void accept_link(Loop& loop, Stream stream, std::string remote, const std::string& request,
                  const LinkLimits& limits, std::function<void(Link)> done);
 
-/// Asks the node at the address `host` for the upgrade at /peer.
+/// Sends a WebSocket upgrade request for /peer over `stream` to the node at the address `host`.
 void dial_link(Loop& loop, Stream stream, std::string remote, const std::string& host,
                const LinkLimits& limits, Dial::OnDone done);
 

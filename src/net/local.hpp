@@ -26,7 +26,8 @@ class LocalConnection {
   struct Listener {
     /// Gets each line, without its line end. The view is valid during the call only.
     std::function<void(std::string_view line)> on_line;
-    /// Called once, last: the other side has closed or does not read, or a line is too long.
+    /// Called once, as the last callback, when the connection ends. It ends if the other side
+    /// closes it or stops reading, or if a line is too long.
     std::function<void()> on_end;
   };
 
@@ -41,16 +42,17 @@ class LocalConnection {
   /// Begins to read from a connection that a LocalServer has accepted. connect() does this itself.
   void listen(Listener listener);
 
-  /// Sends a text that ends with a line end, at most `line_bytes_max` bytes before that. False: the
-  /// connection has ended, and on_end comes from the loop. The connection also ends if the kernel
-  /// has no room for the text, because the other side does not read.
+  /// Sends one line. `line` must end with a newline, and have at most `line_bytes_max` bytes before
+  /// the newline. False: the connection has ended, and the loop calls on_end later. A full socket
+  /// buffer also ends the connection, because it means that the other side does not read.
   bool send(std::string_view line);
 
-  /// The user of the process at the other end, as the kernel says: the one that has connected, or
-  /// has begun to listen. None: the user has no id in the user namespace of this process, so two
-  /// such users may not be the same.
+  /// Returns the user id of the process at the other end, as the kernel has recorded it at
+  /// connect(2) or listen(2). None: the user is not mapped into the user namespace of this process.
+  /// Two results of none may therefore stand for different users.
   [[nodiscard]] std::optional<std::uint32_t> user() const;
-  /// The process that has connected to a LocalServer. 0: it has no id in this PID namespace.
+  /// Returns the PID of the client, for a connection that a LocalServer has accepted. 0: the client
+  /// has no PID in this PID namespace.
   [[nodiscard]] pid_t process() const { return process_; }
 
   static constexpr std::size_t line_bytes_max = 4096;
@@ -69,16 +71,16 @@ class LocalConnection {
 /// Listens on a local socket at a path, and removes the socket when it is destroyed.
 class LocalServer {
  public:
-  /// Gets each new connection. A null connection says that the socket is not at its path any more,
-  /// so nobody finds this server. That is reported once, and the callback may destroy the server
-  /// then.
+  /// The callback for each new connection. It is called once with null if the socket file has gone
+  /// from its path, so that no client can find this server. In that call the callback may destroy
+  /// the server.
   using OnLine = std::function<void(std::unique_ptr<LocalConnection> line)>;
   /// How often a server checks that its socket is still at its path.
   static constexpr Duration poll_interval = std::chrono::seconds{2};
 
-  /// Makes the last folder of `path` if it is absent. Takes over a socket at which nobody listens
-  /// any more. All users of the machine may connect, so ask LocalConnection::user(). The error is a
-  /// sentence.
+  /// Listens at `path`, and creates the socket's parent folder if it is missing. A stale socket
+  /// file, at which no process listens, is replaced. All users of the machine can connect, so the
+  /// caller must check LocalConnection::user(). The error is a sentence.
   [[nodiscard]] static std::expected<std::unique_ptr<LocalServer>, std::string> listen(
       Loop& loop, const std::string& path, OnLine on_line);
   ~LocalServer();
@@ -92,8 +94,8 @@ class LocalServer {
   std::shared_ptr<Impl> impl_;
 };
 
-/// The user to whom a file or a folder belongs. None: there is no such file, or its owner has no id
-/// here, as in LocalConnection::user().
+/// Returns the user id of the owner of a file or folder. None: the file does not exist, or its
+/// owner is not mapped into the user namespace of this process.
 [[nodiscard]] std::optional<std::uint32_t> owner_of(const std::string& path);
 
 /// The paths at which the node with this port may listen for the runners of its machine. The node
@@ -103,8 +105,8 @@ class LocalServer {
 ///     $XDG_RUNTIME_DIR/duckduckgoose/PORT.sock
 ///     DATA/runners.sock
 ///
-/// Paths that are too long for a socket are left out. `data`: the data directory of the node.
-/// Empty: the caller does not know it.
+/// Paths that are too long for a socket are left out. `data` is the data directory of the node, or
+/// empty if the caller does not know that directory.
 [[nodiscard]] std::vector<std::string> local_paths(std::uint16_t port, const std::string& data);
 
 }  // namespace duckduckgoose::net

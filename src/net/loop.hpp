@@ -21,7 +21,8 @@ struct TimerId {
 
 class Loop;
 
-/// One wake-up of a Loop. It is cancelled when this object ends or gets another wake-up.
+/// A handle for one pending wake-up of a Loop. The wake-up is cancelled when the Timer is
+/// destroyed, or when another Timer is assigned to it.
 class Timer {
  public:
   Timer() = default;
@@ -56,11 +57,12 @@ class Loop {
   /// correcting the wall clock changes it (docs/decisions.md, "One clock").
   [[nodiscard]] static Instant now();
 
-  /// The wall clock, in Unix milliseconds. Only for printing and for token_base.
+  /// The wall clock, in Unix milliseconds. It is used only for display, and as the number from
+  /// which a cluster counts its tokens (Configuration::token_base).
   [[nodiscard]] static std::uint64_t unix_ms();
 
-  /// Runs `work` in a new thread, because a slow disk must not hold up the loop. Nobody waits for
-  /// the end of that thread. False: the system gives no more threads.
+  /// Runs `work` in a new detached thread, so that a slow disk does not block the loop. Returns
+  /// false if the thread cannot be created.
   [[nodiscard]] static bool run_beside(std::function<void()> work);
 
   /// Calls `f` once from run(), at `at` or soon after, and never from inside this call. Setting and
@@ -79,8 +81,8 @@ class Loop {
   /// Calls `f` once from run(). Any thread may call post().
   void post(std::move_only_function<void()> f);
 
-  /// Calls `f` for each SIGINT, SIGTERM and signal of `more`. The signal does not end the process
-  /// then.
+  /// Installs `f` as the handler for SIGINT, SIGTERM and the signals in `more`. These signals then
+  /// no longer end the process.
   void on_signal(std::function<void(int)> f, std::span<const int> more = {});
 
   /// Runs until stop(). May be called again after that.

@@ -14,14 +14,14 @@ namespace duckduckgoose::net {
 
 namespace asio = boost::asio;
 
-/// Sockets with the concrete executor type. With Asio's type-erased default a node serves 5 % fewer
-/// requests a second.
+/// The concrete executor type for all sockets. With Asio's type-erased default executor, a node
+/// serves 5 % fewer requests a second.
 using Executor = asio::io_context::executor_type;
 using Socket = asio::basic_stream_socket<asio::ip::tcp, Executor>;
 using Acceptor = asio::basic_socket_acceptor<asio::ip::tcp, Executor>;
 using Endpoint = asio::ip::tcp::endpoint;
 
-/// The io_context, a timerfd, and the wake-ups that wait for it.
+/// The state of a Loop: the io_context, the pending timers, and one timerfd for all timers.
 struct Loop::Impl {
   Impl();
 
@@ -43,8 +43,8 @@ struct Loop::Impl {
   /// A timerfd, because Asio's timers stand still while the machine is suspended.
   Descriptor clock_;
   Instant armed_ = Instant::max();  ///< The time for which `clock_` is set.
-  /// The time from which a timer counts as late: `armed_`, or the moment of arming if that was
-  /// later.
+  /// The time from which the delay of a timer is measured, for `delays`. It is `armed_`, or the
+  /// moment when `clock_` was set if `armed_` was already in the past.
   Instant due_;
   std::uint64_t serial_ = 0;
 

@@ -16,7 +16,8 @@ class Packets {
   struct Listener {
     /// Gets each packet. The view is valid during the call only.
     std::function<void(std::string_view)> on_packet;
-    std::function<void()> on_end;  ///< Called once, last: the other end is closed.
+    /// Called once, as the last callback, when the other end is closed.
+    std::function<void()> on_end;
   };
 
   /// Takes over `fd`. A callback must not destroy this object. No callback comes from inside this

@@ -19,22 +19,23 @@ using Addresses = std::vector<boost::asio::ip::address>;
 /// Why there is no address.
 struct LookupError {
   std::string clause;  ///< The reason in a few words: "no such name".
-  /// No name server has answered so far, so nothing is known about the name.
+  /// True if the lookup got no response from any name server. The name may still exist.
   bool nobody_answered = false;
 };
 using Lookup = std::expected<Addresses, LookupError>;
 
-/// The addresses that need no lookup: both of `localhost` (RFC 6761), or the literal itself. Empty
-/// for a name.
+/// Returns the addresses of a host that needs no lookup. `localhost` gives ::1 and 127.0.0.1 (RFC
+/// 6761), and an IP address gives itself. Any other host name gives an empty list.
 [[nodiscard]] Addresses known_addresses(const std::string& host);
 
-/// How many names can be looked up at the same time, as many as a list of addresses may have.
-/// Lookups that were given up count until their thread ends. `waiting_max` callers can wait for
-/// each of the names.
+/// The maximum number of names that are looked up at the same time. It equals the maximum length of
+/// an address list in the protocol. A cancelled lookup counts until its thread ends.
 inline constexpr std::size_t lookups_max = wire::addresses_max;
+/// The maximum number of callers that wait for the lookup of one name.
 inline constexpr std::size_t waiting_max = 64;
-/// How long an answer is kept that came slowly, or too late for its caller. Without this a slow
-/// name server would never help: each answer would come after its caller had given up.
+/// How long the result of a slow lookup is cached. A lookup is slow if it took `slow_after` or
+/// longer, or if all its callers had given up. Without the cache, a slow name server would be
+/// useless: each result would come after its caller's timeout.
 inline constexpr Duration slow_answer_time = std::chrono::seconds{10};
 inline constexpr Duration slow_after = std::chrono::milliseconds{500};
 [[nodiscard]] std::size_t lookups_under_way();
@@ -45,7 +46,8 @@ using Ask = Lookup (*)(const std::string& host);
 /// Asks the system (getaddrinfo(3)): /etc/hosts, DNS, or whatever nsswitch.conf says.
 [[nodiscard]] Lookup ask_system(const std::string& host);
 
-/// One lookup. Destroying it gives up, and `done` is never called.
+/// One asynchronous name lookup. The destructor cancels the lookup, and `done` is not called after
+/// that.
 class PendingLookup {
  public:
   /// Calls `done` once, from the loop, after `limit` at the latest.
@@ -63,7 +65,7 @@ class PendingLookup {
   std::shared_ptr<Shared> shared_;
 };
 
-/// Looks up one name, and blocks until there is an answer. For names that are needed before the
+/// Looks up one name, and blocks for `limit` at most. Use it for names that are needed before the
 /// loop runs.
 [[nodiscard]] Lookup look_up_now(const std::string& host, Duration limit, Ask ask = ask_system);
 

@@ -22,20 +22,22 @@
 
 namespace duckduckgoose::net {
 
-/// All limits of the HTTP side. A sweep looks for sessions whose time is over, so each time may
-/// last a quarter longer.
+/// The size limits and timeouts of the HTTP server. The server checks the timeouts periodically, so
+/// each timeout may fire up to 25 % late.
 struct ServerLimits {
   std::size_t header_bytes_max = 8U * 1024U;              ///< A longer header gets 431.
   std::size_t target_bytes_max = wire::target_bytes_max;  ///< A longer target gets 414.
   std::size_t body_bytes_max = 4U * 1024U;                ///< A longer body gets 413.
-  /// The most sessions. If there are more, the server ends the one that has waited longest for its
-  /// client: for a request or the rest of it, a handshake, or the client reading the answer. If
-  /// none waits, the new client gets 503.
+  /// The maximum number of HTTP connections. At the limit, a new client makes the server close the
+  /// connection that has waited longest for its client. A connection waits for its client while it
+  /// expects a request, the rest of a request or a TLS handshake, or while the client does not read
+  /// the response. If no connection waits, the new client gets 503.
   std::size_t connections_max = 4096;
   /// The most TLS handshakes that may be under way. If there are more, the server ends the oldest,
   /// because each of them may need 180 kB of memory.
   std::size_t handshakes_max = 512;
-  /// The timeout for the TLS handshake, with its wait in the FairScheduler.
+  /// The timeout for the TLS handshake, including the time that the handshake waits in the queue of
+  /// the FairScheduler.
   Duration handshake_time = std::chrono::seconds{10};
   /// The timeout from the first byte of a request to its last header. Then the client gets 408.
   Duration header_time = std::chrono::seconds{5};
@@ -53,12 +55,12 @@ struct ServerLimits {
 /// How many open files HTTP sessions leave free, for the record, the log and the links to peers.
 inline constexpr std::size_t files_reserved = 256;
 
-/// How many files the HTTP sessions may use, and the links too: the limit of open files without
-/// `files_reserved`.
+/// Returns how many file descriptors the HTTP sessions may use: the limit of open files minus
+/// `files_reserved`. The same number also limits the links.
 [[nodiscard]] std::size_t files_for_connections();
 
-/// How many open files always stay free, even if links to peers use up `files_reserved`. A node
-/// that cannot open its record has to end.
+/// The number of file descriptors that always stay free, even if links to peers use up
+/// `files_reserved`. They are needed because a node has to exit if it cannot open its record.
 inline constexpr std::size_t files_spare = 32;
 
 /// Where to listen, and the limits.
@@ -85,37 +87,38 @@ struct ListenError {
 /// browser rule (browser_rules.hpp), or whose upgrade is wrong. All these answers are problem JSON.
 class Server {
  public:
-  /// Listens on all addresses of the host, and accepts nobody before serve(). Call this before
-  /// anything else is touched: a second process for the same port then ends here. It is an error if
-  /// the port is in use on any of the addresses. An address that this machine does not have is
-  /// skipped if another one works.
+  /// Binds to all addresses of `options.host` and listens. No connection is accepted before
+  /// serve(). Call this first at startup, so that a second process with the same port fails before
+  /// it changes anything. The call fails if the port is in use on any of the addresses. An address
+  /// that this machine does not have is skipped if another address works.
   [[nodiscard]] static std::expected<Server, ListenError> listen(Loop& loop, ServerOptions options);
 
   Server(Server&&) noexcept;
   Server& operator=(Server&&) noexcept;
-  ~Server();  ///< Ends all sessions at once. Links stay.
+  ~Server();  ///< Closes all HTTP sessions at once. Links to peers stay open.
 
-  /// Called before a WebSocket at /peer becomes a link. If it returns an answer, that refuses the
-  /// link.
+  /// A callback that is asked before a WebSocket upgrade at /peer. It returns a response to refuse
+  /// the upgrade, or none to accept it.
   using RefuseLink = std::function<std::optional<Response>(const Request&)>;
 
   /// Begins to accept. `on_link` gets each new link and has to start() it.
   void serve(Handler handler, std::function<void(Link)> on_link, RefuseLink refuse_link = {});
 
-  /// Turns TLS on for all new connections. Open connections keep their credentials. None: without
-  /// TLS.
+  /// Sets the TLS credentials for new connections. Open connections keep their old credentials.
+  /// None: new connections use no TLS.
   void set_credentials(std::optional<trust::Credentials> credentials);
 
   /// Sets more names of this node, without port, that a page in a browser may use. `localhost` and
   /// IP addresses are always allowed (browser_rules.hpp).
   void set_hosts(std::vector<std::string> hosts);
 
-  /// Sets the numeric addresses of the voters, without port. If many clients connect at once, the
-  /// clients from these addresses get their TLS handshakes first, and are ended last.
+  /// Sets the IP addresses whose clients have priority: the addresses of the voters, without port.
+  /// Under load, these clients get their TLS handshakes first, and their connections are closed
+  /// last.
   void set_first(const std::vector<std::string>& addresses);
 
   [[nodiscard]] std::uint16_t port() const;
-  /// The numeric addresses on which it listens: "[::1]:4001", "127.0.0.1:4001".
+  /// The numeric addresses on which the server listens: "[::1]:4001", "127.0.0.1:4001".
   [[nodiscard]] std::vector<std::string> addresses() const;
   /// The number of open HTTP sessions, without links.
   [[nodiscard]] std::size_t connections() const;

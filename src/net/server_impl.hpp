@@ -14,7 +14,8 @@
 /// Private to src/net: the parts that all sessions of a server share.
 namespace duckduckgoose::net {
 
-/// The listening sockets, the sessions, and the sweep that ends those whose time is over.
+/// The state of a Server: the listening sockets, the sessions, and the periodic sweep that checks
+/// the sessions' timeouts.
 struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Impl(Loop& on, ServerOptions with);
   ~Impl();
@@ -24,15 +25,17 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   struct Listener {
     Acceptor acceptor;
     Endpoint at;
-    /// The listener accepts nobody until this timer fires, because there were no files left.
+    /// The timer that resumes accepting. The listener pauses when file descriptors have run out.
     TimerId retry_timer;
   };
 
   void accept(Listener& listener);
   void accepted(Socket socket);
-  bool make_place();  ///< Ends the session that has waited longest. False: none waits.
+  /// Makes room for a new client by closing the session that has waited longest for its client.
+  /// Returns false if no session waits.
+  bool make_place();
   static void end_oldest(const Sessions& list);
-  /// True if the client has an address of set_first().
+  /// True if `remote` has a voter's address, as given to Server::set_first().
   [[nodiscard]] bool is_first(const Endpoint& remote) const;
   void forget(Sessions& list, Sessions::iterator session);
   [[nodiscard]] std::size_t sessions() const;
@@ -52,15 +55,16 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Answers answers;
   std::vector<Listener> listeners;
   // In each list the oldest session is the first.
-  /// The sessions that wait for their client, since they began or since their last answer.
+  /// The sessions that wait for their client. The wait counts from the start of the session, or
+  /// from its last response.
   Sessions waiting;
   Sessions handshakes;  ///< The sessions whose TLS handshake has begun.
   Sessions busy;        ///< The sessions whose request is being answered.
   std::size_t sessions_max;
   std::size_t descriptors_max;
   Duration sweep_every;
-  /// The time of the last sweep, at most `sweep_every` ago. Reading the clock for each request
-  /// would cost time.
+  /// A cached clock reading from the last sweep, at most `sweep_every` old. Sessions use it because
+  /// reading the clock for each request would be slower.
   Instant coarse_now;
   TimerId sweep_timer;
   TimerId shutdown_timer;

@@ -16,8 +16,9 @@
 /// Private to src/net: one HTTP connection.
 namespace duckduckgoose::net {
 
-/// One connection. If the client begins with TLS, the session does the handshake. Then it reads the
-/// requests one by one and writes their answers. It is always in one of the server's three lists.
+/// One HTTP connection. If the client begins with TLS, the session does the handshake. Then the
+/// session reads the requests one by one and writes their responses. A session is always in one of
+/// three lists of Server::Impl: `waiting`, `handshakes` or `busy`.
 class Session final : public Responder::Sink, public std::enable_shared_from_this<Session> {
  public:
   Session(Server::Impl& server, Socket socket, const Endpoint& remote, bool on_loopback);
@@ -51,7 +52,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
     body,
     answering,
     writing,
-    feeding,  ///< The answer goes on, and all of it so far was sent.
+    feeding,  ///< A streamed response is open, and all its data so far has been sent.
     draining,
     closed
   };
@@ -80,7 +81,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   Server::Impl* server_;  ///< The server of this session. Null once the session is closed.
   /// The connection. None once the session is closed, because a Responder may outlive the loop.
   std::optional<Stream> stream_;
-  /// Where this session stands in its list of the server.
+  /// The position of this session in the server's list `waiting`, `handshakes` or `busy`.
   std::list<std::shared_ptr<Session>>::iterator place_;
   std::string remote_;
   bool from_loopback_;  ///< The client has a loopback address.
@@ -91,14 +92,17 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   bool keep_alive_ = true;
   bool http_1_1_ = true;
   bool head_only_ = false;
-  bool goes_on_ = false;  ///< The answer goes on, so no other request follows.
+  /// True if the response is streamed. No further request is read on the connection then.
+  bool goes_on_ = false;
   Phase phase_ = Phase::idle;
   Instant deadline_;
   std::uint64_t request_ = 0;  ///< The number of the request that is being answered.
-  std::string_view path_ = Server::other_path;  ///< The path under which the answer is counted.
+  /// The path under which Server::answers() counts the current response.
+  std::string_view path_ = Server::other_path;
   std::size_t drained_ = 0;
   RequestParser parser_;
-  std::vector<char> in_;  ///< The bytes from begin_ to end_ were received and not read yet.
+  /// The receive buffer. The bytes from `begin_` to `end_` are not parsed yet.
+  std::vector<char> in_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   std::string out_;  ///< The rest of an answer that the socket did not take at once.

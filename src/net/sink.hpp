@@ -5,18 +5,18 @@
 
 #include "net/http.hpp"
 
-/// The other end of Responder and Feed.
+/// The interface through which a Responder and a Feed reach their HTTP session.
 namespace duckduckgoose::net {
 
-/// The receiver of an answer.
+/// The object that writes a Responder's response to the client. Session implements it.
 class Responder::Sink {
  public:
   Sink() = default;
   Sink(const Sink&) = delete;
   Sink& operator=(const Sink&) = delete;
   virtual ~Sink() = default;
-  /// Sets the path under which the answer is counted. Call it only from the handler, because later
-  /// the session may have the next request.
+  /// Sets the path under which Server::answers() counts the response. Call it only before the
+  /// handler returns, because later the session may be serving the next request.
   virtual void count_as(std::string_view path) = 0;
   virtual void answer(std::uint64_t request, Response answer) = 0;
   // For an answer that goes on.

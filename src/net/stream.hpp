@@ -17,8 +17,9 @@
 /// Private to src/net: one connection, with the operations that Asio and Beast need.
 namespace duckduckgoose::net {
 
-/// The first buffers of a list of buffers. Beast has a type of its own for each such list, and this
-/// is one type for all.
+/// A buffer sequence that holds up to the first 16 buffers of any Asio buffer sequence. Beast uses
+/// many sequence types, and Pieces converts them all to one type, so Stream::write() need not be a
+/// template.
 class Pieces {
  public:
   template <class Buffers>
@@ -36,10 +37,10 @@ class Pieces {
   std::size_t count_ = 0;
 };
 
-/// Keeps the packets of a connection below 1280 bytes, which every network carries (RFC 8200, 5).
-/// Some tunnels lose larger ones without a word, and then only small messages arrive. To be called
-/// before the socket connects to `end`, or listens there. Connections take it from the socket that
-/// listens. Loopback has no such limit.
+/// Limits the TCP packets of `socket` to less than 1280 bytes, which every network carries (RFC
+/// 8200, 5). Some tunnels silently drop larger packets, so that only small messages would arrive.
+/// Call this before the socket connects to `end`, or listens at `end`. Accepted connections inherit
+/// the limit from the listening socket. If `end` is loopback, no limit is set.
 void keep_packets_small(int socket, const Endpoint& end);
 
 /// One connection, plain or inside TLS. Both have the same type, so that Beast's WebSocket is
@@ -55,24 +56,30 @@ class Stream {
   Stream& operator=(Stream&&) noexcept;
   ~Stream();  ///< Ends the connection.
 
-  /// Waits for the first byte from the other side, and leaves that byte to be read.
+  /// The callback of peek(). peek() waits for the first byte from the other side, and does not
+  /// consume that byte.
   using OnFirst = std::move_only_function<void(const Error& error, char first)>;
   void peek(OnFirst done);
 
   enum class Handshake : std::uint8_t {
-    begun,  ///< The other side must send something next. May come several times.
+    /// The TLS handshake waits for data from the other side. This state may be reported several
+    /// times.
+    begun,
     done,
   };
-  /// The error is a sentence without a subject.
+  /// The callback for the progress of the TLS handshake. The error is a sentence without its
+  /// subject, so that the caller can put the peer's address in front.
   using OnHandshake = std::move_only_function<void(std::expected<Handshake, std::string>)>;
-  /// Puts everything that follows inside TLS. If the connection is closed here before the handshake
-  /// ends, `on_handshake` is not called.
+  /// Starts the TLS handshake. All later reads and writes use TLS. If this side closes the
+  /// connection before the handshake ends, `on_handshake` is not called.
   void secure(FairScheduler& scheduler, FairScheduler::Rank rank,
               const trust::Credentials& credentials, trust::Tls::Side side,
               OnHandshake on_handshake);
-  /// The identity of the other side. Without TLS its role is `stranger`.
+  /// Returns the identity that the other side's certificate proves. Without TLS the role is
+  /// `stranger`, which means not authenticated.
   [[nodiscard]] trust::Caller caller() const;
-  /// Why TLS has failed, as a sentence without a subject. Empty: it has not failed.
+  /// Returns why TLS has failed, as a sentence without its subject (the peer). Empty: TLS has not
+  /// failed.
   [[nodiscard]] const std::string& trouble() const;
   /// True if TLS has failed, in the handshake or later, because the two sides have different
   /// secrets.
@@ -94,7 +101,8 @@ class Stream {
   /// send the rest next.
   std::size_t write_some(std::string_view bytes, Error& error);
 
-  /// Tells the other side that nothing more comes. Bytes that are read after this must be dropped.
+  /// Shuts down the sending direction, so that the other side sees the end of the stream. The
+  /// caller must discard all bytes that it reads after this call.
   void finish();
 
   void close();

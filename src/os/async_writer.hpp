@@ -19,7 +19,7 @@ namespace duckduckgoose::os {
 /// or for a busy disk. If the system gives no more threads, the caller writes itself and may wait.
 class AsyncWriter {
  public:
-  /// How many bytes can wait. Lines beyond that are lost.
+  /// The maximum number of bytes in the queue. A line that does not fit is lost.
   static constexpr std::size_t bytes_max = 256U * 1024U;
   /// How long the destructor waits for the last lines to be written.
   static constexpr Duration last_words_time = std::chrono::seconds{1};
@@ -31,7 +31,7 @@ class AsyncWriter {
   AsyncWriter(const AsyncWriter&) = delete;
   AsyncWriter& operator=(const AsyncWriter&) = delete;
 
-  /// Makes the line that tells the reader that `count` lines were lost.
+  /// A callback that makes the log line which reports that `count` lines were lost.
   using TellLoss = std::function<std::string(std::uint64_t count)>;
 
   /// Queues a line, which must have its line end. If there is no room, the line is lost, and

@@ -7,18 +7,23 @@ namespace duckduckgoose::exit_code {
 
 inline constexpr int success = 0;
 inline constexpr int no = 1;     ///< The answer is no: `status --quiet` on a duck, or no such node.
-inline constexpr int usage = 2;  ///< The command line cannot be followed.
-inline constexpr int nobody = 69;        ///< No node answers.
-inline constexpr int system = 71;        ///< The kernel refuses a process, a timer or a socket.
-inline constexpr int in_use = 73;        ///< Another process has the data directory or the port.
-inline constexpr int disk = 74;          ///< The disk refused.
-inline constexpr int try_again = 75;     ///< No goose, no answer in time, or too few files now.
-inline constexpr int protocol = 76;      ///< The other side speaks another version or language.
+inline constexpr int usage = 2;  ///< The command line is invalid.
+inline constexpr int nobody = 69;  ///< No node answers.
+inline constexpr int system = 71;  ///< The kernel refuses a process, a timer or a socket.
+inline constexpr int in_use = 73;  ///< Another process has the data directory or the port.
+inline constexpr int disk = 74;    ///< A disk operation has failed.
+/// A temporary failure: there is no goose, a request has timed out, or file descriptors have run
+/// out.
+inline constexpr int try_again = 75;
+/// The other side speaks another protocol, or another version of the protocol.
+inline constexpr int protocol = 76;
 inline constexpr int unauthorised = 77;  ///< The secret is missing or wrong.
-/// The settings cannot be followed, or the record is damaged or lost. To try again is of no use.
+/// The settings are invalid, or the node's record on the disk is damaged or lost. A retry does not
+/// help.
 inline constexpr int configuration = 78;
 inline constexpr int not_executable = 126;
 inline constexpr int not_found = 127;
-inline constexpr int signalled = 128;  ///< Plus the number of the signal.
+/// The base for a program that a signal has killed: its exit code is 128 plus the signal number.
+inline constexpr int signalled = 128;
 
 }  // namespace duckduckgoose::exit_code

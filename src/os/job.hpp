@@ -24,23 +24,26 @@ struct Job {
   /// The virtual addresses (--vip) that this machine has only while its node is the goose.
   std::vector<VirtualAddress> addresses{};
   Containment containment;
-  /// Set if the command is a warm standby (--warm): the command runs all the time, and the hooks
-  /// tell it when its machine is the goose. The value is the time that the command gets to stop
-  /// when its node ends.
+  /// The stop timeout of a warm standby (--warm): the time that the command gets to exit when its
+  /// node ends. A warm standby runs all the time, and the hooks tell it when its machine is the
+  /// goose. None: the command is no warm standby.
   std::optional<Duration> warm{};
-  /// Which processes of the command get SIGTERM. A hook always gets it as a whole group.
+  /// Selects which processes of the command get SIGTERM. For a hook, the whole process group always
+  /// gets SIGTERM.
   KillMode kill_mode = KillMode::group;
 };
 
-/// True if the job has virtual addresses, and the machine stops answering at all of them when its
-/// lease ends, whatever happens to its processes.
+/// True if the job has virtual addresses, and an AddressGuard works for each of them. The kernel
+/// then stops answering at these addresses when the lease ends, even if all processes are dead or
+/// stopped.
 [[nodiscard]] inline bool frees_addresses(const Job& job) {
   return !job.addresses.empty() && std::ranges::all_of(job.addresses, &VirtualAddress::is_guarded);
 }
 
-/// Says why the on-duck hook has failed, in words that can stand in brackets. `killed_after`: the
-/// hook's timeout, if the hook was killed because of it. If the hook is `systemctl stop`, the
-/// service runs on meanwhile.
+/// Returns why the on-duck hook has failed, as a phrase for a log line to put in brackets.
+/// `killed_after` is the hook's timeout if the hook was killed for exceeding it, and otherwise
+/// none. The phrase then warns that the service may still run, because killing a hook such as
+/// `systemctl stop` does not stop the service.
 [[nodiscard]] inline std::string why_hook_failed(int exit_code,
                                                  const std::optional<Duration>& killed_after) {
   if (!killed_after) return how_ended(exit_code);

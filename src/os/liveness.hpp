@@ -8,16 +8,16 @@
 
 namespace duckduckgoose::os {
 
-/// Memory that a node and its keeper share. Each of them writes here that it lives, and reads what
-/// the other has written, whenever it is awake anyway. A message would wake the other process each
-/// time.
+/// Shared memory through which a node and its keeper show each other that they are alive. Each
+/// process writes its own fields, and reads the other's fields whenever it is awake anyway.
+/// Messages are not used for this, because each message would wake the receiver.
 struct Liveness {
   /// An Instant, in microseconds, that two processes can share.
   using Time = std::atomic<Duration::rep>;
 
-  Time goose{};  ///< When the node last showed, as the goose, that it lives. 0: the node is a duck.
-  /// The end of the goose's lease, as a Beat would tell it to the keeper. The node writes it before
-  /// `goose`.
+  Time goose{};  ///< The time of the node's last sign of life as the goose. 0: the node is a duck.
+  /// The end of the goose's lease. A `Beat` message from the node to the keeper would carry the
+  /// same value. The node writes `lease_end` before it writes `goose`.
   Time lease_end{};
   /// The keeper raises this counter to show that it lives.
   std::atomic<std::uint64_t> keeper_passes{};

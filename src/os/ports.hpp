@@ -4,8 +4,8 @@
 
 namespace duckduckgoose::os {
 
-/// True if only root and this user listen on the TCP port, in the network namespace of this
-/// process. False also if nobody does. Source: proc(5), /proc/net/tcp.
+/// True if the TCP port has a listening socket, and all such sockets belong to root or to this
+/// user. Only the network namespace of this process counts. Source: proc(5), /proc/net/tcp.
 [[nodiscard]] bool is_port_of_ours(std::uint16_t port);
 
 }  // namespace duckduckgoose::os

@@ -6,19 +6,19 @@
 
 namespace duckduckgoose::os {
 
-/// The limit for a file that people write. Linux starts no command of more than 128 KiB anyway.
+/// The size limit for a settings file. Linux starts no command of more than 128 KiB anyway.
 inline constexpr std::size_t settings_bytes_max = std::size_t{1024} * 1024;
 
 /// The content of a file, as far as it was read.
 struct TextFile {
   std::string text;
   bool is_cut = false;  ///< The file is longer than the limit. `text` has its first lines.
-  /// The file belongs to root or this user, and not everybody may change it.
+  /// True if the file belongs to root or to this user, and is not world-writable.
   bool is_trusted = false;
 };
 
-/// Reads no more than `bytes_max`, and never waits for a writer. Error: errno, or 0 for a folder, a
-/// pipe or a device.
+/// Reads at most `bytes_max` bytes of a regular file. The call never blocks on a pipe. The error is
+/// an errno, or 0 if `path` is a folder, a pipe or a device.
 [[nodiscard]] std::expected<TextFile, int> read_text_file(const std::string& path,
                                                           std::size_t bytes_max);
 

@@ -13,17 +13,17 @@
 
 namespace duckduckgoose::os {
 
-/// A control group of our own, inside the one of this process. All processes in it can be killed
-/// with one call, and all that they start stay in it. Source: cgroups(7), version 2; kernel
-/// documentation, admin-guide/cgroup-v2, cgroup.kill (Linux 5.14).
+/// A control group (cgroup), usually a child of the cgroup of this process. One call kills all
+/// processes in the group, and their children stay in the group. Source: cgroups(7), version 2;
+/// kernel documentation, admin-guide/cgroup-v2, cgroup.kill (Linux 5.14).
 class Cgroup {
  public:
-  /// Makes a group that is named after this process and its run, and removes those of dead
-  /// processes. Error: why there can be no group here.
+  /// Creates a cgroup that is named after this process and `run_id`. Also removes the cgroups that
+  /// dead processes have left behind. The error says why no cgroup can be created.
   [[nodiscard]] static std::expected<Cgroup, std::string> make(const std::string& run_id);
 
-  /// The group that an earlier run made at `path`. None: it does not exist any more, or belongs to
-  /// another run.
+  /// Returns the cgroup at `path` that an earlier run of the program created with `run_id`. None:
+  /// the cgroup no longer exists, or has another run id.
   [[nodiscard]] static std::optional<Cgroup> of_run(const std::string& path,
                                                     const std::string& run_id);
 
@@ -33,9 +33,9 @@ class Cgroup {
 
   [[nodiscard]] const std::string& path() const { return path_; }
 
-  /// Like fork(2), but the child is in the group from its first moment. To move it there later
-  /// takes 10 ms and more, because the kernel waits for all CPUs. None: the kernel cannot do this
-  /// here, and there is no child. Source: clone(2), CLONE_INTO_CGROUP (Linux 5.7).
+  /// Like fork(2), but the child starts inside the cgroup. Moving a child later takes 10 ms and
+  /// more, because the kernel waits for all CPUs. None: the kernel cannot fork into the cgroup, and
+  /// no child was created. Source: clone(2), CLONE_INTO_CGROUP (Linux 5.7).
   [[nodiscard]] std::optional<pid_t> fork_into() const;
   /// Moves the calling process into the group. False: the kernel refused.
   [[nodiscard]] bool enter() const;
@@ -49,7 +49,7 @@ class Cgroup {
   /// into the group later can do nothing. True: there was a process to kill.
   [[nodiscard]] bool freeze_and_kill() const;
   void thaw() const;
-  /// Returns when the last process has ended, a signal has come, or `limit` is over.
+  /// Blocks until the last process of the group has ended, a signal arrives, or `limit` has passed.
   void await_end(Duration limit) const;
   /// Removes the group if it is empty.
   void remove() const;

@@ -15,24 +15,27 @@ namespace duckduckgoose::os {
 /// The on-change hook: a shell command that runs after each change of the goose, one run at a time.
 struct ChangeHook {
   std::string command;
-  std::string run_id;  ///< Marks all processes of the command: see Containment::choose().
-  std::function<void(const std::string& message)> say;  ///< Gets a sentence about each failure.
-  std::span<char* const> main_words{};                  ///< The arguments of main(), for show_as().
-  Duration limit = std::chrono::seconds{30};            ///< A run that takes longer is killed.
+  /// The id by which all processes of the hook are found: see Containment::choose().
+  std::string run_id;
+  /// A callback that gets an error message for each failure of the hook.
+  std::function<void(const std::string& message)> say;
+  std::span<char* const> main_words{};  ///< The arguments of main(), for show_as().
+  /// The timeout for one run of the hook. The hook is killed when it expires.
+  Duration limit = std::chrono::seconds{30};
 };
 
 /// Starts the process that runs the hook, and returns the socket on which tell_change() reports
 /// changes. When all copies of the socket are closed, the process kills the hook if it still runs,
 /// and ends.
 ///
-/// Call this before any thread is started, and before the Containment for the goose's command is
-/// chosen. That Containment then does not kill this process, so a hook that survives SIGKILL does
-/// not delay a release.
+/// Call this before any thread is started, and before Containment::choose() for the goose's
+/// command. That Containment then ignores the hook's process. Otherwise a hook that survives
+/// SIGKILL would delay the release of the lease.
 [[nodiscard]] std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook);
 
-/// Runs the hook with these entries in its environment, "NAME=value" each. If several changes come
-/// during one run, only the last one counts. Never blocks. False: the process of the hook has
-/// ended.
+/// Asks the process of start_change_hook() to run the hook, with these "NAME=value" entries in its
+/// environment. If several changes come while the hook runs, the hook runs again only for the last
+/// change. The call never blocks. False: that process has ended.
 [[nodiscard]] bool tell_change(int channel, const std::vector<std::string>& environment);
 
 }  // namespace duckduckgoose::os

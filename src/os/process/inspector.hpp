@@ -12,8 +12,8 @@
 
 namespace duckduckgoose::os {
 
-/// Samples the state of another process, to see whether that process could have answered. Never
-/// blocks. Source: proc(5), /proc/PID/stat; clock_getcpuclockid(3).
+/// Samples the scheduler state of another process, to tell whether a silent process had the chance
+/// to answer. No method blocks. Source: proc(5), /proc/PID/stat; clock_getcpuclockid(3).
 class ProcessInspector {
  public:
   explicit ProcessInspector(pid_t process);
@@ -21,7 +21,7 @@ class ProcessInspector {
   /// Takes a sample. None: the process is gone, or /proc does not show it.
   [[nodiscard]] std::optional<ProcessSample> sample();
 
-  /// Makes the last sample the one from which tell() counts CPU time and page faults.
+  /// Makes the last sample the baseline from which tell() counts CPU time and page faults.
   void mark() { marked_ = seen_; }
 
   /// Describes the last sample for people: "it was stopped (state T, in do_signal_stop); since its
@@ -30,7 +30,7 @@ class ProcessInspector {
 
  private:
   struct Seen {
-    char state = '?';  ///< The letter of proc(5).
+    char state = '?';  ///< The process state, as a letter such as R, S or T: see proc(5).
     Duration on_core{0};
     std::uint64_t pages_read = 0;  ///< Major page faults.
   };
@@ -39,7 +39,7 @@ class ProcessInspector {
   Descriptor stat_;
   clockid_t cpu_clock_{};  ///< The clock of the process's CPU time.
   Seen seen_;              ///< The last sample.
-  Seen marked_;            ///< The sample that was the last one at mark().
+  Seen marked_;            ///< The baseline for tell(): a copy of `seen_` that mark() has made.
 };
 
 }  // namespace duckduckgoose::os

@@ -21,7 +21,7 @@ class KillTimer {
   void set(std::optional<Instant> at);
 
  private:
-  std::optional<timer_t> timer_;  ///< None: the kernel gave no timer.
+  std::optional<timer_t> timer_;  ///< The POSIX timer. None: timer_create(2) has failed.
   std::optional<Instant> at_;
 };
 

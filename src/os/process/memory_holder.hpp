@@ -4,13 +4,14 @@
 
 namespace duckduckgoose::os {
 
-/// Lets the parent of this process hear at once when this process has died. Otherwise the kernel
-/// first takes its memory apart, which takes about a millisecond. To be called before this process
-/// has threads or opens files.
+/// Makes the kernel report the death of this process to its parent sooner. Normally the kernel
+/// first frees the memory of a dead process, which takes about a millisecond. Call this before the
+/// process starts threads or opens files.
 ///
-/// How:    starts a child that shares the memory of this process, has none of its files and never
-///         runs any code of it. The child ends 10 ms after this process, and the memory with it.
-/// Errors: none. Without the child the parent only hears later.
+/// How:    starts a child that shares the memory of this process, so the memory stays in use. The
+///         child has no open files and runs no code of this program. It ends 10 ms after this
+///         process, and only then is the memory freed.
+/// Errors: none. If the child cannot be started, the parent only learns of the death later.
 /// Source: clone(2), CLONE_VM; pidfd_open(2).
 void hold_memory_beyond_death();
 

@@ -16,44 +16,46 @@ namespace duckduckgoose::os {
 /// behind.
 struct RunMarker {
   std::string run_id;  ///< The DUCK_RUN_ID of all processes that the node starts.
-  /// Names the boot of the machine and the PID namespace, because process ids mean something only
-  /// there.
+  /// Identifies the boot of the machine and the PID namespace. The process ids in this marker are
+  /// valid only in that boot and that namespace.
   std::string world;
   Process node;
   /// The keeper's process. Its id is 0 if it was dead when the marker was written.
   Process keeper;
   /// The path of the run's control group. Empty: the run had none, or the path is unknown.
   std::string cgroup;
-  /// Set if the marker did not come from this node's disk, but from a program that any user may
-  /// start: the user of that program. Then only processes of this user are killed, or of all users
-  /// if it is root, and the keeper is not killed.
+  /// The user of the runner that has reported this marker over the node's local socket. None: the
+  /// marker comes from the node's own disk. Any user may start a runner, so a reported marker is
+  /// not trusted. Only processes of this user are killed (of all users, if the user is root), and
+  /// the keeper is not killed.
   std::optional<uid_t> teller{};
 };
 
 /// The marker of the calling process, which must be a node whose parent is the keeper.
 [[nodiscard]] RunMarker marker_of_this_run(const Containment& containment);
 
-/// One line for each value: "run_id 9f3c1a7be204d856".
+/// Encodes the marker as text, with one line for each value: "run_id 9f3c1a7be204d856".
 [[nodiscard]] std::string to_text(const RunMarker& marker);
 
-/// Reads the marker of an earlier run. None: there is nothing to clean up. Either the marker is
-/// incomplete, or the machine or container has restarted since, so no process of that run lives. Or
-/// the node of the marker still runs: then this data directory is a copy, and the processes belong
-/// to that node.
+/// Parses the marker of an earlier run. Returns none if there is nothing to clean up:
+/// - The marker is incomplete.
+/// - The machine or container has restarted since, so no process of that run lives.
+/// - The node of the marker still runs. This data directory is then a copy, and the processes
+///   belong to that other node.
 [[nodiscard]] std::optional<RunMarker> marker_of_earlier_run(std::string_view text);
 
-/// The run_id in a marker, if the marker's node is dead and the machine has not restarted since,
-/// although its container may have. Empty in all other cases, because then the marker may come from
-/// another machine with the same name.
+/// Returns the run id in the marker `text`, if the marker's node is dead and the machine has not
+/// rebooted since. A restart of only the container does not matter. In all other cases the result
+/// is empty, because the marker may come from another machine with the same name.
 [[nodiscard]] std::string last_run_in(std::string_view text);
 
-/// Kills the processes that an earlier run has left behind. A thread does it, because reading /proc
-/// of another process may block for long.
+/// Kills the processes that an earlier run of the node has left behind. The work runs in a thread,
+/// because reading /proc of another process may block for a long time.
 ///
-/// The keeper of that run may still be killing them itself. So it first gets `timeout` to end, and
-/// is killed if it has not. Of all other processes, only those with the DUCK_RUN_ID of that run or
-/// in its control group are killed, and never this process or one of its ancestors. Processes that
-/// may not be killed are waited for.
+/// The keeper of the earlier run may still be killing these processes itself. So that keeper first
+/// gets `timeout` to exit, and is killed after that. Any other process is killed only if it has the
+/// DUCK_RUN_ID of the earlier run, or is in its cgroup. This process and its ancestors are never
+/// killed. If the reaper lacks the permission to kill a process, it waits until the process ends.
 class OrphanReaper {
  public:
   static constexpr Duration timeout = std::chrono::seconds{10};
@@ -61,8 +63,8 @@ class OrphanReaper {
   explicit OrphanReaper(const RunMarker& marker);
   OrphanReaper(const RunMarker& marker, Duration keeper_timeout);
 
-  /// The killed processes: "worker (4711)". With very many, the last entry is "others". None: some
-  /// of them still live.
+  /// Returns the killed processes, each as name and PID: "worker (4711)". If there are very many,
+  /// the list is cut and its last entry is "others". None: some processes are still alive.
   [[nodiscard]] std::optional<std::vector<std::string>> killed() const;
   /// The processes that were found so far, dead or not.
   [[nodiscard]] std::vector<std::string> found() const;

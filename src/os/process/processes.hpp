@@ -17,8 +17,8 @@ namespace duckduckgoose::os {
 struct Process {
   pid_t id = 0;
   pid_t parent = 0;
-  /// The start time in clock ticks since the boot. It tells the process from an earlier one with
-  /// the same id.
+  /// The start time in clock ticks since boot. It distinguishes this process from an earlier
+  /// process with the same id.
   std::uint64_t started = 0;
   bool is_ending = false;  ///< The process is ending or has ended, so it adopts no more orphans.
   bool has_ended = false;  ///< The process is a zombie: its parent has not reaped it yet.
@@ -36,8 +36,8 @@ struct Stat {
 /// Parses the content of /proc/PID/stat. None: `text` has another form.
 [[nodiscard]] std::optional<Stat> read_stat(std::string_view text);
 
-/// The id that this process has in /proc. That is another one than getpid() gives, if this /proc
-/// belongs to another PID namespace. 0: there is no /proc, or it does not show this process.
+/// Returns the PID under which /proc shows this process. That PID differs from getpid() if /proc
+/// belongs to another PID namespace. 0: /proc is not mounted, or does not show this process.
 [[nodiscard]] pid_t own_id_in_proc();
 
 /// True if /proc shows this process under its own id. False: there is no /proc, or it belongs to
@@ -50,42 +50,47 @@ struct Stat {
 /// True if the process lives. False also for a process that is just ending.
 [[nodiscard]] bool is_alive(pid_t id);
 
-/// The ids of all processes that can be seen, with zombies. One that starts or ends meanwhile may
-/// be missing.
+/// Returns the PIDs of all visible processes, including zombies. A process that starts or ends
+/// during the call may be missing.
 [[nodiscard]] std::vector<pid_t> all_processes();
-/// Like all_processes(). None: the system has no more files or memory, so the list cannot be read.
+/// Like all_processes(), but returns none if the list cannot be read because file descriptors or
+/// memory have run out.
 [[nodiscard]] std::optional<std::vector<pid_t>> try_all_processes();
 
-/// The children of a process without threads, with zombies. If that process adopts orphans and this
-/// list is empty, then it has no descendants: the kernel puts an orphan on the list before it takes
-/// the orphan's parent off. So a process that kills and reaps its children until there are none has
-/// killed all its descendants. It may kill them by their ids, because the kernel does not reuse the
-/// id of a zombie.
+/// Returns the children of a single-threaded process, including zombies.
+///
+/// If `parent` is a subreaper and the list is empty, `parent` has no descendants at all. The
+/// reason: the kernel adds an orphan to the list before it removes the orphan's parent. So a
+/// subreaper that kills and reaps its children until none is left has killed all its descendants.
+/// Killing children by PID is safe, because the kernel does not reuse the PID of a zombie.
 [[nodiscard]] std::vector<pid_t> children_of(pid_t parent);
-/// Like children_of(). None: the system has no more files or memory, so the list cannot be read.
+/// Like children_of(), but returns none if the list cannot be read because file descriptors or
+/// memory have run out.
 [[nodiscard]] std::optional<std::vector<pid_t>> try_children_of(pid_t parent);
 
-/// True if this very process still exists. False: it was reaped, and its id may belong to another
-/// process now.
+/// True if a process with the PID and the start time of `process` still exists. False: the process
+/// was reaped, and its PID may belong to another process now.
 [[nodiscard]] bool is_still(const Process& process);
 
-/// True if the process began with this entry in its environment: "NAME=value". False: it did not,
-/// or this user may not see it.
+/// True if `process` was started with `entry` ("NAME=value") in its environment. Also false if this
+/// user may not read the environment of the process.
 [[nodiscard]] bool has_in_environment(pid_t process, std::string_view entry);
 
 /// The soft limit of file locks (RLIMIT_LOCKS) of a living process. None: it has no limit.
 [[nodiscard]] std::optional<std::uint64_t> limit_of_locks(pid_t process);
 
-/// A descriptor for this process. It never means a later process with the same id, and it is
-/// readable once the process has ended. Not open: there is no such process (errno is ESRCH), there
-/// are no descriptors left, or the kernel is too old. Source: pidfd_open(2).
+/// Opens a pidfd for `process`. A pidfd never refers to a later process with the same PID, and
+/// becomes readable when the process has ended. The result is not open if there is no such process
+/// (errno is ESRCH), if file descriptors have run out, or if the kernel is too old. Source:
+/// pidfd_open(2).
 [[nodiscard]] Descriptor descriptor_of(pid_t process);
 
 /// True if all threads of the process behind this pidfd have ended.
 [[nodiscard]] bool has_ended(const Descriptor& process);
 
-/// Sends SIGKILL to the process of descriptor_of(). If that process still lives, everything that
-/// was read by its id since then is about this process, because no other one can have had the id.
+/// Sends SIGKILL through a pidfd from descriptor_of(). To be safe from PID reuse, open the pidfd
+/// first, then inspect the process by its PID, then call this. If the process is still alive, no
+/// other process can have had its PID in between.
 void kill_process(const Descriptor& process);
 
 /// Makes this process the parent of every descendant that loses its own parent. Source: prctl(2),

@@ -19,7 +19,7 @@ enum class KillMode : std::uint8_t {
   mixed,  ///< Only the first process gets SIGTERM. When it has ended, the others are killed.
 };
 
-/// A program to start. Its words go to it as they are, without a shell.
+/// A program to start. The arguments are passed unchanged, without a shell.
 struct Program {
   /// The program and its arguments. The program is searched in PATH.
   std::vector<std::string> words;
@@ -44,11 +44,12 @@ inline constexpr std::array passed_on{SIGHUP, SIGINT, SIGTERM, SIGQUIT, SIGUSR1,
 /// The signals by which logrotate and similar tools tell a service to open its log again.
 inline constexpr std::array for_services{SIGHUP, SIGUSR1};
 
-/// The words that run `text` in a shell.
+/// Returns the argument vector that runs `text` in a shell.
 [[nodiscard]] std::vector<std::string> by_shell(const std::string& text);
 
-/// True if these words are those of by_shell(), and the shell stays the first process: its text is
-/// more than one program with plain arguments, and has no `exec`. A shell passes no signal on.
+/// True if `words` come from by_shell(), and the shell would remain the main process instead of
+/// replacing itself with the program. The shell remains if its command is more than one program
+/// with plain arguments, and has no `exec`. This matters because a shell does not forward signals.
 [[nodiscard]] bool stays_in_shell(const std::vector<std::string>& words);
 
 /// Why a program cannot be started: a sentence, and the exit code that a shell would give.
@@ -58,32 +59,35 @@ struct CannotRun {
 };
 [[nodiscard]] std::expected<void, CannotRun> check_program(const std::string& word);
 
-/// Sets the entry "name=value", and removes an older one with that name.
+/// Sets the variable `name` in the environment `entries`, and removes an older entry with that
+/// name.
 void set_variable(std::vector<std::string>& entries, const std::string& name,
                   const std::string& value);
 
-/// The environment for a program: that of this process, without its secrets and its channels to the
-/// service manager. Entries of `more` replace those with the same name.
+/// Returns the environment for a child program. It is the environment of this process, without the
+/// variables that hold secrets or lead to the service manager. An entry of `more` replaces a
+/// variable with the same name.
 [[nodiscard]] std::vector<std::string> environment_with(const std::vector<std::string>& more);
 
 /// The words as exec(3) needs them, with a null at the end. The pointers point into `words`.
 [[nodiscard]] std::vector<char*> pointers_to(const std::vector<std::string>& words);
 
-/// Adds the signal to the set, except if this process was started with it ignored: nohup(1) does
-/// that with SIGHUP, and a shell with SIGINT for programs in the background. It stays ignored then.
+/// Adds `signal` to `set`, unless this process was started with the signal ignored. Such a signal
+/// must stay ignored. For example, nohup(1) ignores SIGHUP, and a shell ignores SIGINT for
+/// background jobs.
 void add_unless_ignored(int signal, sigset_t& set);
 
-/// Turns a new process into the program. It gets a process group of its own, and the default signal
-/// handling with the blocked signals of `mask`. Never returns: if the program cannot be started,
-/// this writes the reason to standard error and exits.
+/// Executes `program` in the calling process, which must be newly forked. The program gets its own
+/// process group, default signal handlers, and the signal mask `mask`. The function never returns:
+/// if exec fails, it writes the reason to standard error and exits.
 [[noreturn]] void become(const Program& program, const sigset_t& mask);
 
 /// Returns "CALL failed: why", with the text of errno.
 [[nodiscard]] std::string last_error(const std::string& call);
 
-/// Writes "duckduckgoose: SENTENCE" to standard error in one call, so a process can also use it
-/// just before it becomes another program. May block if nobody reads. A node and its keeper use
-/// their log instead, which never blocks.
+/// Writes "duckduckgoose: MESSAGE" to standard error with one system call, so it also works just
+/// before exec. The call may block if nobody reads. So a node and its keeper use their log instead,
+/// which never blocks.
 void say(const std::string& message);
 
 }  // namespace duckduckgoose::os

@@ -11,15 +11,17 @@
 
 namespace duckduckgoose::os {
 
-/// Kills the processes of a containment when no other process does it in time. The chooser is the
-/// process that chose the containment, and normally kills them. If the chooser is dead or stopped,
-/// its child should kill them, but that child may wait for a disk. The WatchdogThread is a thread
-/// of that child. If the system gives no timer, pidfd or thread (timerfd_create(2), pidfd_open(2)),
-/// it does less and reports nothing.
+/// A thread that kills the processes of a Containment as a last resort. Normally the chooser kills
+/// them: the process that has called Containment::choose(). If the chooser is dead or stopped, its
+/// child must kill them. The child's main thread may be blocked on a disk, so the child also runs
+/// this thread.
+///
+/// If a timerfd, a pidfd or the thread cannot be created, the watchdog works only in part, and
+/// reports no error. Source: timerfd_create(2), pidfd_open(2).
 class WatchdogThread {
  public:
-  /// How long the thread waits after the chooser's death, so that the main thread can kill first.
-  /// This is shorter than the time for which other nodes wait.
+  /// How long the thread waits after the death of the parent process, so that the main thread can
+  /// kill first. Other nodes wait longer than this before they take over.
   static constexpr Duration timeout = std::chrono::milliseconds{5};
 
   /// `containment` must outlive this object.
@@ -28,13 +30,14 @@ class WatchdogThread {
   WatchdogThread(const WatchdogThread&) = delete;
   WatchdogThread& operator=(const WatchdogThread&) = delete;
 
-  /// Makes the thread kill at `last`, or `timeout` after the chooser's death if that is earlier.
-  /// Another call with a later time, or disarm(), puts this off. Once the thread has begun to kill,
-  /// it goes on until all processes are dead.
+  /// Sets the deadline: the thread kills at `last`, or `timeout` after the death of the parent
+  /// process if that is earlier. A later call may move `last`, and disarm() cancels the deadline.
+  /// Once the thread has begun to kill, it goes on until all processes are dead.
   void arm(Instant last);
 
-  /// Begins to kill now, and does not wait until all are dead, because that takes long with
-  /// thousands. True: all are dead. Call it again until then.
+  /// Begins to kill the containment's processes now. The call does not wait for their death,
+  /// because killing thousands takes long. Returns true if all are dead. Call it again until it
+  /// returns true.
   [[nodiscard]] bool kill();
 
   /// Stops killing. Waits until the present sweep over all processes has ended.
@@ -53,12 +56,13 @@ class WatchdogThread {
   void ring_at(Instant at) const;
 
   const Containment& containment_;
-  Descriptor alarm_;          ///< A timerfd that wakes the thread.
-  Descriptor chooser_;        ///< A pidfd of the chooser.
+  Descriptor alarm_;    ///< A timerfd that wakes the thread.
+  Descriptor chooser_;  ///< A pidfd of the parent process, which has called Containment::choose().
   mutable std::mutex mutex_;  ///< Guards the members below.
   std::condition_variable is_idle_;
   std::optional<Instant> due_;  ///< When the thread kills. None: it is disarmed.
-  /// The latest time to kill. It is set to `timeout` after the chooser's death.
+  /// The upper limit for `due_`. When the parent process dies, the limit becomes the time of its
+  /// death plus `timeout`.
   Instant limit_ = Instant::max();
   bool has_killed_ = false;
   bool is_killing_ = false;

@@ -23,8 +23,8 @@ class ArpNdpProbe {
   /// Asks all machines of the network. A machine that has the address answers at once.
   void ask() const;
 
-  /// The next other machine that has announced the address. None: there is no further announcement.
-  /// The call does not wait.
+  /// Returns the MAC address in the next received announcement of another machine. None: no further
+  /// announcement has arrived. The call does not block.
   [[nodiscard]] std::optional<HardwareAddress> next() const;
 
  private:

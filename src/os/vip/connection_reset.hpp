@@ -8,13 +8,13 @@
 
 namespace duckduckgoose::os {
 
-/// Resets the TCP connections to one address of this machine, so that the clients dial again. Each
-/// call resets only a few, because a thousand take some 30 ms.
+/// Resets the TCP connections to one address of this machine, so that the clients reconnect. Each
+/// call of resume() resets only a few, because a thousand resets take some 30 ms.
 class ConnectionReset {
  public:
   explicit ConnectionReset(const VirtualAddress& address) : address_{address} {}
 
-  /// Resets connections for `time`, or a little longer. True: none is left.
+  /// Resets more connections, for `time` or a little longer. Returns true when the work is done.
   [[nodiscard]] bool resume(Duration time);
 
  private:
@@ -23,7 +23,9 @@ class ConnectionReset {
 
   VirtualAddress address_;
   int lists_ = 0;  ///< The number of times that the kernel was asked for a list of connections.
-  /// A connection was found in the present round of lists, or in the round before.
+  /// True if the current pass over the kernel's connection lists has found a connection. The kernel
+  /// may skip connections in one pass, so another pass follows then. Starts as true, so that the
+  /// first pass runs.
   bool found_any_ = true;
   Descriptor list_;
   Descriptor kernel_;

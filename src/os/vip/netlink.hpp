@@ -16,7 +16,8 @@ namespace duckduckgoose::os {
 /// A request to the kernel with its attributes. Source: netlink(7).
 class NetlinkRequest {
  public:
-  /// `head` is the structure that belongs to `type`; the manual names it.
+  /// `head` is the fixed structure that follows the netlink header in a message of this `type`,
+  /// such as `ifaddrmsg`. See rtnetlink(7).
   template <class Head>
   NetlinkRequest(std::uint16_t type, std::uint16_t flags, const Head& head) {
     put(nlmsghdr{.nlmsg_len = 0,
@@ -37,7 +38,7 @@ class NetlinkRequest {
     add(type, bytes_of(value));
   }
 
-  /// Adds attributes that are complete, with their heads.
+  /// Appends attributes that are already encoded, each with its header.
   void append(std::string_view attributes) { bytes_ += attributes; }
 
   [[nodiscard]] std::string bytes() const;
@@ -60,7 +61,7 @@ class NetlinkRequest {
 /// The kernel's answer to a request to change something.
 struct KernelAnswer {
   int error = 0;       ///< An errno. 0: the change is made.
-  std::string text{};  ///< The error in the kernel's own words. Empty: the kernel gave no words.
+  std::string text{};  ///< The kernel's error message. Empty: the kernel sent no message.
 };
 
 /// Sends one or several requests to change something. Each needs NLM_F_ACK. If one of several
@@ -70,13 +71,14 @@ struct KernelAnswer {
   return change(protocol, request.bytes());
 }
 
-/// Sends a query, and returns the content of each message of the answer. None: the kernel has
-/// refused the query, or the listed objects have changed too often meanwhile.
+/// Sends a query, and returns the payload of each message of the response. None: the kernel has
+/// refused the query, or changes to the listed objects have interrupted the dump too often.
 [[nodiscard]] std::optional<std::vector<std::string>> ask(int protocol,
                                                           const NetlinkRequest& request);
 
-/// The value of the first attribute of this type. Empty: there is none. `content` is the content of
-/// a message, and begins with a structure of `head` bytes.
+/// Returns the value of the first attribute of this `type` in `content`, or an empty view if there
+/// is none. `content` is the payload of a netlink message. The attributes follow a fixed structure
+/// of `head` bytes.
 [[nodiscard]] std::string_view attribute(std::string_view content, std::size_t head,
                                          std::uint16_t type);
 

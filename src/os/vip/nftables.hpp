@@ -8,27 +8,29 @@
 
 #include "base/types.hpp"
 
-/// Rules of nftables that look at packets, each as the bytes that the kernel
-/// takes. They are written so that nft(8) can list them, and read its own list again.
+/// Builds nftables rules in the binary form that the kernel takes. The rules are built so that
+/// nft(8) can list them, and can load that listing again.
 ///
-/// Debian's library for this is not used: it could not be part of the static program, because
+/// Debian's nftables library is not used. It could not be linked into the static program, because
 /// Debian has no static libmnl.
 ///
 /// Source: nft(8); the kernel's nf_tables.h and nfnetlink.h.
 namespace duckduckgoose::os::nft {
 
-/// The index of lo in each network namespace.
+/// The interface index of the loopback interface, which is equal in all network namespaces.
 inline constexpr std::int32_t loopback_index = 1;
 
 // ---- The parts of a rule. A packet goes on to the next part only while all before it hold.
 
-/// Loads bytes of the packet, for the part that follows.
+/// A rule expression that loads `size` bytes at `offset` of the packet's network header. The next
+/// expression of the rule works on these bytes.
 [[nodiscard]] std::string network_header(std::size_t offset, std::size_t size);
 
 [[nodiscard]] std::string is(std::string_view bytes);
 [[nodiscard]] std::string is_in(const char* set);
 [[nodiscard]] std::string is_not_in(const char* set);
-/// Puts the loaded bytes into a set, or keeps them there, for `time` from now on.
+/// A rule expression that adds the bytes from network_header() to `set`. The element expires after
+/// `time`. If the element exists already, its timeout restarts.
 [[nodiscard]] std::string put_into(const char* set, Duration time);
 
 /// Matches a packet that has come in on lo.
@@ -43,21 +45,23 @@ inline constexpr std::int32_t loopback_index = 1;
 /// The kind of packets that a table sees. Only a table of `netdev` has to name interfaces.
 enum class Family : std::uint8_t { ip, ip6, arp, netdev };
 
-/// The place where a chain sees the packets of all interfaces, before any usual firewall does.
+/// The netfilter hook of a chain. At both hooks the chain sees the packets of all interfaces,
+/// before any usual firewall does.
 enum class Hook : std::uint8_t {
-  in,   ///< Sees incoming packets, before routing and before a port is translated.
+  in,   ///< The chain sees incoming packets, before routing and before port translation (DNAT).
   out,  ///< Sees the packets that this machine sends.
 };
 
-/// Changes to the nftables tables with one name. The changes come into force together, or not at
-/// all.
+/// A transaction on the nftables tables that are called `name`, one table for each Family. The
+/// kernel applies all changes of the batch, or none.
 class Batch {
  public:
   explicit Batch(std::string name) : name_{std::move(name)} {}
 
   /// Removes the table of this family, if there is one.
   void remove_table(Family family);
-  /// Replaces the table of this family by an empty one. The calls below fill it.
+  /// Replaces the table of this family by an empty table. Later calls of add_set(), put(),
+  /// add_chain() and add_rule() fill that table.
   void add_table(Family family);
 
   /// Adds a set whose elements are addresses of `size` bytes.

@@ -14,28 +14,31 @@ namespace duckduckgoose::os {
 
 /// Takes the addresses of the goose off this machine, in three steps:
 ///
-/// 1. begin(): this machine receives nothing for them any more. Now another machine may have them.
-/// 2. As soon as another machine says that it has them, or after `timeout`, their connections are
-///    reset. If that happened in the first step, a client would dial again while no machine has the
-///    address. Its first packet would be lost, and TCP sends the next one only after 1 s.
-/// 3. They are removed.
+/// 1. begin() makes this machine stop receiving packets for the addresses. From now on another
+///    machine may have them.
+/// 2. The TCP connections to the addresses are reset, as soon as another machine announces the
+///    addresses, or after `timeout`. After a reset in step 1, a client would reconnect while no
+///    machine has the address. Its SYN would be lost, and TCP repeats a SYN only after 1 s.
+/// 3. The addresses are removed from their interfaces.
 ///
-/// If no process is left to take the last steps, the kernel removes them at the end of their
-/// lifetime. No call waits.
+/// If the process dies before step 3, the kernel removes the addresses at the end of their
+/// lifetime. No method blocks.
 class VipRelease {
  public:
-  /// How long the next goose may need until it has the addresses.
+  /// The longest wait for the next goose to announce the addresses. After this time the connections
+  /// are reset anyway.
   static constexpr Duration timeout = std::chrono::milliseconds{100};
-  /// How long the reset may take. A thousand connections take 30 ms, but this process may have to
-  /// wait for a core again and again. For IPv4 the reset has no effect any more when the lifetime
-  /// of the address is over, after one to two seconds.
+  /// The timeout for resetting the connections. A thousand connections take 30 ms, but this process
+  /// may often have to wait for a CPU. For IPv4, resets stop working when the lifetime of the
+  /// address ends, after one to two seconds.
   static constexpr Duration reset_time = os::reset_time;
-  /// How often resume() is to be called while is_going_on().
+  /// The interval at which the owner must call resume() while is_going_on() is true.
   static constexpr Duration every = std::chrono::milliseconds{1};
 
   explicit VipRelease(std::vector<VirtualAddress> addresses) : addresses_{std::move(addresses)} {}
 
-  /// Takes the first step. False: one of the addresses may still be here, so call it again.
+  /// Makes this machine stop receiving packets for the addresses. False: an address may still be
+  /// reachable here, so the caller must retry.
   [[nodiscard]] bool begin(Instant now);
 
   void resume(Instant now);
