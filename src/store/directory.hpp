@@ -15,10 +15,10 @@ namespace duckduckgoose::store {
 /// The data directory of one node, open and locked. It holds the node's record; nothing else in it
 /// is of value.
 ///
-/// load() returns the record that was saved last. If the node died during a save, it may be the
-/// record of that save. If load() cannot read either, it refuses, and never guesses. Once a save
-/// has returned, load() never takes the directory for empty. docs/record.md has the files and their
-/// bytes, and says why this holds after each crash.
+/// load() returns the record that was saved last. If the node died during a save, load() returns
+/// the old or the new record. If it can read neither, it returns an error, and never guesses. Once
+/// a save has returned, load() never reports the directory as empty. docs/record.md has the files
+/// and their bytes, and says why this holds after each crash.
 class Directory {
  public:
   /// Opens the directory `path`, and locks it until this object dies. A missing directory is made
@@ -26,7 +26,7 @@ class Directory {
   ///
   /// New directories are synced into their parents. Otherwise a power cut could lose the directory
   /// with all that was saved in it.
-  /// Errors: `in_use` with the process that has it; `disk`.
+  /// Errors: `in_use`, whose message names the process that holds the lock; `disk`.
   /// `files` must outlive the result.
   [[nodiscard]] static std::expected<Directory, StoreError> open(Files& files,
                                                                  const std::string& path);
@@ -38,20 +38,20 @@ class Directory {
   /// `disk`.
   [[nodiscard]] std::expected<std::optional<Record>, StoreError> load();
 
-  /// Replaces the record on the disk, all or nothing, and returns when the new one survives a power
-  /// cut. load() must have returned before, and `saves` must be higher than in the record that is
-  /// there. Otherwise the caller has a bug, and the program ends.
+  /// Replaces the record on the disk atomically, and returns when the new record survives a power
+  /// cut. load() must have returned before, and `record.saves` must be higher than in the record on
+  /// the disk. Otherwise the caller has a bug, and the program aborts.
   ///
   /// How:    write record.new, fsync it, rename it over record, fsync the directory; then make
-  ///         another record.new, so that the next save finds room on a full disk. The first save of
-  ///         all also leaves the mark `record.held`, so that a record that vanishes is missed. If
-  ///         only the hot part differs from what this object has saved last, that sector is written
-  ///         over in place and synced.
-  /// Cost:   two fsyncs, or one fdatasync for a hot save; called only when term, vote, promise
-  ///         bound or configuration changes.
-  /// Errors: `disk` with the call that failed; then the record on the disk is the old one or this
-  ///         one, and the caller must stop. Nothing is tried again, and every later call gets
-  ///         `must_stop`: after a failed fsync the page cache may lie about what is saved.
+  ///         another record.new, so that the next save finds room on a full disk. The very first
+  ///         save also creates the file `record.held`, so that load() notices if the record
+  ///         vanishes. A hot save is shorter: if only the first sector (the hot part) differs
+  ///         from this object's last save, that sector is overwritten in place and synced.
+  /// Cost:   two fsyncs, or one fdatasync for a hot save; called only when the term, the vote,
+  ///         the longest promise or the configuration changes.
+  /// Errors: `disk` with the call that failed. The disk then has the old or the new record, and
+  ///         the caller must stop. There is no retry, and every later call gets `must_stop`,
+  ///         because after a failed fsync the page cache may differ from the disk.
   /// Source: thesis 3.8; fsync(2), fdatasync(2), rename(2); Rebello and others: Can Applications
   ///         Recover from fsync Failures? (USENIX ATC 2020).
   [[nodiscard]] std::expected<void, StoreError> save(const Record& record);
@@ -63,12 +63,15 @@ class Directory {
   /// save then overwrites that one sector in place.
   [[nodiscard]] bool is_hot(const Record& record) const;
 
-  /// Saves the parts of the record that do not bind the node, for example addresses. Call it while
-  /// no message waits for the disk: then the next save(), for which messages do wait, can be hot.
-  /// It needs an earlier save() of this object, and `saves` and the vitals (raft/record.hpp) must
-  /// be as they were then. No message may depend on this call.
+  /// Saves the parts of the record that safety does not depend on, for example addresses. Call it
+  /// while no message waits for the disk. The next save(), which does delay messages, may then need
+  /// to overwrite only one sector (see is_hot()).
   ///
-  /// Errors: as save(), but after `full` the record is as before, and the caller may go on.
+  /// This object must have done a save() before. `record.saves` and the fields of Vitals
+  /// (raft/record.hpp) must be unchanged since that save. No message may depend on this call.
+  ///
+  /// Errors: as save(), except for `full`. After `full` the record on the disk is unchanged, and
+  /// the caller may continue.
   [[nodiscard]] std::expected<void, StoreError> refresh(const Record& record);
 
   /// Starts over: moves the record, damaged or not, to record.reset-1, -2 and so on. The next
@@ -77,23 +80,24 @@ class Directory {
   /// Errors: as save(). The directory then has the old record, or none.
   [[nodiscard]] std::expected<std::optional<std::string>, StoreError> reset();
 
-  /// The text of the os::RunMarker that the last process in this directory has left. Empty: there
-  /// is none. The marker tells how to find the processes that the run has left behind. So it has to
-  /// survive a crash of the process, but not one of the machine.
+  /// The text of the os::RunMarker that the previous process in this directory has written. Empty:
+  /// there is none. The marker says how to find the child processes that the previous process has
+  /// left running. So it must survive a crash of the process, but need not survive a reboot.
   [[nodiscard]] std::expected<std::string, StoreError> run_marker() const;
   [[nodiscard]] std::expected<void, StoreError> write_run_marker(std::string_view text) const;
 
-  /// True if an operator has said that this host must not lead. This outlives the record and its
-  /// id: the next node in this directory is cordoned, too.
+  /// True if an operator has cordoned this host, so that it must not lead. The cordon outlives the
+  /// record and its node id: a new node in this directory is cordoned, too.
   [[nodiscard]] bool is_cordoned() const { return is_cordoned_; }
-  /// Saves the mark, and returns when it survives a power cut. After an error is_cordoned() has the
-  /// new value, but the next process may see the old one.
+  /// Saves whether this host is cordoned, and returns when the change survives a power cut. After
+  /// an error is_cordoned() has the new value, but the next process may see the old one.
   [[nodiscard]] std::expected<void, StoreError> set_cordoned(bool is_cordoned);
 
   /// The absolute path.
   [[nodiscard]] const std::string& path() const { return path_; }
 
-  static constexpr int resets_max = 100;  ///< The most old records that reset() keeps aside.
+  /// The maximum number of old records, record.reset-N, that reset() keeps.
+  static constexpr int resets_max = 100;
 
  private:
   Directory(Files& files, std::string path, OpenFile directory, OpenFile lock);
@@ -101,7 +105,7 @@ class Directory {
   /// The file of the record, if this process has written it. It stays open for hot saves.
   struct Written {
     OpenFile file;
-    std::string cold;  ///< The text behind the hot part.
+    std::string cold;  ///< The cold part of the file: all text after the first `hot_bytes` bytes.
     Record record;     ///< The record that the file holds now.
   };
 
@@ -128,10 +132,14 @@ class Directory {
   std::optional<Written> written_;  ///< The file of the last save. None before the first save.
   /// Record::saves of the record on the disk. None before load() has returned.
   std::optional<std::uint64_t> saves_;
-  bool marked_ = false;               ///< `record.held` is on the disk.
-  bool is_cordoned_ = false;          ///< The file `cordoned` should be on the disk.
-  bool is_cordon_noted_ = true;       ///< The disk agrees with `is_cordoned_`.
-  std::optional<StoreError> failed_;  ///< The first save or reset that failed.
+  /// True if the file `record.held` exists. That file proves that a save has returned.
+  bool marked_ = false;
+  /// True if this host is cordoned, so that the file `cordoned` should exist.
+  bool is_cordoned_ = false;
+  /// True if the file `cordoned` on the disk agrees with `is_cordoned_`.
+  bool is_cordon_noted_ = true;
+  /// The error of the first save or reset that failed. None: none has failed.
+  std::optional<StoreError> failed_;
 };
 
 }  // namespace duckduckgoose::store

@@ -15,17 +15,17 @@ namespace duckduckgoose::store {
 template <class T>
 using Result = std::expected<T, std::error_code>;
 
-/// An open file or directory of a Files.
+/// The handle of a file or directory that the interface Files has opened, like a file descriptor.
 enum class Handle : int {};
 
 /// How a file is opened.
 enum class Mode {
   read,     ///< The file is read, and must exist.
-  replace,  ///< The file is made or emptied, for writing.
-  keep,     ///< The file is made or left as it is, for writing.
+  replace,  ///< The file is opened for writing. It is created, or truncated if it exists.
+  keep,     ///< The file is opened for writing. It is created, or keeps its content if it exists.
 };
 
-/// The result of stat(2): which file this is, how many names it has, and how long it is.
+/// The result of stat(2): the identity of a file, its number of hard links, and its size.
 struct Status {
   std::uint64_t device = 0;
   std::uint64_t inode = 0;
@@ -57,7 +57,8 @@ class Files {
   [[nodiscard]] virtual Result<Handle> open(Handle directory, const std::string& name,
                                             Mode mode) = 0;
 
-  /// Takes the exclusive lock, which ends with the handle. False if another process has it.
+  /// Takes an exclusive flock(2), which lasts until the handle is closed. False if another process
+  /// holds the lock.
   [[nodiscard]] virtual Result<bool> lock(Handle handle) = 0;
 
   /// Returns the number of bytes read, 0 at the end of the file.
@@ -73,18 +74,18 @@ class Files {
   /// Cuts the file to `bytes` bytes.
   [[nodiscard]] virtual Result<void> truncate(Handle file, std::size_t bytes) = 0;
 
-  /// Returns when the file, or the names in the directory, survive a power cut. After an error
-  /// nobody knows what is on the disk, and a second call may report success although the data are
-  /// lost.
+  /// Calls fsync(2): returns when the file, or the entries of the directory, survive a power cut.
+  /// After an error the content of the disk is unknown, and a second call may report success
+  /// although the data are lost.
   [[nodiscard]] virtual Result<void> sync(Handle handle) = 0;
 
-  /// Like sync(), but saves only those attributes of the file that reading needs. So it costs one
-  /// write to the disk if nothing was allocated.
+  /// Calls fdatasync(2): like sync(), but skips metadata that reading does not need. So it costs
+  /// one write to the disk if no block was allocated.
   [[nodiscard]] virtual Result<void> sync_data(Handle file) = 0;
 
   [[nodiscard]] virtual Result<Status> status(Handle file) = 0;
 
-  /// The status of the file with that name. For a symbolic link it is that of the link itself.
+  /// The status of the file `name` in `directory`. A symbolic link is not followed.
   [[nodiscard]] virtual Result<Status> status(Handle directory, const std::string& name) = 0;
 
   /// Closes the handle, even if the result is an error.
@@ -122,8 +123,8 @@ class OpenFile {
 /// Writes all of `text`, in as many calls as that takes.
 [[nodiscard]] Result<void> write_all(Files& files, Handle file, std::string_view text);
 
-/// Reads the rest of the file. If the rest is longer than `bytes_max`, the result is only a part of
-/// it, but longer than `bytes_max` too, so the caller can tell.
+/// Reads the rest of the file, but stops once it has more than `bytes_max` bytes. So a result that
+/// is longer than `bytes_max` means that the file is too long, and may be incomplete.
 [[nodiscard]] Result<std::string> read_all(Files& files, Handle file, std::size_t bytes_max);
 
 /// True if the disk or the quota is full.
@@ -131,8 +132,8 @@ class OpenFile {
   return error == std::errc::no_space_on_device || error.value() == EDQUOT;
 }
 
-/// True if a resource is short that may be back in a moment: space, open files or memory. All other
-/// errors mean that the disk refuses to work.
+/// True if `error` reports a shortage that may be temporary: of disk space, file descriptors or
+/// memory. All other errors mean that the disk does not work.
 [[nodiscard]] inline bool is_shortage(std::error_code error) {
   return is_full(error) || error == std::errc::too_many_files_open ||
          error == std::errc::too_many_files_open_in_system ||

@@ -14,13 +14,14 @@ namespace duckduckgoose::store {
 /// it.
 inline constexpr int record_format = 2;
 
-/// The first bytes of a record, its hot part, hold what changes at elections. They can be written
-/// over in place, because a disk writes a sector of 512 bytes completely or not at all. The rest of
-/// the file, the cold part, never changes. Source: PostgreSQL relies on the same for pg_control
-/// (PG_CONTROL_MAX_SAFE_SIZE).
+/// The size of the hot part of a record: its first bytes, which hold the fields that change at
+/// elections. The hot part can be overwritten in place, because a disk writes a sector of 512 bytes
+/// completely or not at all. The rest of the file, the cold part, is never changed in place.
+/// Source: PostgreSQL relies on atomic sector writes for pg_control (PG_CONTROL_MAX_SAFE_SIZE).
 inline constexpr std::size_t hot_bytes = 512;
 
-/// A longer file is refused, and never written. A record of five voters has about 1 kB.
+/// The maximum size of a record file. A longer file is neither read nor written. A record of five
+/// voters has about 1 kB.
 inline constexpr std::size_t record_bytes_max = std::size_t{256} * 1024;
 
 /// Why this version of the program cannot read a text as a record. `detail` ends a sentence that
@@ -36,18 +37,20 @@ struct Unreadable {
 /// the program.
 [[nodiscard]] std::string to_text(const Record& record, std::string_view version);
 
-/// Makes the text of a whole record from the lines of `head` and the text `cold`. The hot part is
-/// `head`, then padding, then the lines that end a hot part in every format, with the length and
-/// the checksum of both parts. If `head` is too long, the result cannot be read.
+/// Makes the text of a whole record from its two parts. The hot part (the first `hot_bytes` bytes)
+/// consists of the lines `head`, padding, and a trailer. The trailer is the same in every format,
+/// and has the length and the checksum of both parts. The text `cold` follows. If `head` is too
+/// long, the result cannot be read.
 [[nodiscard]] std::string sealed(std::string_view head, std::string_view cold);
 
-/// The record in `text`, or the reason why there is none. Lengths, checksums and a strict grammar
-/// reveal each flipped bit, each cut, each byte too much, and a hot part that belongs to another
-/// cold part.
+/// Parses `text` as a record, or says why it is unreadable. Lengths, checksums and a strict grammar
+/// detect flipped bits, truncation, extra bytes, and a first sector (the hot part) that does not
+/// belong to the rest of the file.
 [[nodiscard]] std::expected<Record, Unreadable> from_text(std::string_view text);
 
-/// Like from_text(), but in half the time, for a text whose cold part was read before. `cold` is
-/// the record that was read with that cold part, which must be the same to the byte.
+/// Parses only the first `hot_bytes` bytes of `text`, which takes half the time of from_text().
+/// `cold` supplies the other fields. It must have been parsed from a text whose remaining bytes
+/// (the cold part) are identical to those of `text`.
 [[nodiscard]] std::expected<Record, Unreadable> from_hot_part(std::string_view text, Record cold);
 
 }  // namespace duckduckgoose::store

@@ -9,15 +9,16 @@
 
 namespace duckduckgoose::store {
 
-/// 64 random bits that nobody can foresee, for ids, nonces and seeds.
-/// Errors: `disk`, when the kernel gives none. Source: getrandom(2).
+/// Returns 64 unpredictable random bits, for ids, nonces and seeds. The error has the kind `disk`
+/// if getrandom(2) fails.
 [[nodiscard]] std::expected<std::uint64_t, StoreError> random_bits();
 
-/// The record of a node that has never run: it has a new random id, and is in no cluster. It goes
-/// through started_again() and Directory::save() before anything else happens.
+/// Makes the record of a node that has never run. The record has a new random id, and is in no
+/// cluster. The caller must pass it through started_again() and Directory::save() before the node
+/// does anything else.
 ///
-/// `cluster_name` is the cluster to found or join. `now_unix_ms` becomes `born`. The wall clock is
-/// used for nothing else here, and the id depends on neither the clock nor an address.
+/// `cluster_name` is the cluster to found or join. `now_unix_ms` is stored only as `born`, the time
+/// of the first start. The id depends on neither the clock nor an address.
 /// Errors: as random_bits().
 [[nodiscard]] std::expected<Record, StoreError> fresh_record(std::string cluster_name,
                                                              bool may_lead,

@@ -2,14 +2,15 @@
 
 #include <string_view>
 
-/// The files in a data directory (docs/record.md), and words for sentences about errors.
+/// The names of the files in a data directory (docs/record.md), and phrases for error messages.
 namespace duckduckgoose::store {
 
 inline constexpr const char* record_name = "record";
-/// The file of a save that is under way or was cut off. Between saves it reserves room for the next
-/// one.
+/// The temporary file that a save writes and then renames to `record`. Between saves the file
+/// reserves disk space for the next save.
 inline constexpr const char* new_name = "record.new";
-/// This file exists once a save has returned.
+/// A marker file that exists once a save has returned. It lets load() tell a lost record from a new
+/// directory.
 inline constexpr const char* held_name = "record.held";
 inline constexpr const char* reset_prefix = "record.reset-";
 inline constexpr const char* lock_name = "lock";

@@ -13,16 +13,17 @@ namespace duckduckgoose::store {
 struct Loaded {
   std::optional<Record> record;
   std::string text;
-  bool marked = false;  ///< `record.held` exists: a save has returned.
+  /// True if the file `record.held` exists. That file proves that a save has returned.
+  bool marked = false;
 };
 
-/// Reads the record in an open directory, as Directory::load() promises. `path` is only for
-/// sentences.
+/// Reads the record in an open directory, with the results and errors of Directory::load(). `path`
+/// is used only in error messages.
 [[nodiscard]] Expected<Loaded> load_from(Files& files, Handle directory, const std::string& path);
 
-/// Reads the record in the directory `path`. It takes no lock and changes nothing, so a node may
-/// run there. If that node writes over the hot part at this moment, the record looks damaged, and
-/// is read again.
+/// Reads the record in the directory `path`. This takes no lock and changes nothing, so it is safe
+/// while a node uses the directory. If that node overwrites the record's first sector during the
+/// read, the record looks damaged, and the function retries.
 /// Errors: `damaged`, `unknown_format`, `vanished`, `disk`.
 [[nodiscard]] Expected<Loaded> read_record(Files& files, const std::string& path);
 

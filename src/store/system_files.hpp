@@ -4,7 +4,7 @@
 
 namespace duckduckgoose::store {
 
-/// The files of this machine.
+/// The implementation of Files that makes real system calls.
 class SystemFiles final : public Files {
  public:
   [[nodiscard]] Result<Handle> open_directory(const std::string& path) override;

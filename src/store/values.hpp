@@ -8,8 +8,8 @@
 
 #include "raft/configuration.hpp"
 
-/// The values in the text of a record. Each value has exactly one text, and no other text is read
-/// as it.
+/// Formats and parses the values in the text of a record. The encoding is canonical: each value has
+/// exactly one text, and parse() accepts no other text for that value.
 namespace duckduckgoose::store {
 
 [[nodiscard]] std::string text_of(std::uint64_t number);
@@ -30,7 +30,8 @@ namespace duckduckgoose::store {
 /// become \xNN. So the text stays one line, and does a terminal no harm.
 [[nodiscard]] std::string text_of(const std::string& text);
 
-/// True if `text` is exactly what text_of(value) returns. Otherwise `value` must not be used.
+/// Parses `text` into `value`. Returns true if `text` is exactly what text_of(value) returns. After
+/// false, `value` must not be used.
 [[nodiscard]] bool parse(std::string_view text, std::uint64_t& value);
 [[nodiscard]] bool parse(std::string_view text, int& value);
 [[nodiscard]] bool parse(std::string_view text, bool& value);
@@ -40,8 +41,8 @@ namespace duckduckgoose::store {
 [[nodiscard]] bool parse(std::string_view text, ClusterId& value);
 [[nodiscard]] bool parse(std::string_view text, std::optional<NodeId>& value);
 [[nodiscard]] bool parse(std::string_view text, RemovedBy& value);
-/// Reads a nonce in hex. A decimal number of 64 bits is read too, as the first 8 bytes. A record
-/// with such a nonce is of a start that is over, so the nonce only has to differ from all others.
+/// Parses a nonce in hex. A decimal number of 64 bits is also accepted, as the first 8 bytes. Such
+/// a nonce belongs to an earlier start of the node, so it only has to differ from all other nonces.
 [[nodiscard]] bool parse(std::string_view text, Nonce& value);
 [[nodiscard]] bool parse(std::string_view text, std::vector<std::uint64_t>& value);
 [[nodiscard]] bool parse(std::string_view text, std::string& value);
@@ -49,7 +50,7 @@ namespace duckduckgoose::store {
 /// The words of a line, which are separated by blanks. A blank in quotes separates nothing.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view line);
 
-/// The text in quotes, for a sentence, and not longer than people like to read.
+/// Quotes `text` for an error message, and shortens it if it is long.
 [[nodiscard]] std::string abridged(std::string_view text);
 
 }  // namespace duckduckgoose::store

@@ -13,15 +13,17 @@ enum class Role : std::uint8_t {
 
 /// The kinds of requests to a node that has a secret.
 enum class Action : std::uint8_t {
-  read,    ///< Shows something and changes nothing.
-  hold,    ///< Delays a release of the goose, or costs a majority a round of messages.
-  change,  ///< Changes the cluster.
-  leave,   ///< Removes the node that gets the request.
-  peer,    ///< Makes the caller a peer, by a link to the node.
+  read,  ///< The request shows something and changes nothing.
+  /// The request is `/hold` or `?hold=`, which delays a handover by the goose, or `?confirm=`,
+  /// which costs a round of messages to a majority (docs/api.md).
+  hold,
+  change,  ///< The request changes the cluster.
+  leave,   ///< The request removes the node that receives it from the cluster.
+  peer,    ///< The request opens a link, which makes the caller a peer of the node.
 };
 
-/// True if `role` may do `action`; docs/security.md has the same table. `from_here`: the request
-/// came over loopback.
+/// True if `role` may do `action`, as in the table of docs/security.md. `from_here` is true if the
+/// request came over loopback.
 [[nodiscard]] bool may(Role role, bool from_here, Action action);
 
 }  // namespace duckduckgoose::trust

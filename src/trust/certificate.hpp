@@ -17,11 +17,13 @@ struct Identity {
   Certificate certificate;
 };
 
-/// The authority that signs the certificates for `role`, operator or node. Its key and name depend
-/// only on the secret. So certificates that one machine signs are trusted on all others.
+/// Makes the certificate authority that signs the certificates for `role`, operator or node. Its
+/// key and name depend only on the secret. So certificates that one machine signs are trusted on
+/// all others.
 [[nodiscard]] Identity make_authority(const Secret& secret, Role role);
 
-/// Makes a certificate with a new random key. `names`: the names and numeric addresses of a server.
+/// Issues a certificate with a new random key to `holder`, signed by `authority`. `names` are the
+/// host names and IP addresses for which a server's certificate is valid.
 [[nodiscard]] Identity issue(const Identity& authority, Role role, const std::string& holder,
                              const std::vector<std::string>& names);
 

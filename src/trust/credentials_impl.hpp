@@ -11,7 +11,8 @@ namespace duckduckgoose::trust {
 
 using Context = Owned<SSL_CTX, SSL_CTX_free>;
 
-/// The parts from which OpenSSL makes connections.
+/// The OpenSSL context of Credentials, with the authorities and names needed to issue its
+/// certificate.
 struct Credentials::Impl {
   /// A trusted authority, and the role that its certificates give.
   struct Authority {
@@ -25,13 +26,14 @@ struct Credentials::Impl {
   Role role = Role::node;
   std::string holder;  ///< The name under which the certificate of this process is issued.
   std::vector<std::string> names;  ///< The host names and numeric addresses in the certificate.
-  std::size_t first_names = 0;     ///< How many of `names` were there before add_host() added any.
+  /// The number of entries in `names` before add_host() added any.
+  std::size_t first_names = 0;
 
   void certify() const;
-  /// Makes the certificate anew if it lacks the numeric address `host`, at which a client has
-  /// dialled this server. `curl` and browsers look for that address in the certificate. The machine
-  /// may have got the address a moment ago: an address of --vip comes with the goose, or with a
-  /// name.
+  /// Reissues the certificate if it lacks the IP address `host`, to which a client has connected.
+  /// `curl` and browsers look for that address in the certificate. The address may be newer than
+  /// the certificate, because a machine gets an address of --vip when it becomes the goose or gets
+  /// a name.
   void add_host(const std::string& host);
 };
 

@@ -9,8 +9,7 @@ namespace duckduckgoose::trust {
 /// its numeric addresses, 64 at most. They may change while the machine runs.
 [[nodiscard]] std::vector<std::string> own_names();
 
-/// The numeric address of this machine at which the other side of a connection has reached it.
-/// Empty: the connection does not use IP.
+/// The local IP address of a connected socket, as text. Empty: the socket does not use IP.
 [[nodiscard]] std::string own_address(int socket);
 
 }  // namespace duckduckgoose::trust

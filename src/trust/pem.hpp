@@ -8,9 +8,10 @@
 
 namespace duckduckgoose::trust {
 
-/// A certificate for other programs, such as curl: a new one for `role` (operator or node), its
-/// key, and the authorities of the nodes, in PEM (RFC 7468). One file with all of it can be used
-/// for each option of `curl --cert FILE --cacert FILE`. `names` are those of a server.
+/// Issues a certificate for other programs, such as curl. Returns a PEM text (RFC 7468) with a new
+/// certificate for `role` (operator or node), its key, and the certificate authorities of the
+/// nodes. One file with this text serves both options of `curl --cert FILE --cacert FILE`. `names`
+/// are the host names and IP addresses for which a server's certificate is valid.
 [[nodiscard]] std::string print_certificate(const Secrets& secrets, Role role,
                                             const std::vector<std::string>& names);
 

@@ -13,8 +13,8 @@
 
 namespace duckduckgoose::trust {
 
-/// A name for a secret that does not reveal it: it is computed from the secret, and does not help
-/// to guess it. 0: none.
+/// The fingerprint of a secret. It is computed from the secret, and does not help to guess the
+/// secret. 0: there is no secret.
 using KeyName = Strong<struct KeyNameTag>;
 
 /// The secret of a cluster: 32 random bytes, from which all its certificate authorities are made. A
@@ -25,19 +25,19 @@ class Secret {
 
   [[nodiscard]] static Secret draw();
 
-  /// Reads what text() wrote. An error is a sentence without a subject, and shows nothing of
-  /// `text`.
+  /// Parses the output of text(). An error is a phrase to which the caller prepends a subject, such
+  /// as the file's path. The error never quotes `text`, which may be a secret.
   [[nodiscard]] static std::expected<Secret, std::string> parse(std::string_view text);
 
-  /// The secret as text: "duckduckgoose_" and 56 letters and digits: the bytes and the first three
-  /// of their SHA-256, in lower-case base32 (RFC 4648). A double click selects all of it, because
-  /// no character in it ends a word.
+  /// The secret as text: "duckduckgoose_" followed by 56 letters and digits. These encode the 32
+  /// bytes and a checksum (the first 3 bytes of their SHA-256) in lower-case base32 (RFC 4648). A
+  /// double click selects the whole text, because it has no punctuation that ends a word.
   [[nodiscard]] std::string text() const;
 
   [[nodiscard]] KeyName name() const;
 
-  /// Makes `into.size()` bytes for one purpose (HKDF-SHA256, RFC 5869). The bytes for one purpose
-  /// tell nothing about those for another.
+  /// Fills `into` with key material derived from the secret for `purpose` (HKDF-SHA256, RFC 5869).
+  /// The bytes for one purpose reveal nothing about those for another.
   void derive(std::string_view purpose, std::span<std::uint8_t> into) const;
 
   bool operator==(const Secret&) const = default;
@@ -46,22 +46,23 @@ class Secret {
   std::array<std::uint8_t, bytes> bytes_{};
 };
 
-/// The secrets of one secret file, at least one. Certificates are made from the first, and those of
-/// all are trusted. So a secret can be replaced without a moment in which two nodes refuse each
-/// other.
+/// The secrets of one secret file, at least one. A process makes its own certificate from the first
+/// secret, and trusts certificates made from any of them. So a secret can be rotated without a
+/// moment in which two nodes refuse each other.
 class Secrets {
  public:
   static constexpr std::size_t secrets_max = 16;
 
-  /// Reads one secret a line, or several without anything between them. Empty lines and lines that
-  /// begin with '#' are skipped. The file may have been saved on Windows (wire/input.hpp). An error
-  /// is a sentence without a subject.
+  /// Parses the content of a secret file. It has one secret on each line, or several with no
+  /// separator. Empty lines and lines that begin with '#' are skipped. The file may have been saved
+  /// on Windows (wire/input.hpp). An error is a phrase to which the caller prepends a subject, such
+  /// as the file's path.
   [[nodiscard]] static std::expected<Secrets, std::string> parse(std::string_view bytes);
 
   [[nodiscard]] const Secret& first() const { return all_.front(); }
   [[nodiscard]] const std::vector<Secret>& all() const { return all_; }
 
-  /// Where the secret with this name stands in the file.
+  /// The position of a secret in the secret file, as standing() reports it.
   enum class Standing : std::uint8_t {
     current,  ///< The secret is in the first line.
     old,      ///< The secret is in another line.
@@ -79,13 +80,13 @@ class Secrets {
 /// The content of a secret file.
 struct SecretFile {
   Secrets secrets;
-  /// More users can read the file than have to. That is only worth a warning, because Docker and
-  /// Kubernetes mount secrets like this.
+  /// True if the file's permissions let more users read it than necessary. This causes only a
+  /// warning, because Docker and Kubernetes mount secrets with such permissions.
   bool read_by_others = false;
 };
 
-/// True if somebody has written the secret itself where the path of its file belongs. Then no
-/// message may show the path.
+/// True if `path` is not a path but a secret, which the user has given by mistake. No message may
+/// show such a `path`, because that would leak the secret.
 [[nodiscard]] bool is_secret_itself(std::string_view path);
 
 /// Reads a secret file. Refuses a file that other users can write to. The error is one sentence

@@ -14,14 +14,15 @@ namespace duckduckgoose::trust {
 /// cannot be used.
 using SecretRead = std::expected<Secrets, std::string>;
 
-/// Decides which reads of a secret file are changes to report. A change counts only if two reads in
-/// a row have found the same, because a file that is just being written may have its first line and
-/// not yet the second.
+/// Debounces the reads of a secret file. A change is reported only if two reads in a row give the
+/// same result, because a file that is being written may have its first line and not yet the
+/// second.
 class SecretChanges {
  public:
   explicit SecretChanges(const Secrets& known) : last_{known}, reported_{known} {}
 
-  /// Adds the result of a read. None: there is nothing new, or the file may still be changing.
+  /// Takes the result of one read, and returns it if it is a change to report. None: there is
+  /// nothing new, or the file may still be changing.
   [[nodiscard]] std::optional<SecretRead> add(SecretRead now);
 
  private:
@@ -33,7 +34,8 @@ class SecretChanges {
 /// stop the event loop.
 class SecretWatch {
  public:
-  /// `known`: the secrets that the caller has already read from the file.
+  /// Starts to watch the file at `path`. `known` are the secrets that the caller has already read
+  /// from the file.
   SecretWatch(std::string path, const Secrets& known);
   ~SecretWatch();
   SecretWatch(const SecretWatch&) = delete;
@@ -42,7 +44,7 @@ class SecretWatch {
   /// The change since the last call. None: the file has not changed.
   [[nodiscard]] std::optional<SecretRead> take();
 
-  /// The time between two reads.
+  /// The interval at which the thread reads the secret file.
   static constexpr Duration delay = std::chrono::milliseconds{200};
   static_assert(3 * delay < std::chrono::seconds{1},
                 "docs/security.md promises a second: two looks, and the call of take()");

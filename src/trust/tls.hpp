@@ -20,12 +20,14 @@ namespace duckduckgoose::trust {
 /// The identity that the certificate of the other side proves.
 struct Caller {
   Role role = Role::stranger;
-  KeyName key;  ///< The name of the secret behind the certificate. Secrets::standing() judges it.
+  /// The fingerprint of the secret from which the certificate was made. Secrets::standing() says
+  /// whether that secret is current.
+  KeyName key;
   bool operator==(const Caller&) const = default;
 };
 
-/// The certificate of this process, its key, and the authorities that it trusts. A value: if the
-/// secret file changes, new credentials are made, and open connections keep the old ones.
+/// The certificate of this process, its key, and the authorities that it trusts. If the secret file
+/// changes, the process makes new Credentials, and open connections keep the old ones.
 class Credentials {
  public:
   /// The credentials of a node. `names`: the names and numeric addresses at which others reach the
@@ -68,16 +70,16 @@ class Tls {
     Need need = Need::none;
     std::size_t bytes = 0;
   };
-  /// Takes the handshake as far as it goes without waiting. An error is a sentence without a
-  /// subject: "shows a certificate of another secret". After an error the connection cannot be used
-  /// any more.
+  /// Advances the TLS handshake as far as possible without blocking. An error is a phrase whose
+  /// subject is the peer, such as "shows a certificate of another secret". After an error the
+  /// connection cannot be used any more.
   [[nodiscard]] std::expected<Progress, std::string> shake_hands();
-  /// Reads decrypted bytes. Call it until it returns a Need, because decrypted bytes may wait here
-  /// while the socket has none. For a client the first call also reports if the server has refused
-  /// its certificate.
+  /// Reads decrypted bytes. Call it until it returns a Need other than `none`, because decrypted
+  /// bytes may be buffered while the socket is not readable. For a client the first call also
+  /// reports if the server has refused the client's certificate.
   [[nodiscard]] std::expected<Progress, std::string> read(std::span<char> into);
-  /// Writes the first part of `bytes`, or all. If the call returns a Need, the next call must begin
-  /// with the same bytes.
+  /// Writes some or all of `bytes`. If the call returns Need::read or Need::write, the retry must
+  /// begin with the same bytes.
   [[nodiscard]] std::expected<Progress, std::string> write(std::span<const char> bytes);
   /// Tells the other side that nothing more comes (close_notify), if that is possible without
   /// waiting.
@@ -95,7 +97,7 @@ class Tls {
   std::unique_ptr<Impl> impl_;
 };
 
-/// The next step for a user whose machines have different secrets. It goes behind the error.
+/// The advice that is appended to the error message if two machines have different secrets.
 inline constexpr std::string_view advice_about_secret =
     "; all machines of a cluster need the same secret: copy /etc/duckduckgoose/secret from one of "
     "them to the machine that has another, and restart the node there";

@@ -17,11 +17,11 @@ struct CliError {
   /// One sentence that says what failed, with which value, and what to do. Empty: the reason was
   /// printed or logged already.
   std::string message;
-  /// The option or variable whose value is refused, such as "DUCK_VIP". With this a caller can name
+  /// The option or variable whose value is refused, such as "DUCK_VIP". A caller uses it to name
   /// the file that the value came from. Empty: the error is not about a setting.
   std::string setting{};
-  /// If a node gave no answer: the reason alone, without the advice that `message` adds. Empty for
-  /// all other errors.
+  /// Why a node gave no answer, without the advice that `message` adds. Empty: the error is not
+  /// about a missing answer.
   std::string no_answer{};
   bool operator==(const CliError&) const = default;
 };

@@ -26,8 +26,8 @@ class Environment {
 
   [[nodiscard]] static Environment of_process();
 
-  /// The value of a variable. None: the variable is unset or empty, or it is a DUCK_PORT that
-  /// Kubernetes has set.
+  /// The value of a variable. None: the variable is unset or empty. DUCK_PORT also counts as unset
+  /// if Kubernetes has set it, which it does for a Service named duck.
   [[nodiscard]] std::optional<std::string> find(std::string_view name) const;
 
   /// True if the variable is set, even to an empty value.
@@ -38,7 +38,7 @@ class Environment {
   [[nodiscard]] Environment changed(const std::vector<std::string_view>& without,
                                     const Variables& more) const;
 
-  /// One sentence for each value that was ignored, such as a DUCK_PORT of Kubernetes.
+  /// One warning for each variable that is ignored, such as a DUCK_PORT that Kubernetes has set.
   [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
   /// A DUCK_* variable that this version does not know.
@@ -47,9 +47,10 @@ class Environment {
     std::string_view meant;  ///< The known variable with a similar name. Empty: there is none.
     [[nodiscard]] std::string warning() const;
   };
-  /// A misspelt setting would be ignored without a word, so the program warns of these variables.
-  /// The list leaves out those that Kubernetes sets for a Service named duck (DUCK_SERVICE_*,
-  /// DUCK_PORT_*), and those that a node sets for its commands.
+  /// The DUCK_* variables that this version does not know. The program warns of them, because a
+  /// misspelt setting would otherwise be ignored silently. The list leaves out the variables that
+  /// Kubernetes sets for a Service named duck (DUCK_SERVICE_*, DUCK_PORT_*), and those that a node
+  /// sets for its commands.
   [[nodiscard]] std::vector<UnknownVariable> unknown() const;
 
  private:

@@ -15,10 +15,11 @@ namespace duckduckgoose::cli {
 void report(const Command* command, const Values& values, LogLevel level,
             const std::string& message);
 
-/// A log for the reason why the process ends. This log writes errors even with --log-level off.
+/// Makes the log to which the process writes why it exits. This log writes errors even with
+/// --log-level off.
 [[nodiscard]] Log exit_log(LogSettings settings);
 
-/// Logs the end of a node or a runner, and returns its exit code.
+/// Logs why a node or a runner exits, and returns the exit code in `end`.
 int log_exit(const LogSettings& settings, const ProcessExit& end);
 
 }  // namespace duckduckgoose::cli

@@ -89,12 +89,12 @@ struct OptionSpec {
 /// The options that configure a node. Each of them also has an environment variable.
 [[nodiscard]] std::span<const Opt> node_options();
 
-/// The options for the work of the goose or of a name: virtual addresses, hooks, the health check,
-/// and their timeouts.
+/// The options that say what a machine does while it is the goose or has a name: virtual addresses,
+/// hooks, the health check, and their timeouts.
 [[nodiscard]] std::span<const Opt> work_options();
 /// The options that only `duckduckgoose run` has, such as --once and --elector.
 [[nodiscard]] std::span<const Opt> run_options();
-/// The work options whose value is a command for a shell.
+/// The options of work_options() whose value is a shell command, such as --on-goose.
 [[nodiscard]] std::span<const Opt> hook_options();
 
 /// True for options whose value is used as it was written: commands, paths, reasons and names of

@@ -16,8 +16,8 @@ namespace duckduckgoose::cli {
 /// The colour or weight of a piece of text on a terminal. Output to a pipe is always plain.
 enum class Style : std::uint8_t { plain, bold, dim, green, yellow, red, inverse };
 
-/// Gives text a Style, or leaves it plain. The text may come from a node that lies. So a `?`
-/// replaces each control character, and such a node cannot forge a line of the output.
+/// Gives text a Style, or leaves it plain. It also replaces each control character by `?`, because
+/// the text may come from a malicious node, which could otherwise forge a line of the output.
 class Colorizer {
  public:
   explicit Colorizer(bool in_colour) : in_colour_{in_colour} {}
@@ -39,7 +39,7 @@ class Colorizer {
 /// Services, cron jobs and programs started by setsid(1) have none.
 [[nodiscard]] bool has_terminal();
 
-/// The width to pass for text that must not be wrapped.
+/// The value for a `columns` parameter that turns line wrapping off.
 inline constexpr std::size_t no_columns = std::numeric_limits<std::size_t>::max();
 
 /// The width of the terminal in columns, at least 40. A file or a pipe counts as 80.
@@ -48,8 +48,8 @@ inline constexpr std::size_t no_columns = std::numeric_limits<std::size_t>::max(
 /// How many columns the text needs. Colour codes need none, and each character counts as one.
 [[nodiscard]] std::size_t width_of(std::string_view text);
 
-/// Breaks a line between its words, so that no part is wider than `columns`. All parts but the
-/// first begin with `indent` blanks. A word that is wider than that stays whole.
+/// Wraps a line between its words, so that no part is wider than `columns`. All parts but the first
+/// begin with `indent` blanks. A word that does not fit on a line is not split.
 [[nodiscard]] std::vector<std::string> folded(std::string_view line, std::size_t columns,
                                               std::size_t indent);
 
@@ -63,7 +63,8 @@ class Table {
   };
   using Row = std::vector<Cell>;
 
-  /// `titles` become a dim first row. Empty: the table has no such row.
+  /// Makes a table whose header row has the column `titles`, in Style::dim. With no titles the
+  /// table has no header row.
   explicit Table(const std::vector<std::string>& titles = {});
 
   void add(Row row) { rows_.push_back(std::move(row)); }

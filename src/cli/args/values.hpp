@@ -33,8 +33,8 @@ class Values {
   Values(Flags flags, Environment environment);
 
   /// The value of an option, cleaned of stray quotes and blanks unless is_verbatim(). None: neither
-  /// the command line nor the environment gives a value. A --host that is a placeholder also counts
-  /// as none, because all nodes would have the same host.
+  /// the command line nor the environment gives a value. A --host with an unexpanded placeholder,
+  /// such as $(hostname), also gives none, because all nodes would otherwise have the same host.
   [[nodiscard]] std::optional<SettingValue> find(Opt opt) const;
   /// The value of an option exactly as it was written. None: no value was given.
   [[nodiscard]] std::optional<SettingValue> written(Opt opt) const;
@@ -48,16 +48,18 @@ class Values {
 
   // Each function below refuses a value that breaks a rule. None: no value was given.
 
-  /// True for a flag without a value on the command line. Any other value goes through yes_or_no().
+  /// Reads a boolean option. A flag without a value on the command line means true. Any other value
+  /// is parsed by yes_or_no().
   [[nodiscard]] Expected<bool> is_on(Opt opt) const;
   [[nodiscard]] Expected<std::optional<Duration>> duration(Opt opt) const;
   [[nodiscard]] Expected<std::optional<wire::Address>> address(Opt opt) const;
   /// The items of a list, as wire::items_in() splits it. Empty: the option was not given.
   [[nodiscard]] Expected<std::vector<std::string>> list(Opt opt) const;
-  /// The value in lower case. It must be one of OptionSpec::words.
+  /// Reads an option that has a fixed set of values, OptionSpec::words. Returns the value in lower
+  /// case.
   [[nodiscard]] Expected<std::optional<std::string>> word(Opt opt) const;
-  /// A whole number from `min` to `max`, or `fallback` if no value was given. Any other value is
-  /// refused with `flaw`, as by refuse_value().
+  /// Reads a whole number from `min` to `max`. Returns `fallback` if no value was given. For any
+  /// other value the error quotes the value and appends the text `flaw`, as refuse_value() does.
   [[nodiscard]] Expected<int> number(Opt opt, int min, int max, int fallback,
                                      std::string_view flaw) const;
   /// The value of --name, checked by check_name(). So it is safe to use in a path or a URL.
@@ -68,7 +70,8 @@ class Values {
   /// The data directory: the given one, or $STATE_DIRECTORY, or a folder named after the port in
   /// $XDG_STATE_HOME or ~/.local/state.
   [[nodiscard]] Expected<SettingValue> data_directory() const;
-  /// The node that a command asks: the given one, or localhost with the port.
+  /// The address of the node that a command asks: the value of --node, or else localhost with
+  /// port().
   [[nodiscard]] Expected<std::string> node_to_ask() const;
 
  private:
@@ -88,21 +91,23 @@ class Values {
 /// Parses a decimal number without a plus sign. None: `text` is no number from `min` to `max`.
 [[nodiscard]] std::optional<int> whole_number(std::string_view text, int min, int max);
 
-/// The error for a bad value: its source and then `rule`. If the value shows a common mistake, such
-/// as a comment behind it, the message names that mistake instead of the rule.
+/// Makes the error for a bad value. The message names the source of the value, such as "--port",
+/// followed by `rule`, which says what is allowed. If the value shows a common mistake, such as a
+/// trailing comment, the message names that mistake instead of the rule.
 [[nodiscard]] std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view rule);
 
-/// Like bad_value(), but the rule is the quoted value followed by `flaw`, such as "is no port: a
-/// whole number from 1 to 65535".
+/// Makes the error for a bad value, like bad_value(). The message quotes the value and appends
+/// `flaw`, such as "is no port: a whole number from 1 to 65535".
 [[nodiscard]] std::unexpected<CliError> refuse_value(const SettingValue& value,
                                                      std::string_view flaw);
 
 /// Parses 1, true, yes, on, y, t or 0, false, no, off, n, f, in any case. None: any other word.
 [[nodiscard]] std::optional<bool> yes_or_no(std::string_view word);
 
-/// Whether a name may have capital letters. Programs may give the library such a name, so commands
-/// that only ask about a name accept capitals. A new service must not have them, because `Mail` on
-/// one machine would run beside `mail` on another.
+/// Whether check_name() accepts capital letters in the name of a service. Commands that only ask
+/// about a name accept them, because a program may have registered such a name through the library.
+/// Commands that start a service refuse them, because `Mail` on one machine would run at the same
+/// time as `mail` on another.
 enum class Capitals : std::uint8_t { refused, taken };
 
 /// Checks a name that the user has typed. The error (exit code 2) states the rule, and usually the

@@ -16,8 +16,8 @@
 
 namespace duckduckgoose::cli {
 
-/// The timeout for a request to the goose, which this machine may not reach, and for a request that
-/// a node may have to forward to the goose.
+/// The timeout for requests that depend on the goose, which may be unreachable. It applies to
+/// requests sent to the goose, and to requests that a node may have to forward to the goose.
 inline constexpr Duration goose_query_timeout = std::chrono::seconds{2};
 
 /// The node that a command asks, and how long it waits for each answer.
@@ -39,9 +39,9 @@ struct TargetNode {
                                              Duration timeout);
 
 /// Finds the node that the user wants to ask, by `typed`, --node, DUCK_NODE or DUCK_PORT. `typed`
-/// is the NODE argument, or empty. A name without a port is first looked for among the members that
-/// the node of this machine knows. If there is no such node, the name is a host with the port of
-/// DUCK_PORT. The timeout is --timeout, or else `timeout_default`.
+/// is the NODE argument, or empty. A host name without a port is first looked up among the members
+/// that this machine's node knows. If that finds no node, the host name is combined with the port
+/// of DUCK_PORT. The timeout is --timeout, or else `timeout_default`.
 [[nodiscard]] Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
                                                const std::string& typed = {});
 
@@ -56,12 +56,13 @@ struct TargetNode {
 
 [[nodiscard]] bool is_on_this_machine(const TargetNode& asked);
 
-/// Adds `node=ADDRESS` to the HTTP target of a request that goes to another machine inside TLS. If
-/// an attacker redirects the request to another node, that node then refuses it.
+/// Adds the query parameter `node=ADDRESS` to `target`, the path and query of a request, if the
+/// request goes to another machine over TLS. If an attacker redirects the request to another node,
+/// that node sees a foreign address and refuses the request.
 [[nodiscard]] std::string only_for(const TargetNode& asked, std::string target);
 
-/// Sends one HTTP request. Exit codes of the errors: 69 no node answers, 75 no answer in time, 76
-/// another program answers.
+/// Sends one HTTP request. An error has exit code 69 if no node answers, 75 if the request times
+/// out, and 76 if the response comes from another program.
 [[nodiscard]] Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view method,
                                                 std::string_view target,
                                                 std::string_view body = {});
@@ -73,7 +74,8 @@ struct TargetNode {
 [[nodiscard]] CliError not_understood(const TargetNode& asked, std::string_view why);
 
 /// Sends a GET, and parses the response with `parse`. Returns the raw body and the parsed value.
-/// The errors are those of ask(), and 76 if the node runs a release without that path.
+/// The errors are those of ask(), and exit code 76 if the node's version does not know the path in
+/// `target`.
 template <class Parse>
 [[nodiscard]] auto ask_for(const TargetNode& asked, std::string target, const Parse& parse)
     -> Expected<std::pair<std::string, typename decltype(parse(std::string_view{}))::value_type>> {
@@ -99,13 +101,15 @@ struct StatusAnswer {
 [[nodiscard]] Expected<StatusAnswer> ask_status_at(const Values& values, const std::string& address,
                                                    Duration timeout, const std::string& name = {});
 
-/// The status of the goose, and the node that sent it. If the goose cannot be reached from here,
-/// both members belong to the node that was asked first, which may know fewer observers.
+/// The result of ask_goose(): the status of the goose, and the node that sent it. If this machine
+/// cannot reach the goose, both fields describe the node that was asked first. That node may know
+/// fewer observers than the goose.
 struct GooseAnswer {
   TargetNode asked;
   wire::NameStatus status;
 };
-/// Asks the goose that `own` names. `own` is the status that `asked` has sent.
+/// Asks the goose for its status. `own` is the status that the node `asked` has sent, and says
+/// which node is the goose.
 [[nodiscard]] Expected<GooseAnswer> ask_goose(const Values& values, const TargetNode& asked,
                                               wire::NameStatus own);
 
@@ -126,10 +130,11 @@ struct MembersAnswer {
 void ask_in_parallel(const std::vector<std::string>& addresses,
                      const std::function<void(std::size_t)>& ask_one);
 
-/// Finds the member that `word` names: by the 16 digits of an id, by the first digits of one, by an
-/// address, or by a host name that resolves to a member's address. A whole id need not be in
-/// `members`, because that node may be gone. `incomplete` is MembersAnswer::incomplete. Exit codes
-/// of the errors: 1 no member fits; 75 none fits, but the list is incomplete; 2 several fit.
+/// Finds the member that `word` names: by the 16 digits of an id, by the first digits of an id, by
+/// an address, or by a host name that resolves to a member's address. A whole id need not be in
+/// `members`, because that node may be gone. `incomplete` is MembersAnswer::incomplete. An error
+/// has exit code 1 if no member matches, 75 if none matches but the list is incomplete, and 2 if
+/// several match.
 [[nodiscard]] Expected<NodeId> node_meant(const std::string& word,
                                           const std::vector<wire::MemberStatus>& members,
                                           const std::string& incomplete = {});

@@ -13,13 +13,14 @@ namespace duckduckgoose::cli {
 /// Asks for all names of the cluster, in alphabetical order. The errors are those of ask_for().
 [[nodiscard]] Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked);
 
-/// Why the goose grants no names at present. None: the goose grants them. A name that only the
-/// machines refuse has a cause too, but no runners, and so does not count here.
+/// The reason why the goose grants no names at present, taken from the first entry of `names` that
+/// has both a `cause` and runners. None: the goose grants names. An entry without runners is
+/// skipped, because its `cause` only says that the machines refuse that name.
 [[nodiscard]] std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names);
 
 /// Improves the error `why`, which says that there is no node `word`. Users often type `status
-/// mail` for `status --name mail`. So if `word` is a name of the cluster, the returned error points
-/// to --name. None: `word` is no such name.
+/// mail` for `status --name mail`. So if `word` is the name of a service, the returned error points
+/// to --name. None: the cluster has no service of that name.
 [[nodiscard]] std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word,
                                                        CliError why);
 

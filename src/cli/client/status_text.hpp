@@ -27,7 +27,8 @@ template <class Node>
   return node.address.value_or(wire::short_text(node.id));
 }
 
-/// The role of the node if it says more than "goose" or "duck", such as "witness". Otherwise empty.
+/// The role of the node as a word, if the role is unusual: observer, witness, waiting, joining,
+/// restarting or removed. Empty: the node is an ordinary goose or duck.
 [[nodiscard]] std::string_view special_role(const wire::Status& status);
 
 /// Converts milliseconds that a node has sent. The result is at most a hundred years, because a

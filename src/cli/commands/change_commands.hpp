@@ -23,18 +23,21 @@ inline constexpr unsigned http_accepted = 202;
 /// Turns the node's answer to a handover into an error, or into the exit code of success.
 using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResponse>&)>;
 
-/// Moves the leadership, or the name whose status is `before`, to another machine. A node answers
-/// after 5 s at the latest, but a command may need longer to end, so this waits for the whole
-/// timeout of `asked`. `judge` gets the answer, which has `http_accepted` if the command has not
-/// ended in time. After a success this calls check_on_duck_hook() for the former machine.
+/// Moves the leadership, or a name, to another machine. `before` is its status before the handover.
+/// A node responds within 5 s, but the user's command on the old machine may need longer to stop.
+/// So this function waits for up to the whole timeout of `asked`.
+///
+/// The callback `judge` gets the response. Its status is `http_accepted` if the user's command has
+/// not stopped in time. After a success, check_on_duck_hook() checks the old machine.
 [[nodiscard]] Expected<int> hand_over(const Values& values, const TargetNode& asked,
                                       const wire::NameStatus& before,
                                       const wire::HandoverRequest& request,
                                       const JudgeHandover& judge);
 
-/// Checks the node at `address` after the leadership, or the name if `name` is not empty, has left
-/// it. Error 1: the on-duck hook has failed there, so both machines may have what the hook should
-/// undo. A node that cannot be asked from here gives no error.
+/// Checks whether the --on-duck hook has succeeded on the node at `address`, after that node has
+/// handed over `name` (or the leadership, if `name` is empty). If the hook has failed, the error
+/// has exit code 1: the old machine may still hold what the hook should release, while the new
+/// machine holds it too. An unreachable node gives no error.
 [[nodiscard]] Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
                                                 const std::string& name);
 

@@ -19,13 +19,15 @@ namespace duckduckgoose::cli {
 /// `duckduckgoose run --name mail -- CMD`: waits for the name on this machine, and runs CMD while
 /// the machine has it. Without CMD the file of the name says what to run.
 ///
-/// Errors: 2 for an option that only makes sense for a node, and for a wrong name; 78 if there is
-/// no command; those of job_in().
+/// An error has exit code 2 for a bad name or an option that only applies to a node, and 78 if
+/// there is no command. The errors of job_in() are passed on.
 [[nodiscard]] Expected<int> run_name(const ParsedCommand& call);
-/// The hidden commands, which users never type. A name with UNIT= runs `unit follow UNIT GROUP` and
-/// `unit end UNIT GROUP`, and a name with --warm runs `turn SOCKET WHAT`. systemd calls the program
-/// as a generator with three folders, and as the ExecCondition= that the generator has written.
-/// Returns the exit code. None: `words` are no hidden command.
+/// Runs a hidden command, which only other programs call:
+/// - `unit follow UNIT GROUP` and `unit end UNIT GROUP`, for a name with UNIT=;
+/// - `turn SOCKET WHAT`, for a name with --warm;
+/// - the call as a systemd generator, with three folders;
+/// - the ExecCondition= that the generator has written.
+/// Returns the exit code. None: `words` are not a hidden command.
 [[nodiscard]] std::optional<int> run_hidden_command(const std::vector<std::string>& words);
 [[nodiscard]] Expected<int> run_init(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_reset(const ParsedCommand& call);
@@ -67,14 +69,15 @@ namespace duckduckgoose::cli {
 /// another one has it. 75: no machine has the name; 69: the store does not answer.
 [[nodiscard]] Expected<int> run_status_of_record(const ParsedCommand& call);
 
-/// Runs `handover --elector`. Exit code 1: no other machine has taken over, or not the wanted one;
-/// 75: the command has not ended in time.
+/// Runs `handover --elector`. The exit code is 1 if no other machine has taken over, or another
+/// machine than the requested one. It is 75 if the user's command has not stopped in time.
 [[nodiscard]] Expected<int> run_handover_of_record(const ParsedCommand& call);
 
 // A part of `history`.
 
-/// The table that `history` prints. The tenure of the present goose counts until `now`, which is
-/// none if there is no goose. If a row needs more than `columns`, its reason stands below it.
+/// The table that `history` prints. `now` is the time up to which the tenure of the present goose
+/// is counted, or none if there is no goose. If a row is wider than `columns`, the reason for that
+/// change of goose is printed below the row.
 [[nodiscard]] std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
                                                      std::optional<wire::WallTime> now,
                                                      const Colorizer& paint,

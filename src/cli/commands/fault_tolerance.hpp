@@ -21,8 +21,8 @@ struct FaultTolerance {
 /// has.
 [[nodiscard]] FaultTolerance tolerance_without(const wire::Status& status, NodeId gone);
 
-/// True if no voter may fail any more after the removal. False for the last node, because the goose
-/// refuses to remove it anyway.
+/// True if the cluster would survive no failure of a voter after `gone` is removed. False if `gone`
+/// is the last node, because the goose refuses to remove the last node anyway.
 [[nodiscard]] bool is_risky(const wire::Status& status, NodeId gone);
 
 /// The warning for a user who asks for a removal that is_risky().

@@ -19,13 +19,14 @@ struct Move {
 };
 /// The moves that `spread` must not make.
 struct BarredMoves {
-  std::set<std::string> moved{};  ///< These names have moved already, and stay where they are.
+  /// The names that `spread` has moved already. They are not moved again.
+  std::set<std::string> moved{};
   /// Pairs of a name and a node that must not get that name. The runner on that node has another
   /// --priority than the runner that has the name, and `spread` respects that choice.
   std::set<std::pair<std::string, NodeId>> preferred{};
 };
-/// Chooses the next move, until the numbers of names on the machines differ by one at most. None:
-/// no allowed move makes them more even.
+/// Chooses the next move of `spread`. The goal is that the numbers of names on the machines differ
+/// by at most one. None: no allowed move makes the distribution more even.
 [[nodiscard]] std::optional<Move> next_move(const std::vector<wire::SharedName>& names,
                                             const BarredMoves& barred);
 

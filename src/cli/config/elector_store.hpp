@@ -13,9 +13,9 @@
 
 namespace duckduckgoose::cli {
 
-/// This machine's access to the external store of --elector. The store's script runs in helper
-/// processes. They first serve the runner. If the runner dies, its keeper starts new ones to free
-/// the record.
+/// This machine's access to the external store of --elector. Helper processes run the store's
+/// script for the runner. If the runner dies, its keeper starts new helper processes to free the
+/// record in the store.
 class Elector {
  public:
   /// Reads --elector, --name and --lease. None: --elector is not given. Exit codes of the errors: 2
@@ -25,18 +25,19 @@ class Elector {
   /// The name of the record in the store: the name of the Kubernetes Lease, or else --name.
   [[nodiscard]] const std::string& name() const { return file_.name; }
 
-  /// Gives the script the variables from the file of the name, if that file names the same store.
-  /// Call this before start().
+  /// Passes the variables of `store`, which come from the name's file in names.d, to the store's
+  /// script. Does nothing if that file names another store than --elector. Call this before
+  /// start().
   void add_variables_of(const NamedStore& store);
 
   /// Starts the helper processes. Call this before any thread is started, and before the
   /// Containment of the command is chosen. This object must outlive the result.
   [[nodiscard]] Expected<runner::StoreSettings> start();
 
-  /// Opens a lock file in the first of `folders` that can be made, and removes the other folders
-  /// from the list. Returns a function that tries to lock the file, or an empty function if no
-  /// folder works. The runner calls the function, and its keeper then holds the lock as well,
-  /// because both share the open file (flock(2)).
+  /// Opens a lock file in the first usable folder of `folders`, and removes the other folders from
+  /// the list. Returns a function that tries to lock the file without blocking, or an empty
+  /// function if no folder is usable. When the runner takes the lock, its keeper holds the lock as
+  /// well, because both share the open file (flock(2)).
   [[nodiscard]] std::function<bool()> lock_in(std::vector<std::string>& folders);
 
   /// Frees the record in the store if the runner has died. Call this after the keeper's loop has
@@ -52,15 +53,15 @@ class Elector {
   Duration lease_{0};  ///< The value of --lease: how long the others wait for a silent machine.
   elector::ScriptFile file_;          ///< The script, and how to run it.
   elector::ScriptChannels channels_;  ///< The sockets to the helper processes.
-  /// A listening socket. The keeper connects to it when the runner has died, and free_record() then
-  /// finds that connection.
+  /// A listening socket that records the runner's death. The keeper connects to it when the runner
+  /// has died. free_record() frees the record only if such a connection is pending.
   Descriptor mailbox_;
   Descriptor lock_;  ///< The lock file that lock_in() has opened.
 };
 
-/// Lets `status --name` and `handover --name` ask the store in the file of the name, unless the
-/// user has named a store or a node. If that file cannot be used, returns the reason, to append to
-/// the error that no node answers. Otherwise returns "".
+/// Points `status --name` and `handover --name` at the external store that the name's file in
+/// names.d sets, unless the user has named a store or a node. Returns "", or the reason why that
+/// file cannot be used. The caller appends the reason to the error that no node answers.
 [[nodiscard]] std::string find_store(ParsedCommand& call);
 
 }  // namespace duckduckgoose::cli

@@ -17,17 +17,18 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 /// systemd ignores none. With an `option`, such as "JOIN", only lines that mean this setting count.
 [[nodiscard]] std::string why_ignored(std::string_view text, std::string_view option = "");
 
-/// Calls why_ignored() for the `settings_file` of this machine. Also empty if systemd has not
-/// started this process as the service, because then the file does not count.
+/// Calls why_ignored() for the `settings_file` of this machine. The result is also empty if this
+/// process does not run as the systemd service, because only the service reads that file.
 [[nodiscard]] std::string why_lines_are_ignored(const Environment& environment,
                                                 std::string_view option = "");
 
-/// Why a DUCK_JOIN that somebody has written did not arrive: it is misspelt, or systemd ignores its
-/// line. The message ends with a full stop or a question mark. None: no DUCK_JOIN is lost.
+/// Explains why a DUCK_JOIN that the user has written did not reach this process: the variable is
+/// misspelt, or systemd ignores its line. The message ends with a full stop or a question mark.
+/// None: there is no sign of such a DUCK_JOIN.
 [[nodiscard]] std::optional<std::string> why_join_is_lost(const Environment& environment);
 
-/// The advice for a node that must not be alone, but has no DUCK_JOIN: why the setting may be lost,
-/// and what to write.
+/// The advice to print if a node needs other nodes but has no DUCK_JOIN. It says why the setting
+/// may not have reached the process, and what to write.
 [[nodiscard]] std::string how_to_name_cluster(const Environment& environment);
 
 /// Warns of each setting that has no effect, before a node starts: unknown variables, lines that

@@ -9,9 +9,9 @@
 namespace duckduckgoose::cli {
 
 /// Reads the job from the command line and the environment: the command, hooks, health check and
-/// virtual addresses. None: there is no job; the values of its options are checked all the same.
-/// Exit codes of the errors: 126 and 127 as in a shell; 2 for a value that breaks a rule; 78 for a
-/// containment that is not possible here.
+/// virtual addresses. None: there is no job. Invalid option values are refused even without a job.
+/// An error has exit code 126 or 127 as in a shell, 2 for an invalid value, and 78 if the requested
+/// --contain is not possible on this machine.
 [[nodiscard]] Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call);
 
 /// True if `call` has a command, --vip, --on-goose, --on-duck or --health.
@@ -21,8 +21,9 @@ namespace duckduckgoose::cli {
 /// not executable, 127 if it is not found.
 [[nodiscard]] Expected<void> check_program(const std::string& word);
 
-/// Chooses the containment that --contain asks for, or else the best one. Error 78: it is not
-/// possible on this machine.
+/// Chooses the containment: the mechanism by which all processes of a command are found and killed.
+/// It is the one that --contain asks for, or else the best available. The error has exit code 78 if
+/// this machine does not support the requested one.
 [[nodiscard]] Expected<os::Containment> containment_in(const Values& values);
 
 }  // namespace duckduckgoose::cli

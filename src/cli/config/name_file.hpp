@@ -47,13 +47,15 @@ struct NameFile {
 /// has no valid UNIT.
 [[nodiscard]] std::string unit_in_name_file(std::string_view text);
 
-/// Calls unit_in_name_file() for the file at `path`. A file that is too long counts up to
-/// os::settings_bytes_max, so that its unit still does not start without the name.
+/// Calls unit_in_name_file() for the file at `path`. A file that is too long is not refused: its
+/// first os::settings_bytes_max bytes are read. Otherwise its unit could start on a machine that
+/// does not have the name.
 [[nodiscard]] std::string unit_in_name_file_at(const std::string& path);
 
-/// Reads the store from the file of a name, even if other lines are wrong. A command such as
-/// `status` runs the store's script with the rights of its caller. So the file must belong to root
-/// or to the caller. The error says why a file that may name a store is not used.
+/// Reads the external store's settings from the file of `name`, even if other lines are wrong. The
+/// file must belong to root or to the calling user, because a command such as `status` runs the
+/// store's script with that user's rights. The error says why the file is not used, although it may
+/// name a store.
 [[nodiscard]] std::expected<NamedStore, std::string> read_trusted_store(
     const std::string& name, const std::string& folder = std::string{names_folder});
 

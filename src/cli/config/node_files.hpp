@@ -12,7 +12,7 @@
 /// Finds and reads the files of this machine's node: its data directory and its secret file.
 namespace duckduckgoose::cli {
 
-/// Converts an error of the data directory, or the end of a node, and keeps its exit code.
+/// Converts a StoreError or a ProcessExit into a CliError with the matching exit code.
 [[nodiscard]] std::unexpected<CliError> refused(const store::StoreError& error);
 [[nodiscard]] std::unexpected<CliError> refused(const ProcessExit& failure);
 
@@ -33,9 +33,9 @@ namespace duckduckgoose::cli {
 inline constexpr const char* default_secret_file = "/etc/duckduckgoose/secret";
 
 /// The secret file to use. First comes --secret-file, then `secret` among the credentials that
-/// systemd gives to a service (systemd.exec(5), LoadCredential=), then the default file of the
-/// machine. None: no file is named, and the others do not exist. `is_loopback_only`: skips the
-/// default file, because a node that only this machine can reach needs no secret.
+/// systemd gives to a service (systemd.exec(5), LoadCredential=), then `default_secret_file`. None:
+/// --secret-file is not given, and neither of the other files exists. With `is_loopback_only` the
+/// default file is skipped, because a node that only this machine can reach needs no secret.
 [[nodiscard]] std::optional<SettingValue> find_secret_file(const Values& values,
                                                            bool is_loopback_only);
 

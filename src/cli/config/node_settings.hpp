@@ -6,8 +6,8 @@
 
 namespace duckduckgoose::cli {
 
-/// The settings of a node, from all options of node_options(), each with its source. Errors: 2 for
-/// a value that breaks a rule; 78 if there is no place for the data.
+/// Reads the settings of a node from all options of node_options(), each with its source. An error
+/// has exit code 2 for an invalid value, and 78 if no data directory can be determined.
 [[nodiscard]] Expected<node::Settings> node_settings(const Values& values);
 
 /// Reads --log-level and --log-format, for a node or a runner.

@@ -33,7 +33,7 @@ struct Unit {
 /// most 4 min.
 [[nodiscard]] Duration stop_timeout_in(const std::string& text);
 
-/// True if the unit has the drop-in file of some name.
+/// True if the unit has a drop-in file (see drop_in_of()) that ties it to a name.
 [[nodiscard]] bool belongs_to_name(const UnitProperties& unit);
 
 /// The path of this program, for commands that systemd or a shell starts.
@@ -46,8 +46,9 @@ struct Unit {
 /// is on this machine.
 [[nodiscard]] std::string drop_in_of(std::string_view name);
 
-/// Checks that `name` can run `unit`, and reloads systemd if it has not read the drop-in file yet.
-/// Exit codes of the errors: 78 with what to write; 75 if systemd does not answer.
+/// Checks that `name` can run `unit`, and reloads systemd if systemd has not read the drop-in file
+/// yet. An error has exit code 78 and says what to configure, or exit code 75 if systemd does not
+/// answer.
 [[nodiscard]] Expected<Unit> find_unit(const std::string& unit, const std::string& name);
 
 }  // namespace duckduckgoose::cli

@@ -18,8 +18,9 @@ namespace duckduckgoose::cli {
 using AskForUnits =
     std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)>;
 
-/// One sentence for each way in which this unit, or a part of its work, may run on a machine
-/// without its name: the boot starts it, or it pulls in other units. None: systemd does not answer.
+/// One warning for each way in which `unit`, or a part of its work, may run on a machine to which
+/// the goose has not granted the name. For example, the unit starts at boot, or pulls in other
+/// units. None: systemd does not answer.
 [[nodiscard]] std::optional<std::vector<std::string>> notes_on_dependencies(
     const UnitProperties& unit, const AskForUnits& ask);
 
@@ -34,7 +35,7 @@ class UnitWatcher {
  public:
   explicit UnitWatcher(Unit unit);
 
-  /// The notes of the last poll. This never waits for systemd.
+  /// The warnings about the unit from the last poll of systemd. This call never waits for systemd.
   [[nodiscard]] std::vector<std::string> notes() const;
 
  private:
@@ -43,7 +44,7 @@ class UnitWatcher {
 
   Unit unit_;
   mutable std::mutex mutex_;  ///< Protects `on_dependencies_` and `on_main_process_`.
-  /// The thread sleeps on this, so that a stop request wakes it.
+  /// The polling thread waits on this between two polls, so that a stop request wakes it.
   std::condition_variable_any sleep_;
   std::vector<std::string> on_dependencies_;  ///< The last result of notes_on_dependencies().
   std::string on_main_process_;               ///< The last result of note_on_main_process().

@@ -16,9 +16,9 @@ namespace duckduckgoose::cli::demo {
 /// terminal.
 class Console {
  public:
-  /// SIGINT, SIGTERM, SIGHUP and SIGQUIT no longer end this process; wait() reports them instead.
-  /// Create this object before any thread is started. `draws`: draw on the terminal, if there is
-  /// one.
+  /// Takes over SIGINT, SIGTERM, SIGHUP and SIGQUIT: they no longer end this process, and wait()
+  /// reports them instead. Create this object before any thread is started. If `draws` is true and
+  /// there is a terminal, the console draws a full screen.
   Console(bool draws, const Colorizer& paint);
   ~Console();
   Console(const Console&) = delete;

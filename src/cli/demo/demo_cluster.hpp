@@ -67,8 +67,9 @@ class DemoCluster {
   [[nodiscard]] std::expected<int, std::string> add();
   /// Starts a dead node again with its data.
   [[nodiscard]] std::expected<void, std::string> restart(int number);
-  /// Sends a signal. SIGKILL goes to the node alone, like a crash that its keeper sees. SIGSTOP and
-  /// SIGCONT go to both, as if their machine stood still. All others go to the keeper.
+  /// Sends a signal to node `number`. SIGKILL goes to the node's process alone, like a crash that
+  /// its keeper sees. SIGSTOP and SIGCONT go to both the node and its keeper, as if their machine
+  /// froze. All other signals go to the keeper.
   void signal(int number, int signal);
   void cut(int number, bool is_cut);
 

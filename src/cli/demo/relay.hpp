@@ -60,7 +60,8 @@ class Relay {
     Flow there;  ///< The direction from the dialler to the target.
     Flow back;   ///< The direction from the target to the dialler.
   };
-  /// The owner of an entry for poll(): a listener, or one end of a connection.
+  /// The socket that one entry of the poll() array stands for: the listening socket of `node`, or
+  /// one end of `connection`.
   struct Watched {
     Node* node = nullptr;
     Connection* connection = nullptr;

@@ -15,7 +15,7 @@ namespace duckduckgoose::cli::demo {
 /// failed, and why.
 [[nodiscard]] std::expected<Descriptor, std::string> listen_anywhere();
 
-/// The port of this side of a socket, or of the other side. 0: that side has no port.
+/// The local port of a socket; peer_port_of() gives the remote port. 0: there is no such port.
 [[nodiscard]] std::uint16_t port_of(const Descriptor& socket);
 [[nodiscard]] std::uint16_t peer_port_of(const Descriptor& socket);
 
@@ -23,8 +23,9 @@ namespace duckduckgoose::cli::demo {
 /// has failed at once.
 [[nodiscard]] Descriptor begin_connect(std::uint16_t port);
 
-/// A socket at a port that is free on all loopback addresses. As long as it is open, a node can
-/// listen there, but the system gives the port to nobody who asks for any port.
+/// Reserves a port that is free on all loopback addresses, by binding a socket to it. While the
+/// socket is open, a node can still listen on the port, but the kernel does not assign it to a
+/// process that binds to port 0.
 [[nodiscard]] std::expected<Descriptor, std::string> reserve_port();
 
 /// Finds the socket that is bound to 127.0.0.1:`local` and connected to 127.0.0.1:`remote`. Returns

@@ -43,10 +43,12 @@ struct Size {
 /// Describes what has changed between two polls of the nodes, for the demo's list of events.
 class ChangeNarrator {
  public:
-  /// One sentence for each change. `now` may count from any beginning.
+  /// Returns one sentence for each change since the last call. `now` is the present time, measured
+  /// from any fixed moment.
   [[nodiscard]] std::vector<std::string> narrate(std::span<const DemoNode> nodes, Duration now);
 
-  /// How long there was no goose before the present one. None: no poll has seen a gap.
+  /// How long the cluster had no goose before the present goose was elected. None: no poll has
+  /// found the cluster without a goose after it had one.
   [[nodiscard]] std::optional<Duration> gap() const { return gap_; }
   [[nodiscard]] bool has_goose() const { return goose_ != 0; }
 
@@ -59,7 +61,8 @@ class ChangeNarrator {
   std::optional<Duration> lost_at_;
   std::optional<Duration> gap_;
   std::string votes_;  ///< The last sentence about the voters, so that it is not repeated.
-  bool has_reported_gap_ = false;  ///< True once the reason for the present gap was reported.
+  /// True once narrate() has reported why there is no goose at present.
+  bool has_reported_gap_ = false;
 };
 
 }  // namespace duckduckgoose::cli::demo

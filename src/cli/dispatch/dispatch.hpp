@@ -10,8 +10,8 @@
 #include "cli/args/command.hpp"
 #include "cli/args/environment.hpp"
 
-/// The way from the words of a command line to a command: the table of commands, the parser, the
-/// help and the shell completions.
+/// Turns the words of a command line into a command: the table of commands, the parser, the help
+/// and the shell completions.
 namespace duckduckgoose::cli {
 
 /// All commands of the program. The first one has no name, and runs a node.
@@ -20,8 +20,9 @@ namespace duckduckgoose::cli {
 /// The command with this name. Null: there is none.
 [[nodiscard]] const Command* find_command(std::string_view name);
 
-/// A hint for a user whose first word is no command: the command with a similar name, or our
-/// equivalent of another program's command. Empty: there is none, or it is dangerous to guess.
+/// A hint for a user whose first word is not a command. It suggests the command with a similar
+/// name, or our equivalent of another program's command. Empty: there is no such command, or a
+/// wrong guess would be dangerous.
 [[nodiscard]] std::string advice_for(const std::vector<std::string>& words);
 
 /// All options of the command, including --help.

@@ -37,7 +37,8 @@ struct NodeAnswer {
   std::string error{};
   std::string body{};  ///< The JSON of /status exactly as the node sent it, for --json.
   std::optional<wire::Status> status{};  ///< The parsed `body`. None: the node has not answered.
-  /// The node's measurements, names and notes. Empty if the node runs a release that sends none.
+  /// The node's measurements, its names, and its warnings about its own settings. Empty if the
+  /// node's version sends none.
   wire::Figures figures{};
   /// How far the node's wall clock is ahead of this machine's. Negative: it is behind. None: the
   /// difference is unknown.
@@ -59,12 +60,13 @@ struct Answers {
   std::vector<wire::PastTenure> tenures{};  ///< The history of all nodes together.
   /// The names of the cluster. Empty: the cluster has no names, or no goose.
   std::vector<wire::SharedName> names{};
-  NodeId asked{};  ///< The seed: the node that has listed the members. 0: no node has answered.
+  /// The id of the node that supplied the list of members. 0: no node has answered.
+  NodeId asked{};
   /// The port of the node that systemd starts on this machine. None: the service is not installed.
   std::optional<std::uint16_t> service_port{};
 };
 
-/// The nodes that have answered and are members of the same cluster as the seed, Answers::asked.
+/// The nodes that have answered and are in the same cluster as the node Answers::asked.
 [[nodiscard]] std::vector<const NodeAnswer*> members_in(const Answers& answers);
 
 /// The goose, according to the nodes that have answered. The pointers point into Answers.
@@ -86,7 +88,7 @@ struct KnownGoose {
 /// way, and it is worth asking again.
 [[nodiscard]] bool is_settled(const Answers& answers);
 
-/// The amount that probe_all() asks a node for: its status and history, or only its status.
+/// What probe_all() requests from each node: its status and history (`all`), or only its status.
 enum class Depth : std::uint8_t { all, status };
 
 /// Asks all `nodes` in parallel, and stores the answers in them. All requests to one node together

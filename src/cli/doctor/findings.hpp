@@ -14,14 +14,14 @@
 
 namespace duckduckgoose::cli {
 
-/// All that is wrong in a cluster according to the answers of its nodes, the worst first, each with
-/// the command that mends it. Nodes with the same trouble share a finding. A cause hides its
-/// effects: a node that is cut off is named once, and not again for each of its links.
-/// docs/operating.md lists the codes.
+/// Lists the problems of a cluster that the answers of its nodes show, the worst first. Each
+/// finding has the command that fixes it. Nodes with the same problem share a finding. Only root
+/// causes are listed: a node that is cut off is named once, and not again for each of its links.
+/// docs/operating.md lists the codes of the findings.
 [[nodiscard]] std::vector<wire::Finding> findings_in(const Answers& answers);
 
-/// The risks that the nodes and their runners see in their own settings. Nothing is wrong yet, so
-/// they do not change the exit code.
+/// Lists the risks that the nodes and their runners see in their own settings. These notes do not
+/// change the exit code of `status --all`, because nothing has failed yet.
 [[nodiscard]] std::vector<wire::Finding> notes_in(const Answers& answers);
 
 /// The rules that turn the answers of the nodes into findings, and what those rules share. Each
@@ -31,7 +31,7 @@ namespace rules {
 /// Some of the nodes in Answers::nodes.
 using Members = std::vector<const NodeAnswer*>;
 
-/// The shell command that mends a finding, and where to type it.
+/// The shell command that fixes the problem of a finding, and where to type it.
 struct Remedy {
   /// The command line. None: the finding's text has the advice.
   std::optional<std::string> command{};
@@ -48,8 +48,9 @@ class Findings {
   void add(std::string_view code, const std::string& node, const std::string& clause,
            const Remedy& remedy);
 
-  /// Adds a finding like add(), and marks it as the root cause for this node. Later rules ask
-  /// blames(), and leave out troubles that may only be effects of that cause.
+  /// Adds a finding like add(), and marks it as the root cause for this node. Later find_*()
+  /// functions check blames(), and skip problems of this node that may only be effects of the root
+  /// cause.
   void blame(const NodeAnswer& node, std::string_view code, const std::string& clause,
              const Remedy& remedy);
   [[nodiscard]] bool blames(NodeId id) const { return blamed_.contains(id); }
@@ -65,7 +66,8 @@ class Findings {
   std::set<NodeId> blamed_;            ///< The nodes for which blame() was called.
 };
 
-/// The input of each rule: the answers, and two results that many rules need.
+/// The input of each find_*() function: the answers of the nodes, and two results derived from them
+/// that many of these functions need.
 struct Evidence {
   const Answers& answers;
   Members members;                  ///< The result of members_in().
@@ -92,7 +94,7 @@ void find_other_secrets(const Evidence& it, Findings& found);
 
 /// Finds names that no machine has.
 void find_lost_names(const Evidence& it, Findings& found);
-/// Finds machines that cannot do the work of a name.
+/// Finds machines that are unhealthy for a name, and so cannot run its service.
 void find_unhealthy_names(const Evidence& it, Findings& found);
 /// Finds names that no other machine could take over.
 void find_names_without_failover(const Evidence& it, Findings& found);

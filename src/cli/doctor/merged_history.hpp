@@ -15,17 +15,18 @@ struct SeenBy {
   wire::History history;
 };
 
-/// Joins the parts of each turn of a name. A turn is the time for which one machine has the name. A
-/// node knows only what happened while it was the goose: n1 has seen the name come to machine b,
-/// and n2, the next goose, has seen it leave.
+/// Combines the partial histories of one name into complete turns. A turn is the time for which one
+/// machine has the name. A node records only what happened while it was the goose. For example, n1
+/// has seen the name move to machine b, and n2, the next goose, has seen it leave b.
 [[nodiscard]] SeenBy whole_turns(const std::vector<SeenBy>& seen);
 
 /// Merges the tenures of all nodes, the newest first. `present` is the token of the present goose,
 /// or none if there is no goose.
 ///
-/// Each value comes from a node that knows it: the length of a tenure from its goose, and the time
-/// without a goose from the nodes that have elected the next one. If none of these has answered,
-/// the best guess of the others is taken, and is marked as one.
+/// Each value comes from a node that has measured it. The length of a tenure comes from that
+/// tenure's goose. The time without a goose comes from the nodes that have elected the next goose.
+/// If none of those nodes has answered, the result has the best estimate of the other nodes, marked
+/// as an estimate.
 [[nodiscard]] std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
                                                    std::optional<Token> present);
 

@@ -16,8 +16,8 @@ namespace duckduckgoose::cli {
 /// True if the user has said which node to ask. Then no other node may answer in its place.
 [[nodiscard]] bool is_named(const ParsedCommand& call);
 
-/// The address of another node of the cluster that answers, for the case that this machine's node
-/// does not. None: no node answers, or the user has named a node.
+/// The address of another node of the cluster that answers. It is asked instead if this machine's
+/// node does not answer. None: no node answers, or the user has named a node.
 [[nodiscard]] std::optional<std::string> other_seed(const ParsedCommand& call);
 
 /// Runs `status --all`: prints who is the goose, what is wrong and what to type, and all nodes.
@@ -25,18 +25,18 @@ namespace duckduckgoose::cli {
 /// 69: no node answers.
 [[nodiscard]] Expected<int> run_status_of_all(const ParsedCommand& call);
 
-/// The terminal and the time for which the text of `status --all` is made.
+/// The parameters for formatting the text of `status --all`: the time, the width and the colours.
 struct Page {
   std::uint64_t unix_ms = 0;  ///< The present time, in milliseconds since 1970.
   std::size_t columns = 80;   ///< The width at which lines are wrapped.
   Colorizer paint{false};
 };
 
-/// The lines that `status --all` prints, for an operator who was woken at night. They first say who
-/// is the goose, since when and why, and how many failures the cluster still survives. Then come at
-/// most ten lines with the findings and the commands to type, and then the nodes. Of a large
-/// cluster only the special nodes are listed. A command is never wrapped, because nobody could copy
-/// it in parts.
+/// The lines that `status --all` prints, for an operator who was woken at night. They first say
+/// which node is the goose, since when and why, and how many failures the cluster still survives.
+/// Then come at most ten lines with the findings and the commands to type, and then the nodes. For
+/// a large cluster only some nodes are listed: the goose, the asked node, and the nodes that do not
+/// name that goose. A command is never wrapped, so that it can be copied.
 [[nodiscard]] std::vector<std::string> status_all_lines(const Answers& answers,
                                                         const std::vector<wire::Finding>& findings,
                                                         const Page& page);
