@@ -101,7 +101,7 @@ net::Response post_death(const Api::OnDeath& on_death, const net::Request& reque
 
 /// Makes the handler of a route from a function that returns its response at once. `bound` is the
 /// first argument of that function.
-auto at_once(auto function, auto bound) {
+auto at_once(auto function, const auto& bound) {
   return [=](const net::Request& request, net::Responder responder) {
     responder.answer(std::invoke(function, bound, request));
   };
