@@ -58,12 +58,14 @@ SupervisedNode::Run::Run(SupervisedNode& node)
                    },
                .on_dead =
                    [this, &node] {
+                     keeper_is_dead = true;
                      driver->take_over(ReleaseReason::keeper_dead);
                      node.stop();
                    },
                .on_alive =
                    [this, &node] {
-                     if (!node.keeper) node.checker_.fail("order", "a dead keeper seems to answer");
+                     if (keeper_is_dead)
+                       node.checker_.fail("order", "a dead keeper seems to answer");
                      driver->reconcile();
                    }}},
       renew_at{net::Loop::now() + election_time} {}

@@ -53,6 +53,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
     std::optional<ReleaseReason> drain;
     OnAnswer on_answer;
     bool works = false;
+    bool keeper_is_dead = false;  ///< The node has heard of the death.
     bool is_stopping = false;
     bool is_stepping = false;
     bool must_step = false;
