@@ -230,8 +230,8 @@ void Keeper::on_program_exit(ProgramKind part, int exit_code) {
     const bool left_others = job_processes_->kill_rest(node_) && !was_killed;
     return host_.tell(ProgramExited{part, exit_code, left_others});
   }
-  if (pending_exit_ && pending_exit_->part == ProgramKind::command && is_clearing_)
-    return;  // killed with it
+  // The node must hear of the command's exit. A hook that ends with it would take its place here.
+  if (pending_exit_ && pending_exit_->part == ProgramKind::command) return;
   const bool has_standby = job_processes_->has_standby();
   if (part == ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
     // The command may not know that its machine has no work any more, so it has to end.

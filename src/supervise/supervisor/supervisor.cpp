@@ -380,12 +380,12 @@ void Supervisor::finish_takeover(Step& step, const HookExited& hook) {
 /// If this process and its keeper both stood still, neither of them has killed the command in time.
 void Supervisor::warn_if_outlived(Step& step, Instant dead) const {
   if (!holds_lease_ || dead <= takeover_.lease_end()) return;
-  step.out.log.push_back(
-      {LogLevel::error, "outlived",
-       fmt::format("the command has run for up to {} after its lease was over, because {} and its "
-                   "keeper stood still. Meanwhile it may have run on another machine, too: check "
-                   "what both have done",
-                   wire::format_duration(dead - takeover_.lease_end()), words_.self)});
+  step.out.log.emplace_back(
+      LogLevel::error, "outlived",
+      fmt::format("the command has run for up to {} after its lease was over, because {} and its "
+                  "keeper stood still. Meanwhile it may have run on another machine, too: check "
+                  "what both have done",
+                  wire::format_duration(dead - takeover_.lease_end()), words_.self));
 }
 
 }  // namespace duckduckgoose::supervise

@@ -24,7 +24,7 @@ inline std::optional<net::Server> serve_links(net::Loop& loop,
   return std::move(*listening);
 }
 
-/// One process on a pretended machine, for tests of links that need no whole node.
+/// One process on a fake machine, for tests of links that need no whole node.
 class OneMachine : public ::testing::Test {
  protected:
   OneMachine() { world.add_machine("10.0.0.1"); }

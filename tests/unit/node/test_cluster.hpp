@@ -16,7 +16,7 @@ namespace duckduckgoose::node::testing {
 
 using namespace std::chrono_literals;
 
-/// Several nodes on one pretended machine. Each has its own port and data, and a name that the test
+/// Several nodes on one fake machine. Each has its own port and data, and a name that the test
 /// gives it. Time passes only while the test waits, and each run is the same.
 class TestCluster {
  public:

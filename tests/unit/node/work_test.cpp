@@ -9,7 +9,7 @@
 
 #include "cluster/sim_cluster.hpp"
 
-/// The command, the hooks and the checks of the goose on pretended machines: when they start, for
+/// The command, the hooks and the checks of the goose on fake machines: when they start, for
 /// how long, and when another machine tries.
 namespace duckduckgoose::node::testing {
 namespace {

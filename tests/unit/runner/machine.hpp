@@ -19,7 +19,7 @@ namespace duckduckgoose::runner::testing {
 
 using namespace std::chrono_literals;
 
-/// `duckduckgoose run --name mail -- command` with its keeper on a pretended machine. Both are the
+/// `duckduckgoose run --name mail -- command` with its keeper on a fake machine. Both are the
 /// code for users. The test plays the node of the machine, and decides how the programs behave.
 /// Time passes only while the test waits, and each run is the same.
 class Machine {

@@ -20,7 +20,7 @@ using keeper::ProgramKind;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-/// One keeper and its node on a pretended machine. The test decides what happens between any two
+/// One keeper and its node on a fake machine. The test decides what happens between any two
 /// calls of the keeper, which no real process can do.
 class Scene final : public Host {
  public:
@@ -103,7 +103,9 @@ class Scene final : public Host {
     return Death{.process = id, .exit_code = *world_.programs.reap(id)};
   }
   [[nodiscard]] os::Liveness& liveness() override { return shared; }
-  void tell(const keeper::FromKeeper& /*message*/) override {}
+  void tell(const keeper::FromKeeper& message) override {
+    if (const auto* const exit = std::get_if<ProgramExited>(&message)) exits.push_back(exit->part);
+  }
   void kill_node() override {}
   void say(const std::string& /*message*/) override {}
   std::size_t prepare(keeper::Proof proof) override { return proof.voters.size(); }
@@ -113,6 +115,7 @@ class Scene final : public Host {
 
   os::Liveness shared{};
   std::vector<std::string> programs;
+  std::vector<ProgramKind> exits;  ///< The exits that the keeper has reported to its node.
   std::optional<Instant> released_at;
 
  private:
@@ -226,6 +229,20 @@ TEST(KeeperOfStandby, lets_the_hook_finish_that_has_ended_the_command) {
   EXPECT_THAT(it.scene.programs, ElementsAre("command ends"));
   it.scene.go_on_for(100ms);
   EXPECT_EQ(it.scene.programs.back(), "on-duck ends");
+}
+
+// The keeper stood still, and its node has killed both meanwhile.
+TEST(KeeperOfStandby, reports_its_exit_although_a_hook_has_ended_with_it) {
+  Scene scene{{"command"}, 2s};
+  scene.let_hooks({.stops_after = std::nullopt}, 0ms);
+  scene.hear({StartWarmCommand{}});
+  scene.hear({Beat{.promise = 1s, .lease_end = scene.now() + 900ms},
+              BeginWork{{.grace = 250ms, .last_hook = 2s, .is_warm = true}, "", {}},
+              StartProgram{ProgramKind::on_goose}});
+  scene.hear({StopWork{{scene.now() + 500ms}, ""}});
+  scene.all_programs().kill_all("a run");
+  scene.take_turn_at(scene.now() + 1ms);
+  EXPECT_THAT(scene.exits, testing::Contains(ProgramKind::command));
 }
 
 TEST(KeeperOfStandby, ends_it_if_the_node_has_died_during_a_hook) {
