@@ -91,7 +91,8 @@ foreach(name keeper death_notice store)
 endforeach()
 
 # Whole nodes in the simulator.
-ddg_add_mutated(duckduckgoose-sim ${PROJECT_SOURCE_DIR}/simulator/program/main.cpp ${elector_units})
+ddg_add_mutated(duckduckgoose-sim ${PROJECT_SOURCE_DIR}/simulator/program/main.cpp ${elector_units}
+  ${keeper_units})
 target_link_options(mutated_duckduckgoose-sim PRIVATE -Wl,-z,muldefs)
 get_target_property(tests cluster_tests SOURCES)
 list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/simulator/)
