@@ -27,7 +27,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
                  Listener listener);
   SupervisedNode(const SupervisedNode&) = delete;
   SupervisedNode& operator=(const SupervisedNode&) = delete;
-  ~SupervisedNode() { end_all(); }
+  ~SupervisedNode() override { end_all(); }
 
   // These calls must come from the process of the node.
   void save(Duration time);
