@@ -139,7 +139,7 @@ class LeaseElector {
     LeaseRecord record{};
     std::string replaces{};  ///< The version of the record that the write replaces.
     Instant sent{};
-    /// What this machine gains when a read confirms the write: nothing, the lease (`turn`), or a
+    /// The gain of this machine when a read confirms the write: nothing, the lease (`turn`), or a
     /// renewal of the lease (`time`).
     Gives gives{};
   };

@@ -153,7 +153,7 @@ void NameAgent::expire(Instant now) {
   std::erase_if(entries_, [&](const auto& it) { return is_done(now, it.second); });
 }
 
-/// What the goose has to know of a name. None: nothing.
+/// The claim that this node sends to the goose for a name. None: there is nothing to report.
 std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
                                          const Entry& entry) const {
   const auto priority = entry.runners.empty() ? priority_default : entry.runners.front().priority;

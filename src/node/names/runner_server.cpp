@@ -21,7 +21,7 @@ constexpr std::string_view files_of_names = "/etc/duckduckgoose/names.d/";
 constexpr Duration poll_min = std::chrono::milliseconds{5};
 constexpr Duration poll_max = std::chrono::milliseconds{50};
 
-/// What has to be known of a runner to find its processes when it has died.
+/// The marker by which this node finds the processes of a runner that has died.
 os::RunMarker run_of(const net::LocalConnection& socket, const names::RunnerHello& hello) {
   os::RunMarker run;
   run.run_id = wire::hex_text(hello.run);

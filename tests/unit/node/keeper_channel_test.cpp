@@ -11,7 +11,7 @@
 #include "supervise/keeper_core/messages.hpp"
 #include "test_cluster.hpp"
 
-/// What a node tells its keeper, and what it does when the keeper is gone.
+/// The messages of a node to its keeper, and its behaviour when the keeper is gone.
 namespace duckduckgoose::node::testing {
 namespace {
 

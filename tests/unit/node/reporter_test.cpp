@@ -6,7 +6,7 @@
 
 #include "test_cluster.hpp"
 
-/// What a node writes into its log when something is wrong, and how often.
+/// The warnings in the log of a node, and how often they are repeated.
 namespace duckduckgoose::node::testing {
 namespace {
 
