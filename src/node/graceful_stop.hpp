@@ -26,10 +26,10 @@ class GracefulStop {
   /// or the time is over. If the node could not be removed, it stays a member.
   void leave_cluster(std::function<void()> done);
 
-  /// Hands over, if this node is the goose, closes all links, and then calls `done`. The argument
-  /// `owes` is true if this node is still the goose, or has given a hold (a time in which it sends
-  /// no release) that is not over. In both cases the keeper still has to tell the voters of the
-  /// node's death.
+  /// Hands over if this node is the goose, closes all links, and then calls `done`. Its argument
+  /// `owes` is true if the keeper still has to tell the voters of this node's death. That is so if
+  /// this node is still the goose, or if a hold (a time in which it must not release the voters
+  /// from their promises) is not over.
   void stop(ReleaseReason why, std::function<void(bool owes)> done);
 
   /// To be called when there is another goose, or none. A stopping node waits for the next goose.
@@ -44,12 +44,11 @@ class GracefulStop {
 
   /// How long a stopping node waits for its links to close, and then for its HTTP connections.
   static constexpr Duration link_close_time = std::chrono::milliseconds{250};
-  /// How long a stopping node waits for the next goose. Until there is one, the election may need
-  /// the vote of this node, and a slow disk takes its time to save that vote.
+  /// How long a stopping node waits for the next goose. The election may need the vote of this
+  /// node, and a slow disk needs time to save that vote.
   static constexpr Duration next_goose_time = std::chrono::seconds{1};
-  /// How long a stopping node keeps its links when there is a new goose. In this time the other
-  /// nodes begin to follow the new goose. If the links were closed at once, the other nodes would
-  /// first have to deal with the closed links.
+  /// How long a stopping node keeps its links after a new goose was elected. The other nodes can
+  /// then follow the new goose first, and handle the closed links afterwards.
   static constexpr Duration settle_time = std::chrono::milliseconds{2};
   /// Replaces `settle_time` if this node has many links, because the news of the new goose then
   /// takes longer to reach all nodes. Closing a thousand links earlier would keep the processors

@@ -31,8 +31,8 @@ class Identity final : public ThisNode {
   [[nodiscard]] bool found_itself(const std::string& address) override;
   [[nodiscard]] bool met_at_own_address(NodeId who, const std::string& local) override;
 
-  /// Notes the founders and settings of the cluster that this node wants to found with others. The
-  /// hello of this node announces them.
+  /// Sets the founding nodes and the settings of the new cluster that this node wants to create
+  /// with others. The hello of this node announces them.
   void founds(std::optional<membership::BootstrapConfig> bootstrap) {
     bootstrap_ = std::move(bootstrap);
   }
@@ -42,8 +42,8 @@ class Identity final : public ThisNode {
 
   /// Makes the certificate anew, because the address or the secrets have changed.
   void certify();
-  /// Gives the engine the profile (host, priority and work) of this node. To be called when the
-  /// address or the configuration changes.
+  /// Gives the engine the profile of this node: its host, its priority, and what it runs as the
+  /// goose. To be called when the address or the configuration changes.
   void note_profile();
 
  private:
@@ -61,7 +61,9 @@ class Identity final : public ThisNode {
   bool was_found_ = false;
 };
 
-/// The name in `features` by which a node says that no operator has recovered its cluster on it.
+/// The entry in the `features` of a hello that says: `duckduckgoose recover` was surely not run on
+/// the sender. That command makes a new cluster from one node of a cluster that has lost its
+/// majority.
 inline constexpr std::string_view not_recovered_feature = "not-recovered";
 /// The entry in the `features` of a hello that says: this node has dialled its own address, and has
 /// reached itself.

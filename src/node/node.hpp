@@ -20,12 +20,13 @@ namespace duckduckgoose::node {
 /// bind.
 class Node {
  public:
-  /// Listens, locks the data directory, loads the record, saves that the node has started once
-  /// more, decides how to begin, and begins. Everything else happens while the loop runs.
+  /// Starts a node: opens its port, locks the data directory, loads the record, and saves the new
+  /// count of starts. Then the node begins to create, join or resume its cluster. Everything else
+  /// happens while the loop runs.
   ///
-  /// Errors: 73 if the data directory or the port is in use; 74 if the disk fails; 75 if the system
-  /// lacks something, such as files that may be opened; 78 if the settings cannot be followed, or
-  /// the record is damaged, lost, or has another format.
+  /// Exit codes of the errors: 73 if the data directory or the port is in use; 74 if the disk
+  /// fails; 75 if the system lacks a resource, such as file descriptors; 78 if the settings cannot
+  /// be followed, or the record is damaged, lost, or has another format.
   [[nodiscard]] static std::expected<Node, ProcessExit> start(net::Loop& loop, Settings settings);
 
   Node(Node&&) noexcept;
@@ -36,8 +37,8 @@ class Node {
   /// stop(), else the ProcessExit says why.
   void on_end(std::function<void(ProcessExit)> f);
 
-  /// Does what SIGTERM does. If this node is the goose, it hands over by a Release. Then it ends,
-  /// in much less than a promise. It stays a member of its cluster.
+  /// Stops the node gracefully, as SIGTERM does. If the node is the goose, it first hands over. The
+  /// node ends in much less time than a promise lasts, and stays a member of its cluster.
   void stop();
 
   [[nodiscard]] std::uint16_t port() const;
@@ -60,8 +61,8 @@ class Node {
 /// `duckduckgoose init`: founds a cluster of one node in the data directory, and does not run the
 /// node. Returns what to tell the user.
 ///
-/// Errors: 73 and 74 as start(); 78 if the directory is in a cluster already, or if the settings do
-/// not say at which address others reach the node.
+/// Exit codes of the errors: 73 and 74 as for Node::start(); 78 if the directory is in a cluster
+/// already, or if the settings do not say at which address others reach the node.
 [[nodiscard]] std::expected<std::string, ProcessExit> init(const Settings& settings);
 
 }  // namespace duckduckgoose::node

@@ -26,24 +26,25 @@
 
 namespace duckduckgoose::node {
 
-/// One incarnation of a node, from its saved start to its end. This class owns all parts of the
-/// node, and connects them. A node that must take a new id ends its NodeInstance and begins another
-/// one.
+/// One incarnation of a node: the time from one start, which is counted in the record, to the next
+/// stop. This class owns all parts of the node, and connects them. A node that must take a new id
+/// ends its NodeInstance and begins another one.
 ///
-/// Something happens: a message comes, a link ends, a client asks, or a timer is due. The part that
-/// notices the event gives the core an event by Engine::step(). The engine carries out what the
-/// core wants, and then calls stepped(), in which each part reacts to what is new.
+/// Each event takes the same way, whether a message comes, a link ends, a client asks, or a timer
+/// is due. The part that notices the event passes it to the Raft core by Engine::step(). The engine
+/// carries out the core's effects, and then calls stepped(), in which each part reacts to what is
+/// new.
 class NodeInstance final : private EngineOwner, private PeersOwner {
  public:
   struct Listener {
     /// The instance must end, for this reason. Called from the loop, never from the constructor.
     std::function<void(const InstanceEnd& why)> on_end;
-    /// The command has ended, so the node is to stop.
+    /// Called when the user's command has ended and the node has to stop as a result.
     std::function<void(int exit_code, ReleaseReason why)> on_done;
   };
 
-  /// `record` must be on the disk. `start` says whether this node founds, joins or resumes a
-  /// cluster. It is never a Refuse, because the caller has handled that.
+  /// `record` must be saved already. `start` says whether this node founds, joins or resumes a
+  /// cluster. `start` must not be a membership::Refuse: the caller handles that case.
   NodeInstance(Context& context, const Record& record, const membership::Decision& start,
                Listener listener);
 
@@ -72,7 +73,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
 
   // The end.
   [[nodiscard]] GracefulStop& stopping() { return stopping_; }
-  /// How the on-duck hook failed last; none: the hook has succeeded, or there is no hook.
+  /// The error of the last run of the on-duck hook. None: it has succeeded, or there is no hook.
   [[nodiscard]] const supervise::HookFailure& hook_failure() const {
     return work_.supervisor().last_hook().failure();
   }

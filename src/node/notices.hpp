@@ -9,9 +9,9 @@ namespace duckduckgoose::node {
 
 /// Tells the nodes that get no heartbeats which node is the goose.
 ///
-/// After a handover there mostly is another goose within milliseconds, and it tells all observers.
-/// Until then this node has to vote, and the observers have nothing to do. So the notice that there
-/// is no goose waits a moment, and mostly it is never sent.
+/// After a handover there is usually a new goose within milliseconds, which announces itself to all
+/// observers. Until then this node is busy with the election, and the observers cannot help. So the
+/// notice that there is no goose is delayed, and usually never sent.
 class Notices {
  public:
   Notices(net::Loop& loop, const Engine& engine, Peers& peers)

@@ -26,8 +26,8 @@ class PeerConnector {
   void reconnect();
   /// Calls reconnect() from the loop, because a callback of a link must not call it directly.
   void reconnect_soon();
-  /// Calls reconnect() after `wait`. A later call does not restart the timer. Otherwise a series of
-  /// lost geese would postpone all dials for ever.
+  /// Calls reconnect() after `wait`. A later call does not restart the timer, because a cluster
+  /// that keeps losing its goose would otherwise postpone the dials for ever.
   void reconnect_after(Duration wait);
 
   /// To be called when the node `id` is linked. The connector soon sends it the addresses of the
@@ -35,11 +35,14 @@ class PeerConnector {
   void linked(NodeId id);
   void link_lost();
   void goose_changed(const Leadership& leadership);
-  /// The configuration has replaced `before`. The goose tells the voters where new voters are.
+  /// To be called when the configuration has changed from `before`. If this node is the goose, it
+  /// sends the old and the new voters each other's addresses.
   void voters_changed(const Configuration& before);
-  /// Begins to warn of the missing goose, and to look for other nodes that may know more.
+  /// Starts the timer that runs while there is no goose. Each time it fires, this node logs a
+  /// warning and calls reconnect().
   void wait_for_goose();
-  /// This node ends soon, so it does not look for other nodes any more when it loses one.
+  /// To be called when this node is about to stop. The connector then no longer searches for other
+  /// nodes after it has lost one.
   void prepare_to_end() { is_ending_ = true; }
 
   /// The shortest stall of this process that is logged.

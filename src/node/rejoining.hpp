@@ -41,7 +41,7 @@ class Rejoining {
   [[nodiscard]] bool is_from_goose_behind(const Message& message) const;
   /// To be called after a message for which is_from_goose_behind() was true. `stamp` is the version
   /// of the configuration in that message. Returns a NewId if such messages have been coming for
-  /// three promises.
+  /// three times the length of a promise, because this node can never follow that goose.
   [[nodiscard]] std::optional<InstanceEnd> on_goose_behind(ConfigVersion stamp);
   void goose_changed() { goose_behind_.reset(); }
 
@@ -49,15 +49,17 @@ class Rejoining {
   /// answered at the address of a voter.
   [[nodiscard]] std::optional<InstanceEnd> if_cluster_ended();
 
-  /// The node at the address `who` is in another cluster of the same name. Returns why this
-  /// instance must end, if an operator has recovered the cluster there.
+  /// To be called when the node at the address `who` is in another cluster of the same name. If
+  /// that node was a voter of this cluster, `duckduckgoose recover` may have made a new cluster
+  /// from it. Then this instance must end, or there could be two geese. Returns the reason to end,
+  /// or none.
   [[nodiscard]] std::optional<InstanceEnd> met_foreign(const std::string& who,
                                                        const wire::Hello& theirs) const;
 
  private:
-  /// Since when, and until when, this node has heard a goose whose term is lower than its own. A
-  /// node without a vote can never follow such a goose, because nothing raises the term of the
-  /// goose.
+  /// The first and the last time at which this node has heard a goose whose term is lower than its
+  /// own. An observer can never follow such a goose, because the goose adopts a higher term only
+  /// from a voter.
   struct GooseBehind {
     Instant first;
     Instant last;

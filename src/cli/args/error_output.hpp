@@ -15,7 +15,7 @@ namespace duckduckgoose::cli {
 void report(const Command* command, const Values& values, LogLevel level,
             const std::string& message);
 
-/// Makes the log to which the process writes why it exits. This log writes errors even with
+/// Makes the log for the message that says why the process exits. This log writes errors even with
 /// --log-level off.
 [[nodiscard]] Log exit_log(LogSettings settings);
 

@@ -80,8 +80,8 @@ class Values {
 };
 
 /// True if the value has a part that a shell or a template should have replaced, like $(hostname),
-/// `hostname`, %H, {{ host }} or <host>. That happens because no shell reads the files of systemd,
-/// Docker and Kubernetes.
+/// `hostname`, %H, {{ host }} or <host>. Such parts stay in the settings files of systemd, Docker
+/// and Kubernetes, because no shell reads those files.
 [[nodiscard]] bool is_placeholder(std::string_view value);
 
 /// Says why a path is probably not what the user meant. No shell reads the files of systemd, Docker

@@ -40,8 +40,8 @@ struct TargetNode {
 
 /// Finds the node that the user wants to ask, by `typed`, --node, DUCK_NODE or DUCK_PORT. `typed`
 /// is the NODE argument, or empty. A host name without a port is first looked up among the members
-/// that this machine's node knows. If that finds no node, the host name is combined with the port
-/// of DUCK_PORT. The timeout is --timeout, or else `timeout_default`.
+/// that this machine's node knows. If no member has that name, the port is that of DUCK_PORT. The
+/// timeout is --timeout, or else `timeout_default`.
 [[nodiscard]] Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
                                                const std::string& typed = {});
 
@@ -97,7 +97,8 @@ struct StatusAnswer {
 [[nodiscard]] Expected<StatusAnswer> ask_status(const TargetNode& asked,
                                                 const std::string& name = {});
 
-/// Like ask_status(), for a node of which only the address is known; see target_at().
+/// Asks the node at `address` for the status of `name`, or for its own status if `name` is empty.
+/// This combines target_at() and ask_status().
 [[nodiscard]] Expected<StatusAnswer> ask_status_at(const Values& values, const std::string& address,
                                                    Duration timeout, const std::string& name = {});
 

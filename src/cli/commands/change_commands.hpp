@@ -35,9 +35,9 @@ using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResp
                                       const JudgeHandover& judge);
 
 /// Checks whether the --on-duck hook has succeeded on the node at `address`, after that node has
-/// handed over `name` (or the leadership, if `name` is empty). If the hook has failed, the error
-/// has exit code 1: the old machine may still hold what the hook should release, while the new
-/// machine holds it too. An unreachable node gives no error.
+/// handed over `name` (or the leadership, if `name` is empty). A failed hook gives an error with
+/// exit code 1, because both machines may now hold the resource that the hook should have freed. An
+/// unreachable node gives no error.
 [[nodiscard]] Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
                                                 const std::string& name);
 

@@ -10,7 +10,8 @@
 
 namespace duckduckgoose::cli {
 
-/// One step of `spread`: the name moves from a machine with many names to one with fewer.
+/// One step of `duckduckgoose spread`, which evens out the names (services) among the machines: a
+/// name moves from a machine with many names to one with fewer.
 struct Move {
   std::string name;
   wire::WaitingNode from;

@@ -26,7 +26,7 @@ class Elector {
   [[nodiscard]] const std::string& name() const { return file_.name; }
 
   /// Passes the variables of `store`, which come from the name's file in names.d, to the store's
-  /// script. Does nothing if that file names another store than --elector. Call this before
+  /// script. Does nothing if that file and --elector name different stores. Call this before
   /// start().
   void add_variables_of(const NamedStore& store);
 

@@ -17,8 +17,9 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 /// systemd ignores none. With an `option`, such as "JOIN", only lines that mean this setting count.
 [[nodiscard]] std::string why_ignored(std::string_view text, std::string_view option = "");
 
-/// Calls why_ignored() for the `settings_file` of this machine. The result is also empty if this
-/// process does not run as the systemd service, because only the service reads that file.
+/// Says why systemd ignores a setting in this machine's `settings_file`, as why_ignored() does. The
+/// result is also empty if this process does not run as the systemd service, because only the
+/// service reads that file.
 [[nodiscard]] std::string why_lines_are_ignored(const Environment& environment,
                                                 std::string_view option = "");
 

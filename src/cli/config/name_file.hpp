@@ -47,15 +47,15 @@ struct NameFile {
 /// has no valid UNIT.
 [[nodiscard]] std::string unit_in_name_file(std::string_view text);
 
-/// Calls unit_in_name_file() for the file at `path`. A file that is too long is not refused: its
-/// first os::settings_bytes_max bytes are read. Otherwise its unit could start on a machine that
-/// does not have the name.
+/// The systemd service (UNIT) in the name's file at `path`, as unit_in_name_file() finds it. Of a
+/// file that is too long, the first os::settings_bytes_max bytes are read. If such a file were
+/// refused, its unit would be unguarded, and could start on a machine that does not have the name.
 [[nodiscard]] std::string unit_in_name_file_at(const std::string& path);
 
 /// Reads the external store's settings from the file of `name`, even if other lines are wrong. The
 /// file must belong to root or to the calling user, because a command such as `status` runs the
-/// store's script with that user's rights. The error says why the file is not used, although it may
-/// name a store.
+/// store's script with that user's rights. The error says why a file that may name a store cannot
+/// be used.
 [[nodiscard]] std::expected<NamedStore, std::string> read_trusted_store(
     const std::string& name, const std::string& folder = std::string{names_folder});
 

@@ -9,7 +9,8 @@
 
 namespace duckduckgoose::cli {
 
-/// The systemd service that a name runs, as in UNIT=nginx.service.
+/// A systemd service that runs only on the machine that has a name. The file of the name sets it,
+/// as in UNIT=nginx.service.
 struct Unit {
   std::string name;         ///< The name of the unit: "nginx.service".
   std::string group;        ///< The path of the unit's control group.
@@ -39,7 +40,7 @@ struct Unit {
 /// The path of this program, for commands that systemd or a shell starts.
 [[nodiscard]] std::string program_of_units();
 
-/// Says why a name cannot run this unit, and what to write instead. Empty: a name can run it.
+/// Says why this unit cannot be used in UNIT=, and what to write instead. Empty: it can be used.
 [[nodiscard]] std::string why_no_unit_for_names(const UnitProperties& unit);
 
 /// The name of the drop-in file that makes systemd ask, before each start of a unit, whether `name`

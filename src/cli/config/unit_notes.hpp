@@ -14,7 +14,8 @@
 
 namespace duckduckgoose::cli {
 
-/// A function that works like ask_systemd_for_all(). Tests pass a fake.
+/// A function that asks systemd for the properties of several units, like ask_systemd_for_all().
+/// Tests pass a fake.
 using AskForUnits =
     std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)>;
 
@@ -46,8 +47,10 @@ class UnitWatcher {
   mutable std::mutex mutex_;  ///< Protects `on_dependencies_` and `on_main_process_`.
   /// The polling thread waits on this between two polls, so that a stop request wakes it.
   std::condition_variable_any sleep_;
-  std::vector<std::string> on_dependencies_;  ///< The last result of notes_on_dependencies().
-  std::string on_main_process_;               ///< The last result of note_on_main_process().
+  /// The latest warnings about the unit's dependencies.
+  std::vector<std::string> on_dependencies_;
+  /// The latest warning about the unit's main process. Empty: there is none.
+  std::string on_main_process_;
   std::jthread thread_;
 };
 

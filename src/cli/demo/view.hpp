@@ -10,7 +10,8 @@
 #include "cli/args/terminal.hpp"
 #include "cli/demo/demo_cluster.hpp"
 
-/// The picture of the demo, computed from the nodes' answers alone, without a terminal or a clock.
+/// The screen of the demo as lines of text. These functions use only the nodes' answers, and
+/// neither a terminal nor a clock.
 namespace duckduckgoose::cli::demo {
 
 /// Replaces each address of the relay in `text` by the demo's name for that node, "node N".

@@ -20,9 +20,9 @@ namespace duckduckgoose::cli {
 /// The command with this name. Null: there is none.
 [[nodiscard]] const Command* find_command(std::string_view name);
 
-/// A hint for a user whose first word is not a command. It suggests the command with a similar
-/// name, or our equivalent of another program's command. Empty: there is no such command, or a
-/// wrong guess would be dangerous.
+/// A hint for a user whose first word is not a command. The hint suggests a command with a similar
+/// name, or the equivalent of a command that the user knows from another program. Empty: there is
+/// no such command, or a wrong guess would be dangerous.
 [[nodiscard]] std::string advice_for(const std::vector<std::string>& words);
 
 /// All options of the command, including --help.

@@ -46,8 +46,8 @@ struct NodeAnswer {
   /// The tenures that the node has seen, with times converted to this machine's clock. None: the
   /// node has not sent them.
   std::optional<wire::History> history{};
-  /// True if only this machine's settings or record name the node, and the list of members does
-  /// not.
+  /// True if this machine's settings or record name the node, but the cluster's list of members
+  /// does not.
   bool is_only_expected = false;
 };
 
@@ -58,7 +58,7 @@ struct NodeAnswer {
 struct Answers {
   std::vector<NodeAnswer> nodes{};
   std::vector<wire::PastTenure> tenures{};  ///< The history of all nodes together.
-  /// The names of the cluster. Empty: the cluster has no names, or no goose.
+  /// The names (services of the user) in the cluster. Empty: there are none, or there is no goose.
   std::vector<wire::SharedName> names{};
   /// The id of the node that supplied the list of members. 0: no node has answered.
   NodeId asked{};

@@ -70,8 +70,10 @@ class Findings {
 /// that many of these functions need.
 struct Evidence {
   const Answers& answers;
-  Members members;                  ///< The result of members_in().
-  std::optional<KnownGoose> goose;  ///< The result of goose_in().
+  /// The nodes that have answered and are in the cluster of the asked node.
+  Members members;
+  /// The goose with the highest token that any node names. None: no node knows a goose.
+  std::optional<KnownGoose> goose;
 };
 
 /// The port in `address`, if that node was started by hand on this machine. None: the node is on

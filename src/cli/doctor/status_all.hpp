@@ -16,8 +16,8 @@ namespace duckduckgoose::cli {
 /// True if the user has said which node to ask. Then no other node may answer in its place.
 [[nodiscard]] bool is_named(const ParsedCommand& call);
 
-/// The address of another node of the cluster that answers. It is asked instead if this machine's
-/// node does not answer. None: no node answers, or the user has named a node.
+/// The address of another node of the cluster that answers, to be asked if this machine's node does
+/// not answer. None: no node answers, or the user has named a node.
 [[nodiscard]] std::optional<std::string> other_seed(const ParsedCommand& call);
 
 /// Runs `status --all`: prints who is the goose, what is wrong and what to type, and all nodes.
@@ -45,7 +45,8 @@ struct Page {
 [[nodiscard]] std::string status_all_json(const Answers& answers,
                                           const std::vector<wire::Finding>& findings);
 
-/// The exit code of `status --all`; see run_status_of_all().
+/// The exit code of `status --all`. 0: all is well; 1: there is a goose, and something is wrong;
+/// 75: there is no goose; 69: no node answers.
 [[nodiscard]] int exit_code_of(const Answers& answers, const std::vector<wire::Finding>& findings);
 
 }  // namespace duckduckgoose::cli

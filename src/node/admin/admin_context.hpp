@@ -21,9 +21,9 @@ struct AdminContext {
   const Names& names;  ///< Gives the address by which an answer names a node.
   PendingRequests pending{context.loop};
 
-  /// Calls `attempt`, which asks the core for a change. While `is_transient` is true for the
-  /// core's outcome, repeats that each `retry_interval`, but not after `until`. `on_answer` gets
-  /// the last answer.
+  /// Calls `attempt`, which asks the core for a change. If `is_transient` is true for the core's
+  /// outcome, calls `attempt` again after `retry_interval`, but not after the deadline `until`.
+  /// `on_answer` gets the last answer.
   void retry(const std::function<void(Engine::OnAnswer)>& attempt,
              const std::function<bool(Outcome)>& is_transient, Instant until,
              Engine::OnAnswer on_answer);
@@ -42,8 +42,8 @@ struct AdminContext {
   [[nodiscard]] std::expected<NodeId, Result> find_node(const std::string& word) const;
   /// Whether the node is a witness. None: this node has not met that node since its own start.
   [[nodiscard]] std::optional<bool> is_witness(NodeId id) const;
-  /// The voters that could be the goose: they answer, may lead, and can do all the work that other
-  /// nodes do while they lead.
+  /// The voters that could be the goose: they answer, may lead, and are set up for all the work
+  /// (command, hooks, virtual addresses) that any other node does as the goose.
   [[nodiscard]] std::vector<NodeId> able_voters() const;
 };
 

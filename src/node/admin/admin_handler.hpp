@@ -14,16 +14,17 @@ namespace duckduckgoose::node {
 /// being the goose before the change is in force, the answer is not_goose() or goose_was_lost().
 class AdminHandler {
  public:
-  /// `me` makes the hello for the nodes that this node invites.
+  /// `me` provides the hello (the first frame of a link) for the nodes that this node invites.
   AdminHandler(const StatusInputs& facts, Engine& engine, Peers& peers, const ThisNode& me);
 
   /// One kind of request that only the goose can carry out.
   struct Operation {
     std::string_view method;
     std::string_view path;  ///< A pattern for path_matches().
-    /// Runs on the node that a client has asked, whose id is `me`: checks the body, and makes the
-    /// request ready for the goose. Returns the flaw of the body, or none. Null: no client can send
-    /// this request directly.
+    /// Checks the body of the request, and makes the request ready for the goose. This function
+    /// runs on the node that the client has asked, whose id is `me`. Returns the error in the body,
+    /// or none. A null pointer: the node makes this request itself, and no client can send it
+    /// directly.
     std::optional<wire::WireError> (*prepare)(AdminRequest& request, NodeId me);
     /// Runs on the goose, and carries the request out.
     void (*perform)(AdminHandler& handler, const AdminRequest& request, OnResult on_result);
@@ -57,8 +58,9 @@ class AdminHandler {
 /// The prefix of the path patterns that can be about one name. See path_matches().
 inline constexpr std::string_view name_pattern = "/names/NAME";
 
-/// True if `path` fits `pattern`. "/names/NAME/status" fits that path for any name, and "/status".
-/// A pattern that ends with a slash, such as "/members/", fits all longer paths that begin with it.
+/// True if `path` matches `pattern`. The prefix `name_pattern` is optional and stands for any name,
+/// so "/names/NAME/status" matches both "/names/mail/status" and "/status". A pattern that ends
+/// with a slash, such as "/members/", matches all longer paths that begin with it.
 [[nodiscard]] bool path_matches(std::string_view pattern, std::string_view path);
 
 }  // namespace duckduckgoose::node

@@ -4,23 +4,27 @@
 
 namespace duckduckgoose::node {
 
-/// Cordons nodes, so that they are not the goose and their machines get no names, and ends cordons.
+/// Carries out `duckduckgoose cordon` and `uncordon`. A cordoned node does not become the goose,
+/// and its machine gets no names (services of the user).
 ///
-/// The configuration says which voters may lead, and only the goose can change it. It says nothing
-/// about a node without a vote, and a witness never leads. But their machines may have names. So
-/// these nodes note a cordon in their data directories, and announce it in their hellos.
+/// The cordon of a voter is stored in the configuration, which only the goose can change. That does
+/// not work for an observer, which is not in the configuration, or for a witness, which never leads
+/// anyway. But their machines may have names. So these nodes store a cordon in their data
+/// directories, and announce it to their peers.
 class Cordons {
  public:
   Cordons(AdminContext& node, Handover& handover) : node_{node}, handover_{handover} {}
 
   /// POST /cordon and POST /uncordon, at the goose.
   void set(const AdminRequest& request, OnResult on_result);
-  /// POST /cordon and POST /uncordon, at a duck: the goose asks this observer or witness to note
-  /// its own cordon. Returns not_goose() if the request is about another node, or about a voter.
+  /// Handles POST /cordon and POST /uncordon on an observer or a witness. The goose sends the
+  /// request to make this node store its own cordon. Returns not_goose() if the request is about
+  /// another node, or if this node is a voter other than a witness.
   [[nodiscard]] Result note_own(const AdminRequest& request);
 
-  /// To be called after each step of the core. Copies the cordon of this voter from the
-  /// configuration to the data directory, and passes the cordon of a former goose on.
+  /// Copies the cordon of this voter from the configuration to the data directory. If this node was
+  /// cordoned while it was the goose, also asks the next goose to put that cordon into the
+  /// configuration. To be called after each step of the core.
   void reconcile();
 
  private:
@@ -38,8 +42,7 @@ class Cordons {
   /// The term in which an operator cordoned this node while it was the goose. A goose of a later
   /// term has to write that cordon into the configuration. None: no such cordon is pending.
   std::optional<Term> cordoned_in_;
-  /// True while ask_next_goose() waits for a response. That may still be so after `cordoned_in_`
-  /// was reset.
+  /// True while ask_next_goose() waits for a response, even if `cordoned_in_` was reset meanwhile.
   bool is_call_open_ = false;
 };
 

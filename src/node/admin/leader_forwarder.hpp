@@ -4,9 +4,10 @@
 
 namespace duckduckgoose::node {
 
-/// Brings requests to the goose. If this node is the goose, they are carried out here, else they
-/// are forwarded over the link to the goose. If another node becomes the goose before the answer
-/// has come, the request is sent to that one, until `change_time` is over.
+/// Brings operators' requests to the goose. If this node is the goose, it carries a request out
+/// itself. Otherwise it forwards the request over its link to the goose. If another node becomes
+/// the goose before the answer has come, the request is sent to the new goose, until the timeout
+/// `change_time` is over.
 class LeaderForwarder {
  public:
   LeaderForwarder(const StatusInputs& facts, Peers& peers, AdminHandler& admin)
@@ -21,8 +22,8 @@ class LeaderForwarder {
   /// Answers all requests that still wait. To be called when the node stops, or takes a new id.
   void end();
 
-  /// Sends the requests again that wait for a goose. To be called when there is another goose, or a
-  /// new link.
+  /// Retries all requests that wait for a reachable goose. To be called when there is another
+  /// goose, or a new link.
   void retry_waiting();
 
  private:
@@ -30,8 +31,8 @@ class LeaderForwarder {
   static constexpr std::size_t requests_max = 256;
   /// The wait before the next attempt, after a node has answered that it is not the goose.
   static constexpr Duration retry_time = std::chrono::milliseconds{50};
-  /// The goose answers within `change_time`. This node waits longer by this time, because the
-  /// answer still has to cross the network.
+  /// The extra time that this node waits for an answer beyond `change_time`. The goose answers
+  /// within `change_time`, but its answer still has to cross the network.
   static constexpr Duration travel_time = std::chrono::milliseconds{500};
 
   using Id = std::uint64_t;
@@ -39,8 +40,9 @@ class LeaderForwarder {
   struct Pending {
     AdminRequest request;
     OnResult on_result;
-    Instant until;                        ///< The caller is answered at this time at the latest.
-    std::optional<NodeId> first_goose{};  ///< The first goose that was known for this request.
+    Instant until;  ///< The caller is answered at this time at the latest.
+    /// The goose at the first attempt. None: there has been no attempt yet.
+    std::optional<NodeId> first_goose{};
     std::uint64_t attempt = 0;   ///< The number of the newest attempt. Older answers are ignored.
     bool is_with_goose = false;  ///< A goose has the request now, and its answer is awaited.
     /// True if a goose was lost after it had got the request, so the change may be in force.

@@ -10,7 +10,7 @@ namespace duckduckgoose::node {
 /// Removes nodes from the cluster and invites nodes to it, at an operator's request to the goose.
 class MembershipChanges {
  public:
-  /// `me` makes the hello for the nodes that this node invites.
+  /// `me` provides the hello (the first frame of a link) for the nodes that this node invites.
   MembershipChanges(AdminContext& node, const ThisNode& me) : node_{node}, me_{me} {}
 
   void remove(const AdminRequest& request, OnResult on_result);  ///< DELETE /members/ID.

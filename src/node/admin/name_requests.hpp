@@ -31,8 +31,9 @@ class NameRequests {
 
   AdminContext& node_;
   const StatusInputs& facts_;
-  /// Requests that came before this new goose knew the names. Callers without the secret may send
-  /// them, so they have a limit of their own, and take no room from operators' changes.
+  /// Requests that wait because this node has just become the goose, and does not know yet which
+  /// machine has which name. Callers without the secret may send such requests, so this queue has
+  /// its own limit, and cannot crowd out the requests of operators.
   std::vector<std::pair<std::function<void(OnResult)>, OnResult>> early_;
   net::Timer early_timer_;  ///< Fires when the requests in `early_` can be carried out.
 };

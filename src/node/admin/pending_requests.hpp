@@ -19,8 +19,9 @@ class PendingRequests {
   struct Change {
     /// Returns the answer, or none while the change is not in force yet.
     std::function<std::optional<Result>()> outcome;
-    /// Returns the answer after `timeout`. If that answer is 202, the request goes on waiting until
-    /// `change_time` is over, and this function is called once more.
+    /// Makes the answer if there is no outcome after `timeout`. If that answer is 202 (accepted,
+    /// but not in force yet), the request goes on waiting until `change_time` is over, and this
+    /// function is called once more.
     std::function<Result()> on_timeout;
     OnResult on_result;
     Duration timeout = change_time;

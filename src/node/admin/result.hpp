@@ -18,8 +18,8 @@ struct AdminRequest {
   std::string method;
   std::string target;  ///< The path, and perhaps a query.
   std::string body{};
-  /// True for a handover to any node. The request is done as soon as there is another goose, even
-  /// if the answer of the first goose got lost.
+  /// True for a handover that names no successor. Such a request has succeeded as soon as there is
+  /// another goose, even if the answer of the first goose got lost.
   bool wants_another_goose = false;
   /// True if the request is not idempotent. Such a request is not retried if a goose was lost after
   /// receiving it.
@@ -36,9 +36,9 @@ inline constexpr std::string_view confirm_target = "/status?confirm=quorum";
 /// process.
 struct Result {
   unsigned status = 200;  ///< The HTTP status code.
-  /// The body, which is a Problem if `status` is 400 or more. A string is finished JSON. The answer
-  /// of another node stays a string, because a newer release may send keys that this one would
-  /// drop.
+  /// The body, which is a Problem if `status` is 400 or more. A string holds JSON that is sent as
+  /// it is. The answer of another node is kept as a string, because that node may run a newer
+  /// version, whose additional keys would be lost in parsing.
   std::variant<wire::Done, wire::Problem, wire::Status, std::string> content{};
 };
 using OnResult = std::move_only_function<void(Result)>;
@@ -47,7 +47,7 @@ using OnResult = std::move_only_function<void(Result)>;
 [[nodiscard]] Result accepted(std::string detail);      ///< 202: not in force yet.
 [[nodiscard]] Result bad_request(std::string detail);   ///< 400: the request is malformed.
 [[nodiscard]] Result unknown_node(std::string detail);  ///< 404: no such node is known.
-/// 404: the goose takes no such request. This is how an older release answers a newer one.
+/// 404: the goose does not know this kind of request, for example because it runs an older version.
 [[nodiscard]] Result unknown_request(std::string_view method);
 [[nodiscard]] bool is_unknown_request(const Result& result);
 /// 404: no machine has this name or waits for it.
@@ -73,7 +73,8 @@ using OnResult = std::move_only_function<void(Result)>;
 /// 503: this node is not the goose. The type of the Problem tells the forwarding duck to ask
 /// another node.
 [[nodiscard]] Result not_goose();
-/// 503: the goose was lost after it was asked, so the change may be in force.
+/// 503: the goose was lost after it had got the request, so it is unknown whether the change is in
+/// force.
 [[nodiscard]] Result goose_was_lost();
 /// True for not_goose() and goose_was_lost().
 [[nodiscard]] bool is_not_goose(const Result& result);

@@ -20,8 +20,8 @@ class SettingsChanges {
 
   AdminContext& node_;
   NameExchange& name_exchange_;
-  /// The number of requests for another promise so far. Only the newest request goes on with its
-  /// steps.
+  /// The number of requests so far that set the promise. The promise may have to change in several
+  /// steps, and only the newest request may take further steps.
   std::uint64_t promises_set_ = 0;
 };
 

@@ -56,7 +56,7 @@ struct Context {
   return wire::WallTime{std::chrono::milliseconds{net::Loop::unix_ms()}};
 }
 
-/// True for an address that leads each machine to itself: "localhost:4001".
+/// True for a loopback address, such as "localhost:4001".
 [[nodiscard]] bool is_loopback_address(const std::string& address);
 
 /// The hosts at which callers reach this node: those of the machine, those of the node's address
@@ -72,7 +72,8 @@ struct Context {
 [[nodiscard]] std::vector<std::string> hosts_for_browsers(std::vector<std::string> hosts,
                                                           const Settings& settings);
 
-/// True if `node` is the id of this node, or an address at which other machines reach it.
+/// True if a request that is addressed to `node` is meant for this node: `node` is this node's
+/// `id`, or an address at which other machines reach it. `hosts` is the result of hosts_of().
 [[nodiscard]] bool is_meant(std::string_view node, const Context& context, NodeId id,
                             const std::vector<std::string>& hosts);
 

@@ -30,8 +30,9 @@ namespace duckduckgoose::node {
 
 /// True if the settings say at which address others reach this node.
 [[nodiscard]] bool is_reachable_at(const Settings& settings);
-/// Refuses to found a cluster if the settings do not say at which address others reach this node.
-/// Other nodes learn their address from their first link, but a founder has no link yet.
+/// Refuses to create a cluster if the settings do not say at which address others reach this node.
+/// A node that joins learns its own address from its first link, but the first node has no link
+/// yet.
 [[nodiscard]] std::expected<void, ProcessExit> check_founder(const Settings& settings);
 
 /// True if --join lists this address. The comparison ignores case.
@@ -41,8 +42,9 @@ namespace duckduckgoose::node {
 /// None: --join does not have such an entry now.
 [[nodiscard]] std::optional<std::string> slot_of(const Record& record, const Settings& settings);
 
-/// True if one entry of --join must be this node, but its present `address` is not in --join. That
-/// happens if the node joined before its host name resolved to its machine.
+/// True if this node should be one of the entries of --join (it runs with --expect), but its
+/// present `address` is none of them. That happens if the node joined before its host name resolved
+/// to its machine.
 [[nodiscard]] bool misses_slot(const Settings& settings, const std::string& address);
 
 /// A hint for the operator if the other nodes know this node by a host name that is not in --join

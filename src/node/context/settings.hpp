@@ -28,9 +28,9 @@ struct SettingSource {
 /// host:port, the cluster has a valid name, and the promise is in its range.
 struct Settings {
   std::string listen = "localhost";  ///< A host name or a numeric address without brackets.
-  /// The entry of --join that made this node listen on all addresses, for error messages. Without
-  /// --listen, a node listens on all addresses if --join names another machine. None: `listen` was
-  /// not chosen in this way.
+  /// The entry of --join because of which this node listens on all addresses, for error messages.
+  /// Without --listen, a node listens on all addresses if --join names another machine. None:
+  /// `listen` was not chosen in this way.
   std::optional<std::string> listens_for;
   std::uint16_t port = wire::port_default;  ///< 0: the system chooses a free port.
   /// The nodes to ask for a cluster, each as host:port. Empty: a node that is in no cluster yet
@@ -39,13 +39,12 @@ struct Settings {
   /// True if `join` has names of pods. The name server of Kubernetes learns them only a moment
   /// after the pods have started.
   bool joins_pods = false;
-  /// The number of nodes that found a cluster together, which are all those of `join`. None: this
-  /// node does not found a cluster with others.
+  /// The value of --expect: the number of nodes that create a new cluster together. `join` lists
+  /// exactly these nodes. None: this node does not create a cluster with others.
   std::optional<std::size_t> expect;
-  /// The error text for a node that should belong to a cluster, but whose settings name no other
-  /// node (`join` may name only the node itself). Such a node must not found a cluster alone. The
-  /// text says why the setting may be missing, and what to write where. None: the node may found a
-  /// cluster alone.
+  /// The error text to show instead of creating a cluster of one node. The text is set if the node
+  /// should belong to a larger cluster, but `join` names no other node. It says why the setting may
+  /// be missing, and what to write where. None: the node may create a cluster alone.
   std::optional<std::string> needs_cluster;
   std::optional<std::string> cluster;  ///< The name of the cluster, if one was given.
   /// The host:port at which others are to reach this node. None: the address follows from `listen`
@@ -64,14 +63,15 @@ struct Settings {
   bool observer = false;  ///< True if the node wants no vote, and never leads.
   /// Further host names by which clients may ask this node (DUCK_ALLOWED_HOSTS).
   std::vector<std::string> allowed_hosts;
-  /// The handler for the signals in os::for_services, which then have no other effect. Empty: these
-  /// signals end the node.
+  /// The handler for SIGHUP and SIGUSR1 (os::for_services), which then have no other effect. Empty:
+  /// these signals end the node.
   std::function<void(int signal)> ignore;
   std::optional<int> keeper;  ///< The node's end of a socketpair to its keeper; none: no keeper.
   os::SharedLiveness liveness{};  ///< Memory in which the node shows its keeper that it lives.
   /// The command, the hooks and the addresses of the goose. None: the node runs nothing.
   std::optional<supervise::JobSettings> job;
-  /// The descriptor that os::start_change_hook() has returned. None: there is no on-change hook.
+  /// The descriptor through which the node triggers its on-change hook (os::start_change_hook()).
+  /// None: there is no such hook.
   std::optional<int> on_change;
   bool leave_on_stop = false;  ///< True if the node leaves its cluster when it stops.
   /// The path of the secret file, which is read again whenever it changes. None: there is no

@@ -29,8 +29,9 @@ inline constexpr std::string_view death_was_heard = "HTTP/1.1 204 ";
                                              const membership::AddressBook& address_book,
                                              const Incarnation& mine, const DeathProof& proof);
 
-/// The Release that the request stands for. The proof is not checked here, because only the core
-/// knows the right nonce.
+/// Converts a keeper's report of a death into a Release, the message that ends the promises to the
+/// dead node. The proof is not checked here, because only the core knows the hash that it must
+/// have.
 [[nodiscard]] Release release_by(const wire::DeathRequest& request);
 
 /// Removes a Release from `message` if the Release reports a death without the right proof. When n2

@@ -18,7 +18,7 @@
 #include "supervise/driver/keeper_channel.hpp"
 #include "wire/metrics.hpp"
 
-/// The core of this node, on its disk and with the time of its loop.
+/// Connects the Raft core of this node to the disk and to the clock of the event loop.
 namespace duckduckgoose::node {
 
 /// The callbacks by which the engine has the rest of the node carry out the effects of the core.
@@ -26,28 +26,29 @@ class EngineOwner {
  public:
   virtual ~EngineOwner() = default;
 
-  /// This node has stopped being the goose. From now on it must not say that it is.
+  /// Called when this node has stopped being the goose. The node must no longer claim that role.
   virtual void withdrawn() = 0;
 
-  /// The record is about to be written. Until that is done, this node does nothing else.
+  /// Called just before the record is written. The write blocks the event loop.
   virtual void saving() = 0;
 
   /// Sends the messages of these effects to their receivers. Sends the notice, which says which
   /// node is the goose, to all other nodes. Nodes without a link get nothing.
   virtual void send(const Effects& effects) = 0;
 
-  /// The core has made a step. Its effects are carried out, except for the answers.
+  /// Called after each step of the core, when its effects are carried out. Only the OnAnswer
+  /// callbacks come later.
   virtual void stepped(const Effects& effects) = 0;
 
-  /// The disk refuses to write, so the node must end. The engine has sent nothing that depends on
-  /// the write, and does nothing any more.
+  /// Called when a write to the disk has failed, so the node must end. The engine has sent nothing
+  /// that depends on the write, and does nothing any more.
   virtual void disk_failed(const store::StoreError& error) = 0;
 };
 
-/// Runs the core of one incarnation. The engine gives the core events and the time, carries out the
-/// effects in their fixed order, and wakes the core when it wants to be woken. While this node
-/// leads, the engine also keeps the configuration as it should be. It remembers which caller asked
-/// which question, and gives each caller its answer.
+/// Runs the Raft core for one run of the node. The engine gives the core events and the time,
+/// carries out the effects in their fixed order, and wakes the core when it wants to be woken.
+/// While this node leads, the engine also adds and removes voters as needed. The engine passes each
+/// answer of the core to the caller that has asked for it.
 class Engine {
  public:
   Engine(const Context& context, membership::AddressBook& address_book, EngineOwner& owner,
@@ -94,10 +95,10 @@ class Engine {
   void forget_removal(NodeId id);
   [[nodiscard]] bool is_to_be_removed(NodeId id) const;
 
-  /// Notes the profile (host, priority and work) that a linked node or this node itself has
-  /// announced. The profile takes effect at the next step.
+  /// Stores the profile of a linked node or of this node itself: its host, its priority, and what
+  /// it runs as the goose. The profile takes effect at the next step.
   void meet(NodeId id, membership::Profile profile);
-  /// The profiles of the nodes that this node has met: their hosts, priorities and work.
+  /// The profiles (see meet()) of all nodes that this node has met.
   [[nodiscard]] const membership::Profiles& profiles() const { return profiles_; }
   /// The profile of one node. Null: this node has not met that node since its own start.
   [[nodiscard]] const membership::Profile* profile_of(NodeId node) const;
@@ -114,15 +115,15 @@ class Engine {
   }
   /// True if the record could not be saved, so the engine has stopped.
   [[nodiscard]] bool has_failed() const { return failed_; }
-  /// The promise from which the goose computes its lease and the deadlines of its command. On a
-  /// duck, returns the promise of the configuration.
+  /// The length of the promise from which the goose computes its lease and the deadlines of its
+  /// command. On a duck, returns the promise in the configuration.
   [[nodiscard]] Duration lease_promise() const {
     return raft_.lease_promise().value_or(config().promise);
   }
-  /// The number of saves of the record that have succeeded. Other nodes must be told this number
-  /// and not the core's count, which includes a failed save. Otherwise the next start of this node
-  /// could show no greater number, and the others would refuse it for ever as an old copy of the
-  /// data.
+  /// The number of successful saves of the record. Other nodes remember this number, to detect a
+  /// node that restarts from an old copy of its data. The core's own count must not be sent,
+  /// because it includes a failed save. After a restart this node would then look like an old copy,
+  /// and be refused for ever.
   [[nodiscard]] std::uint64_t saves_on_disk() const { return context_.directory.saves(); }
   /// How long the saves of the record have taken.
   [[nodiscard]] const wire::Histogram& record_writes() const { return record_writes_; }
@@ -143,9 +144,9 @@ class Engine {
   /// The most changes of the configuration that the engine makes by itself in one call of step().
   /// Then the loop has to handle other events.
   static constexpr int changes_in_step_max = 16;
-  /// The most links with which the engine compares the profiles of all nodes each time a node comes
-  /// or goes. With more links it compares them at most once a heartbeat. Otherwise a thousand nodes
-  /// that connect at once would block the loop for longer than the goose may be silent.
+  /// The number of links up to which the engine compares the profiles of all nodes each time a node
+  /// comes or goes. With more links it compares them at most once a heartbeat. Otherwise a thousand
+  /// nodes that connect at once would block the loop for longer than the goose may be silent.
   static constexpr std::size_t few_links_max = 64;
 
   // The interface through which perform() carries out the effects of the core.
@@ -198,7 +199,8 @@ class Engine {
   Ticket last_ticket_;
   std::vector<NodeId> removals_;  ///< The nodes that operators want to be removed.
   membership::Profiles profiles_;
-  /// All kinds of work that any node of `profiles_` does while it leads.
+  /// The union of what the nodes in `profiles_` run as the goose, such as "command" or
+  /// "vip=10.0.0.5".
   std::vector<std::string> work_;
   /// When choose_preferred() has to compare the profiles again, because nodes, votes or the goose
   /// have changed. None: nothing has changed.
@@ -210,8 +212,8 @@ class Engine {
   bool only_watches_;  ///< True if this node runs with --observer, so it wants no vote.
   /// True while the core is told never to lead, because this node runs with --observer.
   bool stands_aside_ = false;
-  /// The deadline of the last StandAside event (do not lead until then) that another part of the
-  /// node has sent. The deadline applies again when `stands_aside_` becomes false.
+  /// The time until which another part of the node has last forbidden the core to lead, by a
+  /// StandAside event. `stands_aside_` overrides this time, so the engine restores it afterwards.
   Instant aside_until_;
   /// The last change that the engine wanted by itself, if the core has refused it. The engine tries
   /// again after each step, but logs the change only once.
@@ -226,7 +228,7 @@ class Engine {
   std::optional<Record> hot_;
   wire::Histogram record_writes_;
   bool is_processing_ = false;  ///< A step is under way, so further events have to wait.
-  /// True if an event may call for other voters, so reconcile_once() has to run.
+  /// True if the set of voters may have to change, so reconcile_once() has to run.
   bool reconcile_is_due_ = false;
   bool failed_ = false;
 };

@@ -7,12 +7,14 @@
 
 namespace duckduckgoose::node {
 
-/// The lease source of a node. The node may work while it leads, and until its lease ends.
+/// Tells the supervisor of a node when the user's command may run: while the node leads, and until
+/// its lease ends.
 class LeaderLeaseSource final : public supervise::LeaseSource {
  public:
   LeaderLeaseSource(Engine& engine, const Names& names) : engine_{engine}, names_{names} {}
 
-  /// Notes a longer promise. To be called after each step of the core, before
+  /// Checks whether the cluster has changed to a longer promise, and if so remembers the old one in
+  /// `shorter_promise_`. To be called after each step of the core, before
   /// SupervisorDriver::reconcile().
   void on_core_step();
 
@@ -29,8 +31,8 @@ class LeaderLeaseSource final : public supervise::LeaseSource {
   Engine& engine_;
   const Names& names_;
   Duration promise_{0};  ///< The promise after the last step of the core.
-  /// The promise before the cluster changed to a longer one. A goose that used this shorter promise
-  /// may have led until `shorter_until_`.
+  /// The promise before the cluster changed to a longer one. Until `shorter_until_`, the previous
+  /// goose may still have virtual addresses whose lifetime was computed from this shorter promise.
   Duration shorter_promise_{0};
   Instant shorter_until_;
 };

@@ -13,13 +13,13 @@
 
 namespace duckduckgoose::node {
 
-/// The last tenures that this node saw, also in earlier runs. No decision depends on them. So if
-/// the file cannot be read, the history just begins anew.
+/// The last tenures (one goose in one term) that this node has seen, also in earlier runs. No
+/// decision depends on the history, so it just begins anew if its file cannot be read.
 ///
-/// The wall clock may be wrong, and somebody may set it at any time. So this measures with the
-/// clock of the loop, which nobody can set, and takes only the time of day from the wall clock. A
-/// node that was off or cut off does not know when a tenure began or ended. Then it gives the time
-/// for which it knows that there was a goose, or none, and marks that as a guess.
+/// The wall clock may be wrong, and may be set at any time. So the history measures durations with
+/// the monotonic clock of the loop, and takes only the time of day from the wall clock. A node that
+/// was off or cut off does not know when a tenure began or ended. Its history then has an estimate,
+/// which is marked as a guess.
 class History {
  public:
   /// `folder`: the data directory.
@@ -38,11 +38,12 @@ class History {
   /// led. `is_over` is true if the goose has ended its tenure or is dead, and false if this node
   /// may only have lost contact with it.
   void ended(Instant at, bool is_over);
-  /// Copies from another node why the newest tenure began, and how long there was no goose before
-  /// it. This node does not know that if it had just started when the tenure began.
+  /// Copies from another node's entry why the newest tenure began, and how long there was no goose
+  /// before it. This node lacks both facts if it had just started when the tenure began.
   void learn(const wire::PastTenure& theirs);
-  /// The token of the last tenure that this node has seen before it was off or cut off for at least
-  /// `time`. None: it was not away before the newest tenure.
+  /// Checks whether this node was off or cut off for at least `time` just before the newest tenure
+  /// that it knows. If so, returns the token of the last tenure that it saw before that absence,
+  /// and otherwise none.
   [[nodiscard]] std::optional<Token> away_after(Duration time) const;
   /// Adds the tenures that this node has missed, and corrects the beginning of the newest tenure.
   /// `theirs` is the history of the goose, with times converted to the clock of this node.
@@ -51,9 +52,9 @@ class History {
   /// given.
   void explain(std::optional<std::string> because) { because_ = std::move(because); }
 
-  /// Keeps the tenures when this node enters its next cluster. To be called when that cluster
-  /// replaces the lost one: an operator has recovered the cluster, or this node joins its
-  /// successor.
+  /// Makes the history keep its tenures when this node enters its next cluster. Normally a new
+  /// cluster begins with an empty history. To be called if the next cluster replaces one that was
+  /// lost, for example after `duckduckgoose recover`.
   void continue_in_next_cluster() { continues_ = true; }
 
   /// The history of the names. After a change call names_changed(), so that the file is written.
@@ -65,28 +66,28 @@ class History {
   /// The newest `limit` tenures of this cluster, the newest first.
   [[nodiscard]] wire::History of(ClusterId cluster, std::size_t limit) const;
 
-  /// Why the file could not be written last. No error: the write has succeeded, or is not over yet.
+  /// The error of the last write of the file. Empty: the write has succeeded, or is not over yet.
   [[nodiscard]] std::error_code trouble() const { return file_.trouble(); }
 
   /// To be called when the node ends. Writes at once what is not on the disk yet.
   void finish();
 
   static constexpr std::size_t tenures_max = 100;  ///< Older tenures are forgotten.
-  /// How long the history waits after a change before it is written. In this time the disk is free
-  /// for the election of the next goose.
+  /// The delay between a change and the write of the file. A change often means that an election is
+  /// under way, and the delay keeps the disk free for the election.
   static constexpr Duration quiet_time = std::chrono::seconds{2};
-  /// How often the file is written again although nothing has changed. If this node dies together
-  /// with the goose, its next run knows the time of death to within this interval. The regular
-  /// write also detects a failed disk.
+  /// The interval at which the file is written although nothing has changed. If this node and the
+  /// goose die together, the time of the last write tells the next run roughly when the tenure
+  /// ended. The regular write also detects a failed disk.
   static constexpr Duration confirm_every = std::chrono::minutes{1};
-  /// If this node learns of a new goose within this time after losing the last one, the measured
-  /// times count as exact and not as a guess, even if this node did not vote.
+  /// The longest time between the loss of one goose and the news of the next for which the measured
+  /// times count as exact, although this node did not vote. After a longer time they are a guess.
   static constexpr Duration soon = std::chrono::milliseconds{100};
-  /// If the wall clock was set by at least this much, the times of this run are corrected.
+  /// The smallest jump of the wall clock after which the times of this run are corrected.
   static constexpr Duration jump_min = std::chrono::seconds{1};
 
  private:
-  /// One tenure. If an earlier run has seen it, `tenure` is all that is known.
+  /// One tenure. For a tenure that was loaded from the file, only the member `tenure` is known.
   struct Seen {
     /// The tenure, without the times that are computed from `began` and `ended`.
     wire::PastTenure tenure;

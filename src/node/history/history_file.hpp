@@ -33,7 +33,7 @@ class HistoryFile {
   /// Replaces the file soon, all or nothing. If several texts wait, only the last one is written.
   void write(std::string text);
 
-  /// Why the last text could not be written. No error: the write has succeeded, or is not over yet.
+  /// The error of the last write. Empty: the write has succeeded, or is not over yet.
   [[nodiscard]] std::error_code trouble() const;
 
   static constexpr Duration final_write_time = std::chrono::seconds{1};

@@ -27,7 +27,7 @@ namespace duckduckgoose::node {
 /// `history --name` merges what all nodes know. No decision depends on this history.
 class NameHistory {
  public:
-  /// Takes over the notes of an earlier run.
+  /// Loads the turns that an earlier run of this node has saved.
   void load(std::vector<wire::NamedHistory> kept);
 
   /// The goose before the present one. If its machine failed, the names on that machine ended
@@ -36,8 +36,8 @@ class NameHistory {
     NodeId id{};
     wire::WallTime until{};  ///< The end of its tenure, as far as this node knows.
     bool is_guess = false;   ///< True if that goose may have led after `until`.
-    /// How long a goose takes to notice that a machine is silent. A machine that fell silent within
-    /// this time before `until` was not reported by that goose.
+    /// How long a goose takes to notice that a machine is silent. So a machine may have died this
+    /// long before `until` without any report of that goose.
     Duration unnoticed{0};
   };
   /// Notes the changes in `names`, which are all names as this goose knows them now. To be called
@@ -99,7 +99,7 @@ class NameHistory {
   [[nodiscard]] std::vector<wire::PastTenure>& turns_of(const std::string& name);
   void make_room();
 
-  std::map<std::string, Last> last_;  ///< The state of each name in this tenure of the node.
+  std::map<std::string, Last> last_;  ///< The state of each name, while this node is the goose.
   std::optional<LastGoose> last_goose_;
   std::set<std::string> news_;  ///< The names that news() returns next.
   /// The turns of each name, the newest first.

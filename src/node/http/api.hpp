@@ -29,8 +29,8 @@ class Api {
     std::string_view path;  ///< A pattern for path_matches().
     net::Method method;
     std::function<void(const net::Request&, net::Responder)> handler;
-    /// The header Allow: all methods of the path. If it names HEAD, the handler also answers HEAD
-    /// and OPTIONS.
+    /// The value of the HTTP header Allow, which lists all methods of this path. If the list has
+    /// HEAD, `handler` also answers HEAD and OPTIONS.
     std::string_view allow = "GET, HEAD, OPTIONS";
     trust::Action action = trust::Action::read;  ///< The permission that a caller needs.
   };

@@ -16,9 +16,9 @@
 
 namespace duckduckgoose::node {
 
-/// Tells the readers of GET /events what changes, and those of GET /names/NAME/events when the name
-/// moves. The node never waits for a reader. If its connection is full, it misses events, and gets
-/// the whole state as soon as it reads again.
+/// Streams changes to HTTP clients, the readers. GET /events has the changes of the cluster, and
+/// GET /names/NAME/events the moves of one name. The node never waits for a reader. A reader whose
+/// connection is full misses events, and gets the whole state as soon as it reads again.
 class EventStream {
  public:
   /// Gets the status of a name, or the error that says why that status is not available now.
@@ -32,9 +32,9 @@ class EventStream {
 
   /// The status and the headers of a stream. A HEAD request gets only these.
   [[nodiscard]] static net::Response head();
-  /// Adds a reader for the events of a name, or of the cluster if `name` is empty. `in_full`: the
-  /// reader wants the whole state after each change, and once a second. The page of this node reads
-  /// like this.
+  /// Adds a reader for the events of a name, or of the cluster if `name` is empty. With `in_full`
+  /// the reader gets the whole state after each change, and once a second. The node's web page uses
+  /// that mode.
   void add(const std::string& name, net::Responder responder, bool in_full = false);
 
   /// To be called when there is another goose, or none, or when the voters have changed.
@@ -46,15 +46,14 @@ class EventStream {
   /// The most readers that get whole states (`in_full`), as the web page does. The rest of
   /// `readers_max` stays free for programs, however many people have the page open.
   static constexpr std::size_t full_readers_max = 16;
-  /// How often the states are compared even if publish_changes() was not called. So the readers
-  /// also hear of a node that does not answer any more. A duck asks the goose for names this often,
-  /// for all their readers at once. Without readers it asks nothing.
+  /// The interval at which the states are checked for changes even without publish_changes(). In
+  /// this way the readers also hear of a node that has fallen silent. While names have readers, a
+  /// duck asks the goose about the names at this interval, in one request for all readers.
   static constexpr Duration poll_interval = std::chrono::milliseconds{200};
-  /// A reader with `in_full` gets the state at the first poll after this time. This is half a
-  /// `poll_interval` less than a second, so the state comes once a second.
+  /// The time after which a reader with `in_full` gets the whole state again, at the next poll. The
+  /// value is 1 s minus half a `poll_interval`, so that the state comes once a second.
   static constexpr Duration full_every = std::chrono::milliseconds{900};
-  /// A reader that has got nothing for this time gets a comment line, so that its connection is not
-  /// idle.
+  /// The idle time after which a reader gets a comment line, which keeps its connection alive.
   static constexpr Duration comment_every = std::chrono::seconds{10};
 
  private:

@@ -11,8 +11,8 @@
 
 namespace duckduckgoose::node {
 
-/// Finds out on which machines names are. The node whose machine has a name knows it by itself, so
-/// it needs no goose. All others ask the goose of the cluster.
+/// Finds out which machine has a name (a service of the user). If this machine has the name, this
+/// node answers from its own knowledge. Otherwise it asks the goose.
 class NameFinder {
  public:
   NameFinder(const StatusInputs& facts, LeaderForwarder& forwarder)
@@ -21,8 +21,8 @@ class NameFinder {
   using Names = std::expected<std::vector<wire::SharedName>, Result>;
   using OnNames = std::move_only_function<void(const Names& names)>;
   /// Calls `on_names` with all names, as the goose knows them at some moment after this call. The
-  /// list also has the names that this machine does not ask the goose for, although it has a runner
-  /// for them.
+  /// list also has the names for which a runner waits here in vain, for example because this
+  /// machine is cordoned. The goose may not know those names.
   void list_all(OnNames on_names);
 
   /// Finds the status of a name, or the status of the cluster if `name` is empty.
@@ -48,13 +48,14 @@ class NameFinder {
   std::vector<OnNames> asking_;   ///< The callers for which a request to the goose is under way.
   std::vector<OnNames> waiting_;  ///< The callers that came later, and wait for the next request.
   wire::NamesPage so_far_;        ///< The names on the pages that the goose has sent so far.
-  /// The sentence that says that the goose is too old to give names. Empty: the goose gives names.
+  /// The error text if the goose runs an old version that does not support names. Otherwise empty.
   std::string why_none_;
   Instant asked_at_;  ///< When the last request to the goose began.
   net::Timer next_;   ///< Begins the next request to the goose.
 
-  /// The shortest time between two requests of a duck. Everybody may ask where names are, and for
-  /// each request the goose reads all names. So one request serves all callers that wait.
+  /// The shortest time between two requests of a duck to the goose. Any client may ask where names
+  /// are, and each request makes the goose list all names. So one request serves all callers that
+  /// wait.
   static constexpr Duration ask_every = std::chrono::milliseconds{50};
   /// The most callers that may wait. Further callers are refused with 503.
   static constexpr std::size_t waiting_max = 256;

@@ -10,8 +10,8 @@
 /// GET /: a page that shows the cluster in a browser. Its parts are in page/, and CMake joins them.
 namespace duckduckgoose::node {
 
-/// The page, as a node with this status shows it. If that node dies, the page finds out which of
-/// the first others_asked_max other nodes answers, and goes there.
+/// The HTTP response with the web page. `status` has the other nodes that the page may contact, at
+/// most `others_asked_max`. If this node dies, the page switches to one of them that answers.
 [[nodiscard]] net::Response page_for(const wire::Status& status);
 
 /// The answer to GET / for programs, and for people with curl: a text with all paths. With

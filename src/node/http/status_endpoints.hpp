@@ -8,7 +8,8 @@ namespace duckduckgoose::node {
 /// /status, /hold, /goose and /duck, and the same paths below /names/NAME.
 ///
 /// An answer that says "this node is the goose" is true only until the lease ends. So each such
-/// answer has a `valid_until`, and a `refresh` that makes another answer if it is written later.
+/// net::Response has that time in `valid_until`. If the time passes before the response is sent,
+/// the server calls its `refresh` callback for a new one.
 class StatusEndpoints {
  public:
   StatusEndpoints(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder,
@@ -25,7 +26,7 @@ class StatusEndpoints {
   void clear_cache() { cached_ = {}; }
 
  private:
-  /// One body of /status answers all requests that come within this time after it was made.
+  /// How long the body of /status is cached.
   static constexpr Duration status_kept = std::chrono::milliseconds{1};
 
   /// The last body of GET /status.

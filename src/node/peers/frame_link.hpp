@@ -33,7 +33,7 @@ enum class Close : std::uint16_t {
 struct Counts {
   /// Frames that could not be decoded, or came before a hello.
   std::uint64_t malformed_frames = 0;
-  std::uint64_t unknown_frames = 0;  ///< Frames of a type that this release does not know.
+  std::uint64_t unknown_frames = 0;  ///< Frames of a type that this version does not know.
   std::uint64_t refused_links = 0;   ///< Links that this node has refused or cut.
   /// Messages of the core that were encoded. A message to many nodes counts once.
   std::uint64_t encoded_messages = 0;
@@ -80,7 +80,7 @@ class FrameLink {
   [[nodiscard]] bool was_closed_with(Close code) const;
   [[nodiscard]] trust::Caller caller() const { return link_.caller(); }
 
-  /// The link is closed if the other side has sent no hello within this time.
+  /// How long the other side has to send its hello before the link is closed.
   static constexpr Duration hello_time = std::chrono::seconds{5};
 
  private:

@@ -21,16 +21,15 @@ struct WelcomePeer {};
 struct AwaitWelcome {};
 /// The process has dialled itself.
 struct SelfDial {};
-/// The link is refused. In `to_peer` and `here`, the words "this node" mean the node that logs the
-/// text, and "it" means the other node.
+/// The link is refused. Each of the texts `to_peer` and `here` is worded for the node that logs it.
 struct RefusePeer {
   Close code = Close::refused;
   std::string to_peer;             ///< The reason in the close frame, which the other node logs.
   std::string here;                ///< The reason for the log of this node.
   bool is_foreign = false;         ///< The other node is in another cluster of the same name.
   bool is_other_protocol = false;  ///< The two nodes have no protocol version in common.
-  /// True if the refusal is harmless and ends by itself: a host has come back with a new node, and
-  /// others still look for the old one until the goose has replaced it.
+  /// True if the refusal is harmless and temporary: a new node has taken over the address of an old
+  /// one, and is dialled in its place until the goose has replaced the old node.
   bool is_passing = false;
 };
 using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, RefusePeer>;
@@ -41,22 +40,23 @@ using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, Ref
 [[nodiscard]] Greeting greet(const wire::Hello& mine, const wire::Hello& theirs,
                              bool is_apart = false);
 
-/// The answer to a node that wants to join with data from before the cluster was founded.
+/// The refusal for a node that wants to join, but was a member before and runs on an old copy of
+/// its data, such as a restored backup.
 [[nodiscard]] RefusePeer old_copy();
 
 /// The number of a link at each of its two nodes. Each node counts its links, so a newer link has a
 /// higher number.
 struct LinkOrigin {
-  /// The `link` field of this node's hello.
+  /// The number that this node has given the link, in the `link` field of its hello.
   std::uint64_t mine = 0;
-  /// `link` of the other node's hello. 0: that node does not count its links.
+  /// The number that the other node has given the link. 0: that node does not count its links.
   std::uint64_t theirs = 0;
   bool dialled = false;  ///< True if this node has dialled the link.
 };
 
-/// True if `link` is to be used rather than `other`, of two links between the same nodes. Both
-/// nodes come to the same answer, because both know all four hellos. `is_lower`: this node has the
-/// lower id.
+/// Chooses between two links that connect the same two nodes: true for `link`, false for `other`.
+/// Both nodes make the same choice, because both know the hellos of both links. `is_lower` is true
+/// if this node has the lower id.
 [[nodiscard]] bool is_preferred(const LinkOrigin& link, const LinkOrigin& other, bool is_lower);
 
 }  // namespace duckduckgoose::node

@@ -11,13 +11,14 @@
 
 namespace duckduckgoose::node {
 
-/// Finds a cluster for a fresh node, which is a node that is in no cluster yet. The node asks its
-/// targets, the addresses of --join, in rounds. The search ends when one target is in the wanted
-/// cluster, or when all targets found a new cluster together with this node.
+/// Finds a cluster for a node that is in no cluster yet. The node asks its targets, the addresses
+/// of --join, in rounds. The search ends when one target is in the wanted cluster, or when all
+/// targets create a new cluster together with this node.
 class Joiner {
  public:
   struct Listener {
-    std::function<void(membership::Join)> on_join;  ///< A cluster was found or founded.
+    /// Called when there is a cluster to join, old or new.
+    std::function<void(membership::Join)> on_join;
     /// Called after each round that has found no cluster. `message` is waits_for().
     std::function<void(const std::string& message)> on_wait;
     /// Called if the node cannot join the cluster that it has found, and must end.
@@ -26,7 +27,7 @@ class Joiner {
 
   /// `hello` is the first frame that this node sends to each target. `unreachable` says why no
   /// other machine can reach this node, and is empty if they can. An unreachable node neither joins
-  /// nor founds a cluster with nodes on other machines. No callback may destroy this object.
+  /// nor creates a cluster with nodes on other machines. No callback may destroy this object.
   Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery search, wire::Hello hello,
          Counts& counts, std::string unreachable, Listener listener);
   Joiner(const Joiner&) = delete;
@@ -37,11 +38,11 @@ class Joiner {
   /// Adds a target, and asks all targets soon.
   void invite(const std::string& target);
   /// To be called when the node `who`, which is in no cluster either, has dialled this node. If
-  /// `who` is needed to found a cluster and was not known yet, all targets are asked soon.
+  /// `who` is needed to create a cluster and was not known yet, all targets are asked soon.
   void met(NodeId who);
-  /// To be called when a member of a cluster with the wanted name looks for a voter at this node's
-  /// address. That cluster exists, even if none of its members is in --join any more. So this node
-  /// must not found another cluster.
+  /// To be called when a node has dialled this one, expects a voter of its cluster here, and that
+  /// cluster has the wanted name. This shows that the cluster exists, even if none of its members
+  /// is in --join any more. So this node must not create another cluster.
   void sought_by_member(const std::string& address);
 
   /// The target at which this node has reached itself. None: no such target is known.
@@ -53,7 +54,8 @@ class Joiner {
 
   /// How long each target has to answer.
   static constexpr Duration answer_time = std::chrono::seconds{2};
-  /// The wait before the next round, if something has happened that may make it succeed.
+  /// The short wait that replaces the backoff before the next round, for example after a new target
+  /// was added.
   static constexpr Duration delay_min = std::chrono::milliseconds{10};
 
  private:

@@ -21,8 +21,8 @@ class Keyring {
  public:
   /// Without a secret every caller may do everything, and there is no TLS.
   Keyring() = default;
-  /// `is_lab`: the node runs with --insecure, so nodes without the secret may take part too. In
-  /// this way the nodes of a lab cluster can get a secret one after the other.
+  /// `is_lab` is true if the node runs with --insecure, so that nodes without the secret may take
+  /// part too. In this way a cluster without a secret can get one, node by node.
   Keyring(trust::Secrets secrets, bool is_lab) : secrets_{std::move(secrets)}, is_lab_{is_lab} {}
 
   [[nodiscard]] bool has_secret() const { return secrets_.has_value(); }
@@ -46,9 +46,9 @@ class Keyring {
   /// The 403 response if the caller may not do `action`, else none.
   [[nodiscard]] std::optional<net::Response> refusal_of(const net::Request& request,
                                                         trust::Action action) const;
-  /// True if the request has to name the node for which it is meant. That applies to a caller on
-  /// another machine if only this node may answer, because an attacker in the network could
-  /// redirect the request to another node.
+  /// True if the request must name the node for which it is meant, so that an attacker in the
+  /// network cannot redirect it to another node. That applies to requests for a hold from another
+  /// machine, if this node has a secret and runs without --insecure.
   [[nodiscard]] bool needs_target(const net::Request& request, trust::Action action) const;
 
   /// Says whether the caller's certificate was made from the current secret of the secret file,
@@ -61,8 +61,8 @@ class Keyring {
   std::optional<trust::Credentials> credentials_;
 };
 
-/// Gives the keyring the secrets of the secret file whenever that changes. A file that is empty,
-/// half written or gone changes nothing.
+/// Watches the secret file, and updates the keyring whenever the file changes. A file that is
+/// empty, half written or gone changes nothing.
 class SecretReader {
  public:
   struct Listener {

@@ -14,7 +14,8 @@
 #include "raft/message.hpp"
 #include "wire/frame.hpp"
 
-/// The links to the other nodes of the cluster, and what they tell the rest of this node.
+/// The links to the other nodes of the cluster, and the interfaces between the links and the rest
+/// of this node.
 namespace duckduckgoose::node {
 
 class Joiner;
@@ -27,8 +28,8 @@ struct LostLink {
   std::optional<Refuser> refused{};  ///< Set if one of the two nodes has refused the other.
 };
 
-/// The view that the links have of this node: it makes the frames in which this node introduces
-/// itself, and is told at which addresses the links end. Identity implements it.
+/// The interface through which Peers gets the frames that introduce this node, and reports the
+/// addresses at which this node was reached. Identity implements the interface.
 class ThisNode {
  public:
   virtual ~ThisNode() = default;
@@ -54,8 +55,8 @@ class ThisNode {
   }
 };
 
-/// A node that listens on only one numeric address has this prefix and that address in the
-/// `features` of its hello: "listens=10.0.0.2".
+/// The prefix of an entry in the `features` of a hello, as in "listens=10.0.0.2". A node sends the
+/// entry if it listens on only that numeric address.
 inline constexpr std::string_view listens_feature = "listens=";
 
 /// The callbacks by which Peers tells the rest of the node what happens on the links.
@@ -66,10 +67,9 @@ class PeersOwner {
   /// True if a node that wants to join was in this cluster before, and runs on an old copy of its
   /// data.
   [[nodiscard]] virtual bool is_old_copy(const wire::Hello& joiner) = 0;
-  /// A node of this cluster is linked, and messages can be sent to it. Returns why the core refuses
-  /// the node (docs/protocol.md, rule 9), or none. `is_anew` is true if a newer link replaces an
-  /// existing one. The other node may have lost the older link some time ago, and with it the
-  /// messages that this node has sent.
+  /// Called when a node of this cluster is linked, so that messages can be sent to it. Returns why
+  /// the core refuses the node (docs/protocol.md, rule 9), or none. `is_anew` is true if the link
+  /// replaces an older one, on which the last messages of this node may have been lost.
   [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) = 0;
   /// The last link to the node `who` has ended.
   virtual void lost(NodeId who, const LostLink& link) = 0;
@@ -88,10 +88,10 @@ class PeersOwner {
   /// only the source address of a connection. While there is a link, a source address never
   /// replaces a certain host.
   virtual void met_at(NodeId who, const std::vector<std::string>& hosts) = 0;
-  /// A node of this cluster names the address of another one.
+  /// Called when a node of this cluster has sent the address of another member.
   virtual void introduced(const std::string& address) = 0;
-  /// The node with the hello `theirs` has answered at the address of the node `looked_for`. The two
-  /// may be different nodes.
+  /// Called when this node has dialled the address of the node `looked_for`, and has got the hello
+  /// `theirs`. The hello may come from a different node.
   virtual void answered(NodeId looked_for, const wire::Hello& theirs) = 0;
   /// The node at the address `who` is in another cluster of the same name.
   virtual void met_foreign(const std::string& who, const wire::Hello& theirs) = 0;
@@ -135,13 +135,13 @@ class Peers {
   /// Sends a notice to all linked nodes but those in `except`.
   void send_to_others(const Message& notice, const std::vector<NodeId>& except);
 
-  /// To be called when the core has refused a linked node. If the refusal is permanent, the node is
-  /// told why, and its links are closed, because a linked node would seem to be present. (If two
-  /// processes run on copies of one data directory, no node can tell which of them is the right
-  /// one.)
+  /// To be called when the core has refused a linked node. Some refusals are permanent: the node is
+  /// a clone, runs on an old copy of its data, or is an earlier incarnation. Then this function
+  /// sends the node the reason and closes its links, so that it no longer counts as reachable.
+  /// After any other refusal the links stay.
   void refused(Incarnation who, Refusal why);
 
-  /// Tells a linked node where another one of the cluster is.
+  /// Sends the linked node `to` the address of another node of the cluster.
   void introduce(NodeId to, const std::string& address) {
     send(to, wire::encode(wire::Invite{address}));
   }
@@ -166,8 +166,8 @@ class Peers {
   /// the cluster. The other nodes then dial again.
   void joined();
 
-  /// The keyring has other secrets. Ends the links to nodes whose certificates are void now, and
-  /// warns if one of them is a voter.
+  /// To be called when the secrets have changed. Closes the links to nodes whose certificates are
+  /// not trusted any more, and warns if one of these nodes is a voter.
   void secrets_changed(const Names& names);
   /// Replaces one link that began with a certificate of an old secret, by dialling its node again.
   /// To be called periodically. Each call replaces only one link, so that the links are not all new
@@ -213,7 +213,7 @@ class Peers {
   /// is closed.
   static constexpr std::size_t unbound_max = 256;
   static constexpr std::size_t connections_max = links_max + unbound_max;
-  /// A connection is closed if it does not belong to a node of the cluster after this time.
+  /// How long a connection may stay unbound (see `unbound_max`) before it is closed.
   static constexpr Duration unbound_timeout = std::chrono::seconds{20};
   /// How long a link that is not used any more is still read before it is closed.
   static constexpr Duration retire_time = std::chrono::seconds{2};
@@ -236,7 +236,8 @@ class Peers {
     std::unique_ptr<FrameLink> link;
     /// The node at the other end. None: not bound yet, or not any more.
     std::optional<NodeId> bound;
-    trust::KeyName shown;  ///< The secret behind the certificate that this node has shown.
+    /// The name of the secret from which this node's certificate on this link was made.
+    trust::KeyName shown;
     std::uint64_t hello_version = 0;  ///< `hello_version_` when this node sent its hello.
     Instant since = net::Loop::now();
     /// True if the hello that this node sent on this link said that it is in no cluster.
@@ -251,9 +252,9 @@ class Peers {
     /// When the node was pinged. Further pings do not change this time until the node has answered.
     /// None: the node was never pinged.
     std::optional<Instant> asked;
-    /// How the newer of two links to the node ended, if it ended first. The other node may then
-    /// close the older link only because it still counts on the newer link. In that case this
-    /// member has the real reason for the loss of the node.
+    /// The reason why the newer of two links to the node has ended, if it ended first. The other
+    /// node may not have noticed that yet, and close the older link as a duplicate. The node is
+    /// then lost, and this reason is reported instead of "duplicate".
     LinkLoss newer_lost{.why = "a newer link to it has failed"};
     [[nodiscard]] Connection& current() const { return *links.back(); }
     /// When the last bytes came on any of the links.

@@ -24,14 +24,14 @@ struct Need {
   /// node is a voter.
   Duration timeout{0};
   [[nodiscard]] bool is_of_observer() const { return timeout > Duration{0}; }
-  /// A link counts as dead if a ping on it has been unanswered for this time. Then the other node
-  /// is dialled again. Only an observer without a goose sets this time. 0: no link counts as dead.
+  /// How long a ping may stay unanswered before the link counts as dead, and the other node is
+  /// dialled again. Only an observer without a goose sets this time. 0: no link counts as dead.
   Duration dead_after{0};
   /// True if this node is a voter without a goose or without a majority. It then dials the other
   /// voters at the fixed interval `Redialer::hurry_every`, without a backoff.
   bool is_urgent = false;
-  /// A link to a voter ends if sent data are not acknowledged by TCP within this time: see
-  /// Link::limit_acknowledgement(). 0: the limit of the system applies.
+  /// How long TCP may wait for the acknowledgement of sent data before a link to a voter ends
+  /// (Link::limit_acknowledgement()). 0: the limit of the system applies.
   Duration acknowledgement_time{0};
   /// The shortest backoff after a failed dial. The only voter of a cluster sets it, because that
   /// voter dials only to notice other clusters of the same name.
@@ -59,14 +59,14 @@ class Redialer {
   Redialer(const Redialer&) = delete;
   Redialer& operator=(const Redialer&) = delete;
 
-  /// Dials all goals that are not linked, and cancels all other dials. A link counts whichever of
-  /// its two nodes has dialled it. The first dial to a new goal without an id is delayed by a
+  /// Dials all goals that are not linked, and cancels all other dials. A goal also counts as linked
+  /// if the other node has dialled. The first dial to a new goal without an id is delayed by a
   /// random 50 to 100 % of `need.timeout`.
   void set(const std::vector<DialTarget>& goals, const std::function<bool(NodeId)>& is_linked,
            const Need& need);
 
-  /// To be called for each link that was dialled. bound(): the link leads to the node `who`, and is
-  /// used. failed(): the link is not used.
+  /// Reports the fate of a dialled link. Call bound() if the link leads to the node `who` and is
+  /// used, and failed() if the link is not used.
   void bound(const DialTarget& goal, NodeId who);
   void failed(const DialTarget& goal, const std::string& why);
 
@@ -94,7 +94,7 @@ class Redialer {
   /// True if the last dial to the node has failed because the two have different secrets.
   [[nodiscard]] bool has_other_secret(NodeId id) const;
 
-  /// A link that ends sooner than this counts as a failed dial.
+  /// The age below which the end of a link counts as a failed dial.
   static constexpr Duration settled_after = std::chrono::seconds{2};
   /// The interval between two dials to a voter while `Need::is_urgent` is set.
   static constexpr Duration hurry_every = std::chrono::milliseconds{100};
@@ -114,7 +114,8 @@ class Redialer {
     net::Dial dial;
     net::Timer timer;
     std::optional<NodeId> leads_to;  ///< The node that was reached last.
-    /// The node was reached at this address, and one of the two nodes has closed the link.
+    /// True if the last link to this address was closed on purpose by either node, and did not
+    /// break.
     bool is_refused = false;
     std::string why;
     bool is_renewed = false;        ///< The goal is dialled although its node is linked.

@@ -13,15 +13,15 @@ class EventLog {
   /// There is a new goose. `gap` is the time without a goose before it, if that was long.
   void new_goose(const Leadership& leadership, std::optional<Duration> gap);
   void goose_lost(const Leadership& leadership);
-  /// The configuration has replaced `before`. The log names the voters if they have changed.
+  /// Logs the voters if they differ from those in `before`, the previous configuration.
   void voters(const Configuration& before);
-  /// The configuration has replaced `before`. The log warns if a new promise does not suit this
-  /// node, or if an operator has removed this node.
+  /// Warns if a new promise does not suit this node, or if an operator has removed this node.
+  /// `before` is the previous configuration.
   void config_warnings(const Configuration& before);
   void linked(NodeId who);
   void link_ended(NodeId who, const LostLink& lost, bool is_stopping);
-  /// Logs a refusal by or of this node as a warning or an error, and all other traces for
-  /// debugging.
+  /// Logs a trace of the core: as a warning if this node has refused another node, as an error if
+  /// this node was refused, and otherwise at the debug level.
   void trace(const Trace& trace);
   /// Logs that this node is still waiting to join or found a cluster. `message` says for which
   /// nodes it waits.
@@ -31,8 +31,8 @@ class EventLog {
   const StatusInputs& facts_;
   const Engine& engine_ = facts_.engine;
   Log& log_ = facts_.context.log;
-  /// The last logged text about the work that this node cannot do. It is kept so that the same text
-  /// is not logged twice.
+  /// The last warning that other nodes run something as the goose that this node is not set up for.
+  /// The text is kept so that it is not logged twice.
   std::string lack_logged_;
 };
 

@@ -16,8 +16,8 @@ class HistorySync {
   /// The body of the reply to another node's call. None: the call is not about the history.
   [[nodiscard]] std::optional<std::string> answer(const wire::Call& call);
 
-  /// Asks the goose for the tenures that this node has missed, if it was away. Without this the
-  /// page of a machine that was off for a night would say that there was no goose.
+  /// Asks the goose for the tenures that this node has missed while it was off or cut off.
+  /// Otherwise the web page of a node that was off for a night would show no goose for that night.
   void ask_for_missed_tenures(NodeId goose);
   /// Asks a linked node for the newest tenure that it has seen. `on_tenure` is called only if the
   /// node names one.

@@ -43,7 +43,7 @@ struct Metrics {
 
   /// The elections that this node has started, by kind.
   wire::Tally elections{{"pre_vote", 0}, {"vote", 0}};
-  /// How often another goose came, by cause.
+  /// How often the goose has changed, by cause.
   wire::Tally goose_changes{{"handover", 0},       {"removed", 0},         {"newer_term", 0},
                             {"proof_of_death", 0}, {"promise_ran_out", 0}, {"lost_majority", 0},
                             {"lease_ran_low", 0},  {"unguarded", 0},       {"unhealthy", 0},
@@ -58,7 +58,7 @@ struct Metrics {
   std::uint64_t keeper_releases = 0;   ///< How often the death of another node was proven here.
   std::uint64_t foreign_clusters = 0;  ///< How often another cluster of the same name was met.
 
-  wire::Histogram gaps;  ///< How long this node had known no goose, at each new goose.
+  wire::Histogram gaps;  ///< The lengths of the times in which this node knew no goose.
   /// The time that was left of the lease at each renewal. 0: the lease had ended.
   wire::Histogram lease_slack;
   LeastInHour least_slack;  ///< The minimum of `lease_slack` in the last hour.
@@ -80,7 +80,8 @@ struct Metrics {
   Duration no_goose_before{0};       ///< The sum of the times without a goose that are over.
   std::optional<Instant> lease_end;  ///< The end of the lease. None: this node is not the goose.
   Duration lease_promise{0};         ///< The promise at the last renewal of the lease.
-  bool hears_proof = false;          ///< The core's next message carries the proof of a death.
+  /// True if the message that the core is about to get proves the death of a node.
+  bool hears_proof = false;
 
  private:
   void count(const Trace& trace, Instant now);
@@ -93,12 +94,12 @@ struct Metrics {
 /// The number of values in the histogram that are above the bound with the index `bound`.
 [[nodiscard]] std::uint64_t count_above(const wire::Histogram& all, std::size_t bound);
 
-/// Why a goose on this machine needs a longer promise, in a sentence. None: `promise` is long
-/// enough, as far as this node knows.
+/// A warning that `promise` is too short for this machine, which stalls too often. None: `promise`
+/// is long enough, as far as this node knows.
 ///
-/// `delays`: how late the node was for its timers. The host of a virtual machine may take a core
-/// away for 100 ms, and the virtual machine cannot see that. Such a stall looks like a node that
-/// hangs, so the keeper kills the goose after a quarter of the promise.
+/// `delays` says how late the timers of this node have fired. For example, the host of a virtual
+/// machine may take the processor away for 100 ms. The keeper cannot tell such a stall from a node
+/// that hangs, and kills the goose after a quarter of the promise.
 [[nodiscard]] std::optional<std::string> why_too_short(Duration promise,
                                                        const wire::Histogram& delays);
 

@@ -11,8 +11,8 @@ namespace duckduckgoose::node {
 /// node depends on the reporter.
 class Reporter {
  public:
-  /// `observed` and `metrics` are those of `facts`. `on_cause` is called when another node has
-  /// said why the last goose is gone.
+  /// `observed` and `metrics` are the objects to which `facts` refers, but writable. `on_cause` is
+  /// called when another node has said why the last goose is gone.
   Reporter(const StatusInputs& facts, Observed& observed, Metrics& metrics, HistorySync& history,
            std::function<void()> on_cause);
 
@@ -24,8 +24,8 @@ class Reporter {
   void stepped(const Effects& effects);
   void goose_changed(const Leadership& leadership);
   void config_changed(const Configuration& before);
-  /// To be called after each step of the core, when all other parts know of the step. Notes that
-  /// the goose is still there, and whether this node is ready.
+  /// Updates Observed::goose_until and Observed::is_ready, and polls the history of the names. To
+  /// be called after each step of the core, when all other parts know of the step.
   void note_present();
   /// Warns that there has been no goose for long. To be called with a backoff while that lasts.
   void warn_of_no_goose(Instant now);

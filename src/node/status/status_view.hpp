@@ -31,17 +31,17 @@ struct Observed {
   wire::WallTime since_at{};  ///< `since` by the wall clock.
   Leadership leadership{};    ///< The goose, or none, as the core has announced it last.
   /// Why the present goose was elected, or why there is none. Normally the goose sends this cause.
-  /// But a goose that had just started does not know why the previous goose is gone. If this node
-  /// does know, it keeps its own cause here.
+  /// But a goose that was elected just after its start does not know why the previous goose is
+  /// gone. Then this node uses its own knowledge, if it has any.
   Cause cause{};
-  /// A sentence that is shown instead of `cause`. A goose that had just started gets the sentence
-  /// from a node that has voted for it. None: `cause` is shown.
+  /// A sentence that is shown instead of `cause`. If this node was elected just after its start, it
+  /// does not know the cause, and gets this sentence from one of its voters. None: `cause` is
+  /// shown.
   std::optional<std::string> told_cause{};
-  /// The term of the last goose, and why that goose was elected. The cause stays the same if this
-  /// node loses that goose for a while.
+  /// The term of the last goose, and why that goose was elected. `cause` is restored from here if
+  /// this node loses contact with the goose and then finds it again.
   std::pair<Term, Cause> explained{};
-  /// The entry of `refusals` for the previous goose, which explains its silence. Empty: there was
-  /// none.
+  /// Why the previous goose seemed silent: its entry in `refusals`. Empty: it had no entry.
   std::string why_silent{};
   /// The latest time at which the goose surely led: on the goose the end of its lease, on a duck
   /// the time at which the goose was heard last.
@@ -64,8 +64,8 @@ struct Observed {
   bool is_ready = false;    ///< The answer of GET /readyz. Once true, it stays true.
 };
 
-/// Numbers the states that a node has shown. If a client gets the same number twice, nothing has
-/// changed for it.
+/// Gives each different status of this node a sequence number. A client that gets the same number
+/// twice knows that nothing has changed in between.
 class StatusSequence {
  public:
   /// Returns the sequence number of `state`. The number grows by one if `state` differs from the
@@ -110,7 +110,7 @@ struct StatusInputs {
                                            std::size_t limit, Instant now);
 
 /// The address of this node, as shown to people. A node that listens on all addresses learns its
-/// real address from its first link. Before that, only clients on its own machine ask it.
+/// real address from its first link. Until then the result is "localhost:PORT".
 [[nodiscard]] std::string shown_address(const StatusInputs& facts);
 
 /// The address of any node for people. None: this node knows no address of that node.
@@ -132,7 +132,8 @@ struct Why {
 [[nodiscard]] std::string cause_text(const Observed& observed, std::optional<NodeId> goose,
                                      const Names& names);
 
-/// The sentence that says that the goose is too old to give names, and what to type now.
+/// The error text if the goose runs an old version that does not support names. The text also says
+/// what to type.
 [[nodiscard]] std::string why_no_names(const StatusInputs& facts);
 
 /// Why GET /readyz must not say yet that this node is ready, as a sentence. None: the node is
@@ -143,8 +144,8 @@ struct Why {
 /// so.
 [[nodiscard]] std::optional<NodeId> voter_with_goose(const StatusInputs& facts, Instant now);
 
-/// The work that other nodes do while they lead, and that `node` would not do. None: `node` can do
-/// all work, or `profiles` has no entry for it.
+/// The work (command, hooks, virtual addresses) that other nodes do as the goose, and for which
+/// `node` is not set up. None: `node` can do all work, or `profiles` has no entry for it.
 [[nodiscard]] std::optional<std::vector<std::string>> undone_by(
     const membership::Profiles& profiles, NodeId node);
 
@@ -164,9 +165,9 @@ struct Why {
 [[nodiscard]] wire::SharedName shown_name(const StatusInputs& facts,
                                           const names::NameAllocator::View& view, Instant now);
 
-/// The status entry for a name that has a runner on this machine, but that this machine does not
-/// ask the goose for. The `cause` of the entry says why, and its `runners` is 0. None: there is no
-/// such runner.
+/// The status entry for a name that this machine cannot take although a runner waits for it here,
+/// for example because the machine is cordoned. The `cause` of the entry says why, and its
+/// `runners` is 0. None: no runner waits here, or nothing hinders it.
 [[nodiscard]] std::optional<wire::SharedName> not_taken_here(const StatusInputs& facts,
                                                              const std::string& name);
 
@@ -175,7 +176,7 @@ struct Why {
 [[nodiscard]] std::vector<wire::SharedName> names_here(const StatusInputs& facts,
                                                        const std::string& cause, Instant now);
 
-/// The agent's entry for a name that this machine has now. Null: the machine does not have the
+/// The entry in `agent` for a name that this machine has now. Null: the machine does not have the
 /// name.
 [[nodiscard]] const names::NameAgent::Entry* turn_here(const names::NameAgent& agent,
                                                        const std::string& name, Instant now);

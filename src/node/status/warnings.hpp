@@ -4,8 +4,9 @@
 
 namespace duckduckgoose::node {
 
-/// Warns in the log of the goose about trouble that lasts: silent voters, work that no node does,
-/// and observers that answer too late to get a vote.
+/// Logs warnings about lasting trouble while this node is the goose: silent voters, work (a
+/// command, hook or virtual address) that no node does, and observers that answer too late to get a
+/// vote.
 class Warnings {
  public:
   explicit Warnings(const StatusInputs& facts) : facts_{facts} {}
