@@ -4,8 +4,8 @@
 
 namespace duckduckgoose {
 
-/// Why a node did not start or had to end: what the process should exit with, and one sentence for
-/// people.
+/// The reason why a node did not start or had to end: the exit code of the process, and an error
+/// message.
 struct ProcessExit {
   int exit_code = 1;  ///< A constant of os/exit_code.hpp, or the exit code of the user's command.
   /// The error message for the user. It names what failed, the value, and what to do. It has

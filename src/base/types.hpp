@@ -9,9 +9,9 @@
 /// Types that all folders share. Numbers with different meanings have different types.
 namespace duckduckgoose {
 
-/// A number that the compiler does not let us mix up with a number of another meaning. Counters
-/// (terms, rounds, tokens, tickets) stay below 2^53, because JSON readers of some languages know no
-/// larger integers. Ids are 64 random bits.
+/// A strongly typed number: each `Tag` makes a distinct type, so the compiler refuses a term in the
+/// place of a token. Counters (terms, rounds, tokens, tickets) stay below 2^53, because JSON
+/// readers of some languages know no larger integers. Ids are 64 random bits.
 template <class Tag>
 struct Strong {
   std::uint64_t value = 0;
@@ -25,7 +25,8 @@ using NodeId = Strong<struct NodeIdTag>;
 using ClusterId = Strong<struct ClusterIdTag>;  ///< The id of a cluster. 0: no cluster yet.
 /// The number of one broadcast of a leader or candidate. A number is never used twice.
 using Round = Strong<struct RoundTag>;
-/// The fencing token of a tenure: token_base + term. It grows with each tenure.
+/// The fencing token of one leader in one term: Configuration::token_base + term. Each new leader
+/// has a higher token.
 using Token = Strong<struct TokenTag>;
 /// The id of a request to the core. The core's Answer carries the same ticket.
 using Ticket = Strong<struct TicketTag>;
@@ -42,9 +43,9 @@ struct CoreClock {
 using Duration = CoreClock::duration;
 using Instant = CoreClock::time_point;
 
-/// A secret of 32 random bytes that a node draws at its start and tells only its keeper. Other
-/// nodes know only the hash of the secret (the Nonce). So only the keeper can prove that the node
-/// is dead, by revealing the secret.
+/// A secret of 32 random bytes that a node draws at its start. The node tells the secret only to
+/// its keeper, which is its parent process. Other nodes know only the hash of the secret (the
+/// Nonce). When the node has died, the keeper proves that by revealing the secret.
 using DeathProof = std::array<std::uint8_t, 32>;
 /// The first 16 bytes of the SHA-256 of the DeathProof.
 using Nonce = std::array<std::uint8_t, 16>;
@@ -69,8 +70,9 @@ struct ConfigVersion {
   auto operator<=>(const ConfigVersion&) const = default;
 };
 
-/// A node refuses a message whose term exceeds its own term by more than this number. Otherwise one
-/// bad message could raise the term to its maximum, and no election could follow.
+/// The maximum by which the term of a message may exceed the receiver's term. A message with a
+/// higher term is refused. Otherwise one bad message could raise the term to the largest possible
+/// number, and no election could follow.
 inline constexpr std::uint64_t term_jump_max = std::uint64_t{1} << 32U;
 
 /// The bounds of Configuration::promise, the time for which a voter that has acknowledged a

@@ -14,8 +14,9 @@
 
 namespace duckduckgoose {
 
-/// The log of one node. It goes to standard error, or to the sink of the settings. The node never
-/// waits until standard error is read: see os::AsyncWriter.
+/// The log of one node. The lines go to standard error, or to the callback LogSettings::sink.
+/// Another thread writes to standard error (os::AsyncWriter), so a slow reader never blocks the
+/// node.
 class Log {
  public:
   struct Field {

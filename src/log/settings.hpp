@@ -14,7 +14,8 @@ enum class LogLevel : std::uint8_t { debug, info, warn, error, off };
 enum class LogFormat : std::uint8_t {
   logfmt,    ///< `ts=... level=info node=9f3c1a7b term=7 event=goose msg="..." key=val`
   terminal,  ///< `12:00:01.123 localhost:4001 is the goose ...`: for people.
-  /// logfmt behind a syslog priority such as `<6>`, and without the time, which the journal adds.
+  /// The logfmt line with a syslog priority such as `<6>` in front. The time is left out, because
+  /// the journal adds it.
   systemd,
   json,  ///< The fields of logfmt as one JSON object a line.
 };

@@ -27,10 +27,10 @@ struct Introduction {
   bool operator==(const Introduction&) const = default;
 };
 
-/// A node's knowledge of the addresses of the other nodes. The node reports events to this value.
-/// The value says which nodes to dial, which addresses to pass on to peers, which addresses to
-/// save, and which voters are gone for good. So a node finds its cluster again even after all
-/// voters have moved or were replaced.
+/// A node's knowledge of the addresses of the other nodes. The node tells the address book what
+/// happens on its connections (links). The address book says which nodes to dial, which addresses
+/// to pass on to peers, which addresses to save, and which voters are gone for good. So a node
+/// finds its cluster again even after all voters have moved or were replaced.
 ///
 /// The class also implements Names, so that messages for users name nodes by their addresses.
 class AddressBook final : public Names {
@@ -55,12 +55,14 @@ class AddressBook final : public Names {
   // What happens.
 
   void move_to(const std::string& address);
-  /// Records that this node has dialled its own address to check which node answers. That settles
-  /// the doubt which arises when another node claims the same address.
+  /// Records that this node has dialled its own address, and that some node has answered. goals()
+  /// asks for that check after another node has claimed the same address, and stops asking after
+  /// this call.
   void verified_address() { is_address_in_doubt_ = false; }
   /// Takes over a new configuration, and returns the previous one.
   Configuration set_configuration(const Configuration& config);
-  /// Notes the address that a node gives in its hello. Returns the previous entry of that node.
+  /// Notes the address that a node gives in the first frame of a new link. Returns the previous
+  /// entry of that node.
   Neighbour greeted(NodeId id, const std::string& address);
   /// Undoes greeted(), because the core has refused the node. `before` is the result of greeted().
   void refused(NodeId id, const Neighbour& before);
@@ -95,13 +97,14 @@ class AddressBook final : public Names {
     std::vector<NodeId> linked{};   ///< The voters with a link.
     std::vector<NodeId> reached{};  ///< The linked voters whose link does not seem to be dead.
     bool is_lost = false;           ///< True if this node is no voter and knows no leader.
-    /// This node must dial the addresses of --join, because it may be in a wrong cluster, or may
-    /// not know its own address yet.
+    /// True if this node must also dial the addresses of --join. Either this node is the only
+    /// voter, and another cluster of the same name may run there. Or this node has not yet found
+    /// out which of these addresses is its own.
     bool must_ask_join = false;
   };
-  /// Returns the peers to dial. These are the voters, by id. While some voter has no link, they
-  /// also include other addresses at which a node may know a newer configuration: if no voter is
-  /// linked, the cluster may have other voters by now.
+  /// Returns the peers to dial: always the other voters. While a voter has no link, or
+  /// Situation::is_lost is true, the result also has other known addresses. The voters may have
+  /// changed, and a node at such an address may know the newer configuration.
   [[nodiscard]] std::vector<DialTarget> goals(const Situation& now);
 
   /// The introductions that are due when the node `id` has just linked, and says that it is at
@@ -114,18 +117,18 @@ class AddressBook final : public Names {
   /// The voters at whose addresses other nodes answer.
   [[nodiscard]] std::vector<NodeId> displaced() const;
 
-  /// True if the cluster of `record` can never have a leader again. A special case is that other
-  /// nodes of the same cluster answer at the voters' addresses. Those nodes may be the voters of a
-  /// newer configuration, so this node waits ten promise lengths for that configuration. If none
-  /// arrives, the cluster counts as ended, because all its nodes would wait for each other for
-  /// ever.
+  /// True if the cluster of `record` can never have a leader again, because other nodes have taken
+  /// the addresses of its voters. If those nodes are outside the cluster, the result is true at
+  /// once (see can_never_have_leader()). If they are in the cluster, they may be its new voters.
+  /// Then the result is true only after ten times Configuration::promise without a leader, and only
+  /// on a node that does not vote.
   [[nodiscard]] bool has_cluster_ended(const Record& record, bool has_leader, Instant now);
 
   /// Rebuilds the list of addresses to save: the voters' addresses, the numeric addresses of voters
   /// that have a host name, and the addresses of the other linked nodes. Only this function drops
-  /// old addresses. If a closed link dropped one, the list would change just before an election.
-  /// The election would then have to rewrite the whole record, instead of only its first 512 bytes
-  /// (the "hot part" in docs/record.md).
+  /// old addresses; the loss of a link does not. An election often follows the loss of a link. With
+  /// a changed list, saving the vote would rewrite the whole file instead of one sector, and slow
+  /// the election down (docs/record.md).
   void choose_addresses(const std::vector<NodeId>& linked);
   /// Adds the address of the node `id` to the addresses to save.
   void save_address_of(NodeId id) { save(address_of(id)); }

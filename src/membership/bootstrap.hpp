@@ -31,16 +31,18 @@ struct Start {
   std::vector<std::string> join = {};       ///< The addresses of --join, each as host:port.
   /// The number of nodes that found the cluster together (--expect). `join` names all of them.
   std::optional<std::size_t> expect = {};
-  /// An error text that tells the user what to do. Set if this node must not found a cluster alone,
-  /// because it is meant to join an existing cluster through `join`.
+  /// Advice for the user on how to name a cluster to join, for an error message. Set only if the
+  /// settings forbid this node to found a cluster alone.
   std::optional<std::string> needs_cluster = {};
-  Duration promise = promise_default;  ///< The promise of a cluster that this node helps to found.
-  bool loopback_only = true;           ///< This node listens on loopback addresses only.
+  /// The Configuration::promise (about the failover time) of a cluster that this node founds.
+  Duration promise = promise_default;
+  bool loopback_only = true;  ///< This node listens on loopback addresses only.
   /// With `duckduckgoose init` the node founds a cluster alone, whatever address it listens on.
   bool init = false;
-  std::string data = {};           ///< The data directory, as messages name it.
-  bool joins_other_host = false;   ///< `join` names a node on another host.
-  bool known_on_loopback = false;  ///< The record's address of this node is a loopback address.
+  std::string data = {};          ///< The data directory, as messages name it.
+  bool joins_other_host = false;  ///< `join` names a node on another host.
+  /// True if the saved configuration lists this node as a voter with a loopback address.
+  bool known_on_loopback = false;
 };
 
 /// The decision to continue in the cluster that the node's record names.
@@ -109,28 +111,30 @@ struct Founder {
 /// `theirs` is its cluster (0: none).
 [[nodiscard]] bool is_gone(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs);
 
-/// True if is_gone() holds, and the node `met` that answers at the voter's address is not in the
-/// cluster `ours`. A node of `ours` at that address would mean that the cluster lives on with other
-/// voters.
+/// True if `voter` is gone from its address (see is_gone()), and the node `met` that answers there
+/// is not in the cluster `ours`. If `met` is in that cluster, the result is false, because the
+/// cluster may live on with other voters.
 [[nodiscard]] bool is_lost(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs);
 
 /// True if the record's cluster can never have a leader again, so that the node has to start over
-/// under a new id. `lost` lists the voters for which is_lost() holds. There are two cases: too many
-/// voters were lost before the first election, or this node does not vote and all voters are lost.
+/// under a new id. `lost` lists the voters at whose addresses a node from outside the cluster
+/// answers. There are two cases. This node votes, the cluster has never had a leader, and the
+/// voters that are not lost are no majority. Or this node does not vote, and all voters are lost.
 /// Always false for a node that an operator has removed.
 [[nodiscard]] bool can_never_have_leader(const Record& record, const std::vector<NodeId>& lost);
 
 /// Returns the record with which the node continues alone, in a new cluster of the same name. An
-/// operator asks for this recovery when the old cluster has lost its majority. All tokens of the
-/// new cluster are higher than any that the old cluster can have issued. The node still waits until
-/// its old promises have expired (docs/protocol.md, rule 6). `now` is in Unix milliseconds.
+/// operator asks for this with `duckduckgoose recover` when the old cluster has lost its majority.
+/// All tokens of the new cluster are higher than any that the old cluster can have issued. The node
+/// still waits until its old promises have expired (docs/protocol.md, rule 6). `now` is in Unix
+/// milliseconds.
 [[nodiscard]] Record recovered(Record record, std::uint64_t now);
 
-/// True if recovered() made this record, and its cluster has had no leader since.
+/// True if `duckduckgoose recover` made this record, and the new cluster has had no leader yet.
 [[nodiscard]] bool was_just_recovered(const Record& record);
 
-/// True if the record's cluster may have been created by recovered(). The test is a heuristic on
-/// token_base: false is certain, and true is not.
+/// True if the record's cluster may have been created by `duckduckgoose recover`. The function
+/// guesses from Configuration::token_base: false is certain, and true is not.
 [[nodiscard]] bool may_be_recovered(const Record& record);
 
 }  // namespace duckduckgoose::membership

@@ -8,8 +8,8 @@
 
 #include "membership/bootstrap.hpp"
 
-/// How a node that is in no cluster yet (a "fresh" node) finds its cluster, or founds one with
-/// others. See "How a cluster begins" in docs/membership.md.
+/// How a node that is in no cluster yet (a "fresh" node) joins an existing cluster, or creates
+/// ("founds") a new one with others. See "How a cluster begins" in docs/membership.md.
 namespace duckduckgoose::membership {
 
 /// The response from one address (a target) that a node has polled in search of its cluster.
@@ -21,8 +21,8 @@ struct TargetAnswer {
   Record::Cluster cluster;
   Configuration config;
   bool knows_leader = false;
-  /// The target's settings for founding a cluster. Set only if the target is in no cluster yet, and
-  /// is to found one with others.
+  /// The settings with which the target wants to create a new cluster together with other nodes.
+  /// None: the target is in a cluster already, or only wants to join one.
   std::optional<BootstrapConfig> bootstrap{};
 };
 /// A target that did not answer.
@@ -63,14 +63,14 @@ class Discovery {
   /// too many.
   bool add_target(const std::string& target);
   /// Like add_target(), for a node that has dialled this node and is in a cluster of the wanted
-  /// name. The response of that node counts only if its cluster has a leader, and most of the
-  /// founders' addresses (BootstrapConfig::slots) are voters there. Otherwise this node could
-  /// rejoin a cluster that it has left, only because the name is the same.
+  /// name. This node joins that cluster only if the cluster has a leader, and a majority of the
+  /// addresses in BootstrapConfig::slots belong to its voters. Otherwise this node could rejoin a
+  /// cluster that it has left, only because the name is the same.
   bool add_seeker(const std::string& target);
 
-  /// Declares that this node does not know its own address. While a founder's address
-  /// (BootstrapConfig::slots) does not respond, that address may be the node's own. So the node
-  /// then delays joining, for at most `rounds_without_slot_max` rounds.
+  /// Makes the search also look for this node's own address among BootstrapConfig::slots. An
+  /// address there that does not respond may be this node's own. So the node delays joining while
+  /// one does not respond, for at most `rounds_without_slot_max` rounds.
   void find_own_slot() { needs_own_slot_ = true; }
 
   /// Begins a round, and forgets the answers of the last one.
@@ -105,7 +105,8 @@ class Discovery {
   bool needs_own_slot_ = false;
   std::size_t asked_ = 0;  ///< The number of targets that the present round asks.
   std::vector<Heard> heard_;
-  std::vector<std::string> seekers_;  ///< The targets that add_seeker() has added.
+  /// The targets that became known because they dialled this node (see add_seeker()).
+  std::vector<std::string> seekers_;
   /// A target was added during this round, so it has not been asked yet.
   bool has_new_target_ = false;
   unsigned rounds_without_slot_ = 0;

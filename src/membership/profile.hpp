@@ -28,16 +28,16 @@ struct Profile {
   /// The node's work: what it runs or holds while it leads, sorted. Examples: "command",
   /// "on_goose", "vip=10.0.0.5".
   std::vector<std::string> work{};
-  /// The priority is from 1 to 255. Of two possible leaders the one with the higher priority is
-  /// better.
+  /// The node's priority as a leader, from 1 to 255. A node with a higher priority is preferred.
   int priority = priority_default;
   bool only_watches = false;  ///< The node wants no vote (--observer).
   bool is_witness = false;    ///< The node votes and never leads: `may_lead` in its hello is false.
-  /// An operator does not want the node to lead. The node announces this itself, because it may
-  /// come back under a new id, which the configuration does not know.
+  /// True if an operator has forbidden the node to lead (`duckduckgoose cordon`). The configuration
+  /// records that only for one id. The node announces it too, so that the cordon stays if the node
+  /// comes back under a new id.
   bool is_cordoned = false;
   /// False if the node runs an old version of the program, which announces only its command and its
-  /// addresses, and no priority or hooks.
+  /// virtual IP addresses, and no priority or hooks.
   bool is_complete = true;
   /// True if the node's machine gives up its virtual IP addresses when the lease ends, even if the
   /// node is dead or frozen.
@@ -66,7 +66,8 @@ using Profiles = std::map<NodeId, Profile>;
 /// before is forgotten, because it is gone.
 void meet(Profiles& profiles, NodeId id, Profile profile);
 
-/// Updates the profiles. Call it after each new configuration, and when a link has closed.
+/// Drops outdated profiles, and updates Profile::is_cordoned. Call it after each new configuration,
+/// and when a link has closed.
 ///
 /// The profile of a node that has no link and no vote is dropped. The exception is a dead voter
 /// that the leader has removed: that node will come back, so its Profile::work still counts.
@@ -82,8 +83,9 @@ void refresh(Profiles& profiles, const Raft& raft);
 /// True if the node does all this `work` while it leads.
 [[nodiscard]] bool can_do(const Profile& profile, const std::vector<std::string>& work);
 
-/// True if the machine of another node than `self` may still answer at a virtual address after its
-/// lease has ended. Also true if this node has never met one of the voters.
+/// True if the machine of a node other than `self` might keep a virtual IP address (--vip) after
+/// its lease has ended: that node has such an address, and lacks Profile::frees_vip. Also true if
+/// the profile of a voter is unknown.
 [[nodiscard]] bool may_keep_address(const Configuration& config, const Profiles& profiles,
                                     NodeId self);
 
@@ -99,8 +101,9 @@ void refresh(Profiles& profiles, const Raft& raft);
 [[nodiscard]] std::vector<NodeId> preferred_by_follower(const Configuration& config,
                                                         const Profiles& profiles);
 
-/// The nodes that the core of a leader should prefer: the voters in the order of succession_of(),
-/// then the linked observers that should get heartbeats, so that they can become voters.
+/// The ranking that a leader passes to its core in a Prefer event. The voters come first, in the
+/// order of succession_of(). Then come the linked observers that should get heartbeats, so that
+/// they can become voters.
 [[nodiscard]] std::vector<NodeId> preferred_by_leader(const Configuration& config,
                                                       const std::vector<LinkedPeer>& links,
                                                       const Profiles& profiles);

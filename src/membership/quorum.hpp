@@ -10,12 +10,13 @@
 
 namespace duckduckgoose::membership {
 
-/// While three or more nodes vote, reconcile() leaves at least this number of voters that may lead.
-/// With fewer the cluster could not fail over.
+/// The minimum number of voters that may lead, in a cluster of three or more voters. reconcile()
+/// does not go below this number, because the cluster could then not fail over.
 inline constexpr std::size_t eligible_min = 2;
 
 [[nodiscard]] std::string_view host_of(const PeerView& seen);  ///< The node's failure domain.
-[[nodiscard]] int flaws_of(const PeerView& seen);              ///< The node's Vote::flaws.
+/// The node's penalty as a voter (Vote::flaws). 0 is best.
+[[nodiscard]] int flaws_of(const PeerView& seen);
 
 /// The voters of one configuration and the observers, as the leader sees them now. `config` and
 /// `leader_view` must outlive this object.
@@ -43,7 +44,8 @@ class Quorum {
   [[nodiscard]] std::size_t eligible() const;  ///< The number of voters that may lead.
   [[nodiscard]] std::size_t eligible_without(NodeId voter) const;
 
-  /// True if the node answers: see membership::answers(). The leader itself always answers.
+  /// True if the node is linked and has acknowledged a recent heartbeat. The leader itself always
+  /// answers.
   [[nodiscard]] bool answers(NodeId id) const;
   /// The time since the voter last acknowledged a heartbeat.
   [[nodiscard]] Duration silence(NodeId voter) const;
@@ -60,7 +62,7 @@ class Quorum {
   /// True if the voters that answer now are a majority. Then the leader may add a newcomer: if the
   /// newcomer dies at once, these voters are enough to undo the change.
   [[nodiscard]] bool holds() const { return answering() >= majority_of(size()); }
-  /// True if the voters that answer now are a majority of the voters without this one
+  /// True if the voters that answer now would still be a majority after `voter` is dropped
   /// (docs/protocol.md, rule 7b).
   [[nodiscard]] bool holds_without(NodeId voter) const;
 
@@ -71,11 +73,14 @@ class Quorum {
   /// the leader replace a healthy voter by a better one.
   [[nodiscard]] bool is_calm() const;
   [[nodiscard]] Worth worth() const { return worth_of(votes()); }
-  /// The number of hosts that may fail if all voters answer.
+  /// The number of hosts that may fail without the loss of the majority, assuming that all voters
+  /// answer now.
   [[nodiscard]] std::size_t tolerated_hosts() const;
-  /// The number of hosts that may fail, counting only the voters that answer now.
+  /// The number of further hosts that may fail without the loss of the majority. A voter that does
+  /// not answer now counts as failed already.
   [[nodiscard]] std::size_t tolerated_hosts_now() const;
-  [[nodiscard]] int flaws(NodeId id) const;  ///< The node's Vote::flaws.
+  /// The node's penalty as a voter (Vote::flaws). 0 is best.
+  [[nodiscard]] int flaws(NodeId id) const;
 
   /// Returns a newly added voter that does not answer. `former` lists the voters before the change.
   /// Null if all new voters answer.

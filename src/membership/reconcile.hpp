@@ -13,14 +13,14 @@
 /// keeps the voters right. See docs/membership.md.
 namespace duckduckgoose::membership {
 
-/// The timeout after which a voter that has acknowledged no heartbeat counts as silent. If the
-/// number of voters is even, the leader then makes it odd. The leader has time for that change,
-/// because its lease lasts for almost a whole promise.
+/// The time without an acknowledged heartbeat after which a voter counts as silent. If the number
+/// of voters is even, the leader then drops the silent voter or adds another voter. The time is
+/// only a third of a promise, so that the change can finish before the leader's lease ends.
 [[nodiscard]] constexpr Duration silent_after(Duration promise) { return promise / 3; }
 
-/// An observer is promoted only if it has answered within this time, which covers the last two
-/// heartbeats. The time is much shorter than silent_after(), so that one late answer does not get a
-/// new voter demoted at once.
+/// The maximum age of an observer's last acknowledgement if that observer is to become a voter: two
+/// heartbeat intervals. The time is shorter than silent_after(), so that one late answer does not
+/// get a new voter demoted at once.
 [[nodiscard]] constexpr Duration prompt_within(Duration promise) { return promise / 5; }
 
 static_assert(prompt_within(promise_min) < silent_after(promise_min));
@@ -112,8 +112,8 @@ enum class Why {
   removal_needs_a_successor,  ///< AddVoter: the leader is to be removed, and no other may lead.
   /// AddVoter: no voter can do the leader's work (see Profile::work), and the added node can.
   work_needs_a_successor,
-  /// AddVoter: two observers can be promoted, so the number of voters ends odd. This change adds
-  /// the first.
+  /// AddVoter: the cluster grows by two voters, so that their number stays odd. This change adds
+  /// the first of the two.
   pair_is_there,
   number_is_even,   ///< AddVoter, or DropVoter if no observer is ready: the number must become odd.
   voter_is_silent,  ///< DropVoter: the number is even, and this voter does not answer.
@@ -123,8 +123,8 @@ enum class Why {
   dead_is_replaced,  ///< DropVoter: the voter is dead, and an observer is ready.
   dead_are_many,     ///< DropVoter: two voters have been dead for long, and no observer is ready.
   dead_leaves_even,  ///< DropVoter: the number is even, and this voter is dead.
-  /// DropVoter: the voter is dead, and while it counts, the failure of one host would cost the
-  /// majority. With fewer voters the cluster survives the failure of any one host.
+  /// DropVoter: the voter is dead, and the cluster survives more host failures with fewer voters. A
+  /// dead voter still raises the number of votes that a majority needs.
   host_is_fatal,
   /// AddVoter: the added node makes a better set of voters (see Worth). The next change drops the
   /// voter that it replaces.
@@ -157,13 +157,14 @@ struct Reconciliation {
 [[nodiscard]] std::optional<NodeId> handover_due(const Configuration& config,
                                                  const LeaderView& leader_view);
 
-/// Why `id` can never be removed: unknown_node, or last_leader if no other node could lead. None if
-/// the removal can be asked for, or is done already.
+/// The reason to refuse an operator's request to remove `id`: unknown_node, or last_leader if no
+/// other node could lead. None: the request is acceptable, or the node is removed already.
 [[nodiscard]] std::optional<Outcome> why_not_remove(const Configuration& config,
                                                     const LeaderView& leader_view, NodeId id);
 
 /// Why an operator cannot forbid `id` to lead: unknown_node if it has no vote, or last_leader if no
-/// other voter could lead. The leader itself has to hand over first.
+/// other voter could lead. None: the request is acceptable. If `id` is the leader, it still has to
+/// hand over first.
 [[nodiscard]] std::optional<Outcome> why_not_cordon(const Configuration& config, NodeId id);
 
 /// A line for people, with names and numbers:

@@ -9,16 +9,16 @@
 /// cluster ends" in docs/membership.md.
 namespace duckduckgoose::membership {
 
-/// Returns the voter that ran on this host before, and whose data are lost. That voter still counts
-/// towards the majority, so the cluster tolerates one failure less. Null: there is no such voter.
+/// Returns the predecessor of a new node: the voter that ran at the same address before, and whose
+/// data are lost. Null: there is no such voter. Until the leader replaces the predecessor, the
+/// cluster tolerates one failure less.
 ///
-/// `me` is the new node, which does not vote. `here` lists the addresses of this host; if the new
-/// node does not know its address yet, it lists all candidates. `linked` lists the nodes that the
-/// new node reaches. A linked voter is alive, so it is never returned, even if it has the same
-/// address as the new node.
+/// `me` is the new node, which does not vote. `here` has the address of the new node, or all
+/// possible addresses if the node does not know its own yet. `linked` lists the nodes that the new
+/// node reaches. A linked voter is alive, so it is never returned.
 ///
-/// A voter that the leader would not replace by the new node is not returned either. Otherwise the
-/// new node would wait for the replacement for ever.
+/// A voter is not returned either if the new node is a witness (it never leads), and too few other
+/// voters may lead. The leader never makes that replacement, so the new node would wait for ever.
 [[nodiscard]] const Member* predecessor_of(const Member& me, const std::vector<std::string>& here,
                                            const Configuration& config,
                                            const std::vector<NodeId>& linked);

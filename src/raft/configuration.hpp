@@ -34,7 +34,8 @@ struct Removed {
 /// part of the configuration, so that every leader keeps the same ones.
 struct Limits {
   int voters = 5;  ///< The highest number of voters. It is odd.
-  /// The timeout after which the leader replaces a silent voter, if an observer can take its vote.
+  /// The time for which a voter must be silent before the leader replaces that voter by an observer
+  /// (a node without a vote).
   Duration replace_after = std::chrono::seconds{30};
   /// The timeout for shrinking the cluster. If two voters are silent for this time, and no observer
   /// can replace them, the leader drops both.
@@ -47,7 +48,8 @@ struct Limits {
 /// Raft's log (Schultz, Zhou, Dardik, Tripakis: logless dynamic reconfiguration, OPODIS 2021).
 struct Configuration {
   ConfigVersion stamp{};  ///< Orders the configurations: the higher stamp is the newer one.
-  /// The base of all tokens, in Unix milliseconds: token = token_base + term.
+  /// The base of all fencing tokens: token = token_base + term. The base is a time in Unix
+  /// milliseconds, so that a cluster that is founded later has higher tokens.
   std::uint64_t token_base = 0;
   /// The time for which a voter that acknowledges a heartbeat votes for no other node.
   Duration promise = promise_default;

@@ -44,10 +44,12 @@ enum class Outcome {
   /// The change would end the leader's lease, because too few voters of the new configuration have
   /// acknowledged a recent heartbeat (docs/protocol.md, rule 7b).
   lease_would_end,
-  unknown_node,  ///< No voter has this id, the node was removed, or a successor may not lead.
-  is_leader,     ///< The leader cannot drop itself: it has to hand over first.
-  /// The request would remove or cordon the only voter that may lead. src/membership gives this
-  /// refusal before the core is asked.
+  /// The request names an unsuitable node: one that is no voter, one that was removed, or a
+  /// successor that may not lead.
+  unknown_node,
+  is_leader,  ///< The leader cannot drop itself: it has to hand over first.
+  /// The request would remove the only voter that may lead, or forbid that voter to lead. Only
+  /// src/membership gives this outcome, never the core.
   last_leader,
   no_successor,
   draining,
@@ -112,11 +114,12 @@ struct Effects {
   /// The messages to send to voters and observers, after the save. Any message may be lost,
   /// duplicated or delayed.
   std::vector<Message> send{};
-  /// One notice for all linked nodes that get no heartbeats (see Raft::rounds_to()). The host
-  /// encodes it only once, because there may be thousands of such nodes.
+  /// The Notice that says who leads, for all linked nodes that get no heartbeats (see
+  /// Raft::rounds_to()). None: no Notice is due. The host encodes the Notice only once, because
+  /// there may be thousands of such nodes.
   std::optional<Message> notice{};
-  /// The response to a Hold event: the time before which this node sends no Release. If it equals
-  /// the step's `now`, there is no hold.
+  /// The end of the hold that a Hold event has asked for: this node sends no Release before that
+  /// time. The step's `now`: the hold was refused. None: the event was no Hold.
   std::optional<Instant> held{};
   std::vector<Answer> answers{};
   /// The new leader and term, set if either has changed. The host announces them last.

@@ -11,7 +11,8 @@
 
 namespace duckduckgoose {
 
-/// Time has passed. The host sends it when Effects::wake_at is reached.
+/// The timer event. The code that drives the core passes a Tick when the time Effects::wake_at is
+/// reached.
 struct Tick {};
 
 /// A message has arrived. The core itself checks the sender, and may refuse the message
@@ -27,9 +28,9 @@ struct Enrolled {
   Configuration config;
 };
 
-/// A link to a peer is ready: the peer's hello, its first frame, was read. `saves` is the number of
-/// times that the peer has saved its record, as the hello gives it. The core detects a restored
-/// backup by that number (docs/protocol.md, rule 9).
+/// A connection (link) to a peer is ready, and the peer's first frame was read. The members come
+/// from that frame. `saves` is the number of times that the peer has saved its durable state. The
+/// core detects by that number that the peer runs on a restored backup (docs/protocol.md, rule 9).
 struct LinkUp {
   Incarnation who{};
   std::uint64_t saves = 0;
@@ -86,9 +87,9 @@ struct ChangeSettings {
 struct Undo {
   bool operator==(const Undo&) const = default;
 };
-/// Raises the version of the configuration, and changes nothing else. The leader can issue only 999
-/// fencing tokens for names (`run --name`) per version, so it needs a new version when those are
-/// used up (docs/protocol.md, rule N7).
+/// Raises the version of the configuration, and changes nothing else. The fencing tokens of
+/// services (`run --name`) are computed from this version, and one version gives only 999 tokens.
+/// The leader asks for this edit when they are used up (docs/protocol.md, rule N7).
 struct RenewVersion {
   bool operator==(const RenewVersion&) const = default;
 };
@@ -107,27 +108,28 @@ struct Confirm {
   Ticket ticket{};
 };
 
-/// Asks for a hold: a time span in which this incarnation sends no Release, so that no other node
-/// can lead. Effects::held says when the hold ends.
+/// Asks the leader for a hold: a time span in which the leader sends no Release, so that no other
+/// node can lead. Effects::held says when the hold ends.
 struct Hold {
   Duration wanted;
 };
 
-/// The leader's command runs. No Release of this incarnation leaves before WorkEnded. Only one
-/// command runs at a time.
+/// The user's command has started on the leader. This node sends no Release until WorkEnded,
+/// because the next leader would start the command a second time. Only one command runs at a time.
 struct WorkBegan {};
 /// The command has ended, and all processes that it started are dead.
 struct WorkEnded {
-  /// False if the command left something undone, for example an address that this machine still
-  /// has. Then no Release leaves before the lease would have ended.
+  /// False if the cleanup has failed, for example if this machine still has the virtual IP address.
+  /// This node then sends no Release before its lease would have ended.
   bool ok = true;
 };
 
 /// Asks the leader to hand over. The leader then grants no new Hold. It keeps renewing its lease
 /// while a hold lasts or its command runs. After that it stops leading, and sends a Release.
 ///
-/// The leader refuses if the named successor is not fit to lead. It also refuses if no other node
-/// could lead, unless a StandAside event has told it not to lead.
+/// The leader refuses if the named successor is not fit to lead. The leader also refuses if no
+/// other node could lead. The exception is a leader that has got a StandAside event: that leader
+/// steps down even without a successor.
 struct Drain {
   ReleaseReason reason = ReleaseReason::handover;
   std::optional<NodeId> successor{};  ///< None: the leader chooses.

@@ -8,9 +8,10 @@
 
 namespace duckduckgoose {
 
-/// The nodes that this node has met, each with its newest incarnation and its number of saves. So
-/// the core can refuse messages of an earlier start, of a clone, and of an old copy of the data
-/// (docs/protocol.md, rule 9).
+/// A table of the nodes that this node has met. For each node the table has the newest process
+/// (Incarnation), and how often that node has saved its durable state. With the table the core
+/// refuses messages from an earlier process of a node, and from a process that runs on a copy or a
+/// backup of a node's data (docs/protocol.md, rule 9).
 class IncarnationTable {
  public:
   explicit IncarnationTable(const std::vector<Seen>& seen);
@@ -25,7 +26,8 @@ class IncarnationTable {
   /// accepted.
   void met(Incarnation who, std::uint64_t saves);
 
-  /// Records that `who` was refused, because two refusals also apply to later messages.
+  /// Records that a message of `who` was refused. Two values of `why` also affect later messages.
+  /// In the examples, `who` is a process of the node n2.
   ///
   /// Refusal::clone: two processes run on copies of n2's data. Both are refused until n2 starts
   /// again.
@@ -43,7 +45,8 @@ class IncarnationTable {
   /// The entries of the voters, which are saved along with the record.
   [[nodiscard]] std::vector<Seen> of_members(const Configuration& config) const;
 
-  [[nodiscard]] const auto& state() const { return known_; }  ///< See Raft::state().
+  /// All state of this object. The simulator compares it to recognise equal states.
+  [[nodiscard]] const auto& state() const { return known_; }
 
  private:
   struct Known {

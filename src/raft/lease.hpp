@@ -10,9 +10,10 @@
 
 namespace duckduckgoose {
 
-/// The part of a promise that a leader may count on, measured from just before it sent the request.
-/// The result allows for a leader's clock that is 1 % slow and a voter's clock that is 1 % fast,
-/// and has a margin of 1 ms (docs/protocol.md, rule 5).
+/// The length of the lease that a leader gets from a promise of this length. (A promise is the time
+/// for which a voter votes for no other node.) The lease begins just before the leader sends its
+/// request. The result allows for a leader's clock that is 1 % slow and a voter's clock that is 1 %
+/// fast, and has a margin of 1 ms (docs/protocol.md, rule 5).
 [[nodiscard]] constexpr Duration minus_clock_drift(Duration promise) {
   constexpr Duration margin = std::chrono::milliseconds{1};
   return promise * 99 / 101 - margin;
@@ -51,9 +52,9 @@ class Lease {
   /// round.
   [[nodiscard]] Instant ends(const Configuration& config, NodeId leader) const;
 
-  /// The length of the promise that determines the lease end `end`, which is the result of ends().
-  /// None: no majority has promised. After the cluster's promise is changed, the result is the old
-  /// length for a while.
+  /// The length of the promise on which the lease rests. `end` must be the result of ends(). None:
+  /// no majority has promised. After a change of Configuration::promise the result may still be the
+  /// old length, as long as a promise of that length determines `end`.
   [[nodiscard]] std::optional<Duration> promise_until(Instant end) const;
 
   /// The send time of the newest round that a majority of `config` has acknowledged. This node
@@ -63,7 +64,8 @@ class Lease {
   /// How many rounds are kept, for acknowledgements that are still under way.
   static constexpr std::size_t rounds_max = 64;
 
-  [[nodiscard]] auto state() const { return std::tie(rounds_, counted_); }  ///< See Raft::state().
+  /// All state of this object. The simulator compares it to recognise equal states.
+  [[nodiscard]] auto state() const { return std::tie(rounds_, counted_); }
 
  private:
   struct Counted {

@@ -19,11 +19,13 @@ enum class ReleaseReason {
   command_failed,
   /// The user's command has exited, and the node is configured to exit with it.
   command_ended,
-  /// The keeper does not respond, so it could not prove the node's death in time.
+  /// The node's keeper (its parent process, which reports the node's death to the voters) does not
+  /// respond.
   keeper_silent,
-  /// The keeper has died. The node exits, because nothing could prove its death any more.
+  /// The node's keeper (its parent process) has died, so the node exits.
   keeper_dead,
-  lease_ran_low,  ///< The lease ran out, or had so little left that the command had to end.
+  /// The lease ran out, or was so near its end that the user's command had to be stopped.
+  lease_ran_low,
   lost_election,
   dead
 };
@@ -33,12 +35,16 @@ enum class ReleaseReason {
 /// (docs/protocol.md, rule 8).
 struct Release {
   Incarnation incarnation{};
-  Term term{};  ///< The last term that is released. A dead node releases all terms: see until().
+  /// The last term that is released. Ignored if the node is dead, because a dead node releases all
+  /// terms.
+  Term term{};
   ReleaseReason reason = ReleaseReason::handover;
-  /// The voter that campaigns at once. The other voters wait, and campaign one after the other.
+  /// The voter that should lead next, and so campaigns at once. The other voters wait, and campaign
+  /// one after the other. None: no successor was chosen.
   std::optional<NodeId> successor{};
-  /// The proof of the death, if `reason` is dead. The node checks the proof before the Release gets
-  /// to the core: the hash of these bytes must be the nonce of the incarnation.
+  /// The secret that the keeper of a dead node reveals to prove the death. Set only if `reason` is
+  /// dead. The receiver checks the proof before its core gets the Release: the hash of these bytes
+  /// must be Incarnation::nonce.
   std::optional<DeathProof> proof{};
   bool operator==(const Release&) const = default;
 
@@ -52,8 +58,9 @@ struct Release {
 enum class CauseCode {
   none_yet,  ///< No leader was ever seen.
   founded,
-  handover,         ///< Cause::previous has handed over. Cause::release says why.
-  proof_of_death,   ///< The keeper of Cause::previous has proved that its node is dead.
+  handover,  ///< Cause::previous has handed over. Cause::release says why.
+  /// Cause::previous has died, and its keeper (its parent process) has proved that.
+  proof_of_death,
   promise_ran_out,  ///< The former leader was silent for the time Cause::quiet.
   /// The former leader heard from only Cause::heard of the Cause::of voters.
   lost_majority,

@@ -36,14 +36,15 @@ class Promises {
   /// True if a promise to another incarnation than `candidate` binds now.
   [[nodiscard]] bool bars(Incarnation candidate, Instant now) const;
 
-  /// When the last promise to another incarnation than `candidate` ends; none if no such promise
-  /// binds now.
+  /// The time at which this node may vote for `candidate`: the end of its last promise to any other
+  /// incarnation. None: no such promise binds now.
   [[nodiscard]] std::optional<Instant> barred_until(Incarnation candidate, Instant now) const;
 
   /// The remaining time of the promise that ends last.
   [[nodiscard]] Duration longest_left(Instant now) const;
 
-  [[nodiscard]] const auto& state() const { return given_; }  ///< See Raft::state().
+  /// All state of this object. The simulator compares it to recognise equal states.
+  [[nodiscard]] const auto& state() const { return given_; }
 
  private:
   std::vector<Promise> given_;
@@ -54,7 +55,7 @@ class Promises {
 /// because it would renew a promise that has ended.
 class Releases {
  public:
-  /// Remembers a Release. False if it says nothing new.
+  /// Remembers a Release. False: an earlier Release has already covered this one.
   bool accept(const Release& release);
 
   /// True if `who` has released `term`, or if a later start of the same node has sent any Release.
@@ -63,11 +64,12 @@ class Releases {
   /// The last Release that was accepted. Vote requests carry it to the other voters.
   [[nodiscard]] const std::optional<Release>& last() const { return last_; }
 
-  /// The maximum number of entries, of which each node has one. Beyond this number the oldest entry
+  /// The maximum number of nodes whose Release is remembered. Beyond this number the oldest entry
   /// is dropped.
   static constexpr std::size_t kept_max = 64;
 
-  [[nodiscard]] auto state() const { return std::tie(entries_, last_); }  ///< See Raft::state().
+  /// All state of this object. The simulator compares it to recognise equal states.
+  [[nodiscard]] auto state() const { return std::tie(entries_, last_); }
 
  private:
   struct Entry {

@@ -78,7 +78,10 @@ struct Leader {
     std::optional<Configuration> before{};
   };
   std::optional<Change> change{};  ///< The change in flight, until a majority has acknowledged it.
-  /// The version that the configuration had before this leader wrote its own term into it.
+  /// The version that the configuration had before this leader wrote its own term into that
+  /// version. A voter that has acknowledged only the older version can still be the successor,
+  /// because the content is the same. None: the leader has not written its term yet, or has changed
+  /// the configuration since.
   std::optional<ConfigVersion> inherited{};
 
   /// A Confirm that waits for its answer.
@@ -89,8 +92,8 @@ struct Leader {
   };
   std::vector<Question> questions{};
 
-  /// The pending request to hand over. It waits until the hold and the leader's command have ended.
-  /// None: no handover is pending.
+  /// The pending request to hand over. The request waits until Raft::held_until() has passed and
+  /// the user's command has ended. None: no handover is pending.
   std::optional<Drain> drain{};
 };
 
@@ -118,9 +121,10 @@ class Raft {
     /// network more elections fail and are repeated. The simulator sets a value that suits its
     /// simulated latency.
     Duration short_wait = std::chrono::milliseconds{2};
-    /// The maximum factor by which a candidate may lengthen the promise that it asks for, if the
-    /// votes of its last election arrived too late. The simulator's exhaustive search sets 1,
-    /// because each length would add states.
+    /// The maximum factor by which a candidate lengthens its election. A vote counts only as long
+    /// as the promise that comes with it. So if the votes of the last election arrived too late,
+    /// the candidate asks for a longer promise. The simulator's exhaustive search sets 1, because
+    /// each length would add states.
     int longer_elections_max = 6;
     Cause cause{};  ///< Why there is no leader at the start, if the host knows it.
     /// True if the node must stay an observer (--observer). While it is no voter it acknowledges no
@@ -150,7 +154,8 @@ class Raft {
   /// The length of the promise on which the present lease rests. None: this node does not lead.
   [[nodiscard]] std::optional<Duration> lease_promise() const;
 
-  /// The end of the last hold (see Hold). This node sends no Release before this time.
+  /// The end of the last hold, the time span that a Hold event asks for. This node sends no Release
+  /// before this time, so no other node can lead.
   [[nodiscard]] Instant held_until() const { return held_until_; }
 
   /// True once the leader has written its own term into the configuration's version. It must do so
@@ -164,9 +169,9 @@ class Raft {
   /// later leader has this configuration too, or a newer one.
   [[nodiscard]] bool configuration_is_in_force() const;
 
-  /// The last time at which this node learned of a new leader without having seen the previous
-  /// leader release its lease. Resources of a previous leader, such as a virtual IP address, may
-  /// still have existed at that time.
+  /// The time of the last change of leader that may have been unclean: this node learned of a new
+  /// leader, but had seen no Release of the previous one. At that time the previous leader's
+  /// machine may still have had resources such as a virtual IP address.
   [[nodiscard]] Instant last_unreleased() const { return last_unreleased_; }
 
   [[nodiscard]] bool is_voter() const { return record_.config.has(self_.id); }
@@ -298,7 +303,8 @@ class Raft {
   Record record_;
   Incarnation self_;
   Prng prng_;
-  Duration short_wait_;  ///< See Options::short_wait.
+  /// The maximum random delay before a campaign (Options::short_wait).
+  Duration short_wait_;
   int longer_elections_max_;
   bool only_watches_;
   std::vector<NodeId> preferred_;  ///< The nodes of the last Prefer event, the best first.
@@ -311,7 +317,8 @@ class Raft {
   /// The newest term whose leader is known to have stopped leading: either this node led in it, or
   /// this node followed that leader and received its Release.
   Term released_term_;
-  Instant last_unreleased_;  ///< See last_unreleased().
+  /// The last time at which a new leader appeared without a Release of the previous one.
+  Instant last_unreleased_;
   IncarnationTable incarnations_;
   std::vector<LinkedPeer> links_;  ///< The linked peers, ascending by id.
   std::uint64_t rounds_;           ///< The last round id that was used.
@@ -325,7 +332,8 @@ class Raft {
   Role role_;
 
   Instant aside_until_;  ///< This node does not campaign before this time.
-  /// The end of the last hold (see Hold), even if an earlier tenure granted it.
+  /// The time before which this node sends no Release, because a Hold event has asked for that. The
+  /// time stays valid after this node has stopped leading.
   Instant held_until_;
   bool is_work_running_ = false;  ///< The leader's command runs.
   /// A Release that is not sent yet, because a hold lasts or the command still runs.

@@ -16,8 +16,9 @@ namespace duckduckgoose {
 struct Seen {
   Incarnation who{};
   std::uint64_t saves = 0;
-  /// A sentinel for `saves`: a process on an old copy of the peer's data was detected. No later
-  /// start of the peer can have a higher counter, so all later starts are refused.
+  /// A special value of `saves`. This node sets it when it has met a process that runs on an old
+  /// copy of the peer's data. A restarted peer is accepted only with a higher counter, so this
+  /// maximum makes this node refuse all later starts of the peer.
   static constexpr std::uint64_t old_copy_was_met = std::numeric_limits<std::uint64_t>::max();
   bool operator==(const Seen&) const = default;
 };

@@ -16,9 +16,10 @@ struct Voter {
 };
 
 /// Decides on a vote or pre-vote request (Ongaro's thesis, 3.4, 3.6, 4.2.3, 9.6; docs/protocol.md,
-/// rules 2 and 3), and changes nothing. The caller has installed the request's configuration
-/// before. Afterwards it saves a granted vote, and adopts the request's term unless a promise
-/// forbids that.
+/// rules 2 and 3), and changes nothing. `stamp` is the version of the candidate's configuration.
+/// Before the call, the caller adopts a newer configuration that came with the request. After the
+/// call, the caller saves a granted vote, and adopts the request's term unless a promise forbids
+/// that.
 [[nodiscard]] Ballot decide(const VoteRequest& request, Incarnation candidate, ConfigVersion stamp,
                             const Voter& voter, Instant now);
 

@@ -12,8 +12,8 @@
 
 namespace duckduckgoose::store {
 
-/// The data directory of one node, open and locked. It holds the node's record; nothing else in it
-/// is of value.
+/// The data directory of one node, open and locked. The directory holds the node's record: its
+/// durable state, such as its term and its vote. Safety depends on no other file there.
 ///
 /// load() returns the record that was saved last. If the node died during a save, load() returns
 /// the old or the new record. If it can read neither, it returns an error, and never guesses. Once
@@ -63,9 +63,9 @@ class Directory {
   /// save then overwrites that one sector in place.
   [[nodiscard]] bool is_hot(const Record& record) const;
 
-  /// Saves the parts of the record that safety does not depend on, for example addresses. Call it
-  /// while no message waits for the disk. The next save(), which does delay messages, may then need
-  /// to overwrite only one sector (see is_hot()).
+  /// Saves changes of the record that safety does not depend on, for example new addresses. Call it
+  /// while the node is idle. The next save(), for which messages have to wait, is then faster,
+  /// because it may need to overwrite only one sector (see is_hot()).
   ///
   /// This object must have done a save() before. `record.saves` and the fields of Vitals
   /// (raft/record.hpp) must be unchanged since that save. No message may depend on this call.
@@ -80,9 +80,10 @@ class Directory {
   /// Errors: as save(). The directory then has the old record, or none.
   [[nodiscard]] std::expected<std::optional<std::string>, StoreError> reset();
 
-  /// The text of the os::RunMarker that the previous process in this directory has written. Empty:
-  /// there is none. The marker says how to find the child processes that the previous process has
-  /// left running. So it must survive a crash of the process, but need not survive a reboot.
+  /// The content of the file `run`, which the previous process in this directory has written. The
+  /// text says how to find the child processes that the previous process has left running (see
+  /// os::RunMarker). Empty: there is no such text. The file must survive a crash of the process,
+  /// but need not survive a reboot.
   [[nodiscard]] std::expected<std::string, StoreError> run_marker() const;
   [[nodiscard]] std::expected<void, StoreError> write_run_marker(std::string_view text) const;
 
@@ -96,7 +97,8 @@ class Directory {
   /// The absolute path.
   [[nodiscard]] const std::string& path() const { return path_; }
 
-  /// The maximum number of old records, record.reset-N, that reset() keeps.
+  /// The maximum number of old records, record.reset-N, in the directory. If that many exist,
+  /// reset() fails.
   static constexpr int resets_max = 100;
 
  private:

@@ -9,9 +9,9 @@
 
 namespace duckduckgoose::store {
 
-/// The format that this version writes. It reads format 1, too. The number is raised when older
-/// versions must not read what a newer one writes. A new field that may be ignored does not raise
-/// it.
+/// The number of the record format that this version of the program writes. This version also reads
+/// format 1. Raise the number only if older versions must refuse the new records, not for a new
+/// field that they may ignore.
 inline constexpr int record_format = 2;
 
 /// The size of the hot part of a record: its first bytes, which hold the fields that change at
@@ -34,7 +34,7 @@ struct Unreadable {
 };
 
 /// The bytes of a record, which people can read, too (docs/record.md). `version` is the version of
-/// the program.
+/// the program, which is written into the text.
 [[nodiscard]] std::string to_text(const Record& record, std::string_view version);
 
 /// Makes the text of a whole record from its two parts. The hot part (the first `hot_bytes` bytes)

@@ -14,9 +14,12 @@ inline constexpr const char* new_name = "record.new";
 inline constexpr const char* held_name = "record.held";
 inline constexpr const char* reset_prefix = "record.reset-";
 inline constexpr const char* lock_name = "lock";
-inline constexpr const char* run_name = "run";          ///< See Directory::run_marker().
-inline constexpr const char* cordon_name = "cordoned";  ///< See Directory::is_cordoned().
-inline constexpr const char* history_name = "history";  ///< See node::History.
+/// The file that says how to find the child processes that a crashed node has left running.
+inline constexpr const char* run_name = "run";
+/// A marker file that exists while an operator forbids this host to lead.
+inline constexpr const char* cordon_name = "cordoned";
+/// The file that lists the past leaders, for GET /history.
+inline constexpr const char* history_name = "history";
 inline constexpr const char* history_new_name = "history.new";
 
 inline constexpr std::string_view to_open = "open the data directory";

@@ -41,8 +41,8 @@ namespace duckduckgoose::store {
 [[nodiscard]] bool parse(std::string_view text, ClusterId& value);
 [[nodiscard]] bool parse(std::string_view text, std::optional<NodeId>& value);
 [[nodiscard]] bool parse(std::string_view text, RemovedBy& value);
-/// Parses a nonce in hex. A decimal number of 64 bits is also accepted, as the first 8 bytes. Such
-/// a nonce belongs to an earlier start of the node, so it only has to differ from all other nonces.
+/// Parses a nonce in hex. As an exception to the rule above, the older form is accepted too: a
+/// decimal number of 64 bits, which becomes the first 8 bytes of the nonce.
 [[nodiscard]] bool parse(std::string_view text, Nonce& value);
 [[nodiscard]] bool parse(std::string_view text, std::vector<std::uint64_t>& value);
 [[nodiscard]] bool parse(std::string_view text, std::string& value);

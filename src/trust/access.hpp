@@ -14,8 +14,8 @@ enum class Role : std::uint8_t {
 /// The kinds of requests to a node that has a secret.
 enum class Action : std::uint8_t {
   read,  ///< The request shows something and changes nothing.
-  /// The request is `/hold` or `?hold=`, which delays a handover by the goose, or `?confirm=`,
-  /// which costs a round of messages to a majority (docs/api.md).
+  /// The request changes nothing, but burdens the leader. `/hold` and `?hold=` delay a handover,
+  /// and `?confirm=` costs a round of messages to a majority (docs/api.md).
   hold,
   change,  ///< The request changes the cluster.
   leave,   ///< The request removes the node that receives it from the cluster.

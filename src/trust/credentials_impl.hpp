@@ -32,8 +32,8 @@ struct Credentials::Impl {
   void certify() const;
   /// Reissues the certificate if it lacks the IP address `host`, to which a client has connected.
   /// `curl` and browsers look for that address in the certificate. The address may be newer than
-  /// the certificate, because a machine gets an address of --vip when it becomes the goose or gets
-  /// a name.
+  /// the certificate, because a machine gets a virtual IP address (--vip) only when it becomes the
+  /// leader or starts a service.
   void add_host(const std::string& host);
 };
 

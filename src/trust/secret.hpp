@@ -85,8 +85,8 @@ struct SecretFile {
   bool read_by_others = false;
 };
 
-/// True if `path` is not a path but a secret, which the user has given by mistake. No message may
-/// show such a `path`, because that would leak the secret.
+/// True if the user has given the secret itself where the path of the secret file belongs. No
+/// message may show such a `path`, because that would leak the secret.
 [[nodiscard]] bool is_secret_itself(std::string_view path);
 
 /// Reads a secret file. Refuses a file that other users can write to. The error is one sentence

@@ -37,8 +37,8 @@ inline constexpr std::uint16_t port_default = 4001;
 /// Reads a port that others can connect to: 1 to 65535.
 [[nodiscard]] std::expected<std::uint16_t, WireError> parse_port(std::string_view text);
 
-/// Puts the host into lower case. Nodes that found a cluster together compare their lists as text,
-/// so all of them need the same spelling, whatever their settings have.
+/// Puts the host into lower case. Nodes that create a cluster together compare their --join lists
+/// as text, so "A:4001" and "a:4001" must become equal.
 [[nodiscard]] Address to_lower(Address address);
 
 /// Writes the form that parse_address() reads.

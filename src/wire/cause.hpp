@@ -13,8 +13,8 @@
 /// Why the goose changed, and why there is none: one sentence each, with names and numbers.
 namespace duckduckgoose::wire {
 
-/// The `cause_code` of docs/api.md, such as "promise_ran_out". The code of a handover says the
-/// reason for it.
+/// The cause as one word for programs, such as "promise_ran_out": the `cause_code` of docs/api.md.
+/// For a handover the word may name the reason, such as "unhealthy".
 [[nodiscard]] std::string_view code_of(const Cause& cause);
 
 /// A sentence that says why `goose` became the goose: "localhost:4002 was stopped by its operator
@@ -32,10 +32,12 @@ struct Unreachable {
   std::string why{};
 };
 
-/// This node is in no cluster yet. It has found no cluster to join, and not all the nodes with
-/// which it could found one.
+/// This node is in no cluster yet. It waits for an existing cluster to answer, or for the other
+/// nodes with which it is to create a new cluster.
 struct WaitingToFound {
-  std::string message{};  ///< The missing nodes, and why. Empty: no node has answered yet.
+  /// The rest of a sentence that begins with "this node", and says which nodes are missing and why.
+  /// Empty: no details are known yet.
+  std::string message{};
 };
 
 /// This node is connected to fewer than a majority of the voters. If this node is a voter, it
@@ -51,9 +53,9 @@ struct NoMajority {
 /// This node may not vote or campaign yet.
 struct Promised {
   Duration left{0};  ///< The time until this node may vote.
-  /// How long ago this node restarted. After a restart a node does not vote until all promises that
-  /// it may have given before have expired (docs/protocol.md, rule 6). None: the node waits for
-  /// another reason: it has promised its vote to the node `to`.
+  /// How long ago this node restarted, if the restart is the reason for the wait. A restarted node
+  /// does not vote until all its earlier promises have expired (docs/protocol.md, rule 6). None:
+  /// the node waits because it has promised to vote only for the node `to`.
   std::optional<Duration> restarted_ago{};
   std::string to{};
 };
@@ -84,7 +86,8 @@ struct HookFailed {
   std::string how{};  ///< How the hook has failed, such as "exit code 2".
 };
 
-/// This node cleans up its host before it may be the goose.
+/// This node may not become the goose yet, because it still cleans up its host, or waits for its
+/// keeper (its parent process).
 struct CleaningUp {
   /// The activity, such as "runs its on-duck hook before it may become the goose".
   std::string what{};

@@ -29,9 +29,9 @@ inline constexpr bool is_optional = false;
 template <class T>
 inline constexpr bool is_optional<std::optional<T>> = true;
 
-/// Converts to a value of any type. arity() fills an aggregate with these to count its members. It
-/// does not convert to an optional, because the compiler could then choose between the optional and
-/// its value.
+/// A placeholder that converts to any type. arity() counts the members of an aggregate by
+/// initialising the aggregate with more and more placeholders. There is no conversion to
+/// std::optional<T>, because that would be ambiguous with the conversion to T.
 struct Anything {
   template <class T>
     requires(!is_optional<T>)
@@ -53,8 +53,9 @@ constexpr std::size_t arity() {
   }
 }
 
-/// True if all members of T are described. Without this check a member that was added to the struct
-/// alone would be missing in the JSON, and no test would see it.
+/// True if BOOST_DESCRIBE_STRUCT lists all members of T. Without this check, a member that was
+/// added to the struct but not to the list would be missing in the JSON, and no test would see
+/// that.
 template <class T>
 inline constexpr bool fully_described = arity<T>() == boost::mp11::mp_size<MembersOf<T>>::value;
 
@@ -81,8 +82,9 @@ template <class T, auto Member>
   return key;
 }
 
-/// Specialised for each type whose JSON has another shape than the type. `Text` is a described
-/// struct with the shape of the JSON; `text_of` and `value_of` convert to it and back.
+/// A trait that converts T to and from a helper struct, if the JSON of T has another shape than T.
+/// Each specialisation has `Text`, the struct with the shape of the JSON, and the conversions
+/// `text_of` (to Text) and `value_of` (back to T).
 template <class T>
 struct Mirror;
 
@@ -90,9 +92,9 @@ struct Mirror;
 template <class T>
 concept Mirrored = requires { typename Mirror<T>::Text; };
 
-/// True for a type that is only shown to people, so no decision depends on it. If a newer program
-/// writes an unknown enumerator into an optional member of such a type, the reader treats the
-/// member as missing.
+/// True for a type that is read leniently, because it only reports a state or a reason. If a newer
+/// program writes an unknown enumerator into an optional member of such a type, the reader treats
+/// the member as missing.
 template <class T>
 inline constexpr bool informative = false;
 

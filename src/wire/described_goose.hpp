@@ -4,7 +4,7 @@
 #include "wire/history.hpp"
 #include "wire/status.hpp"
 
-/// How a goose looks as JSON, in all answers.
+/// The JSON form of the types that describe the goose. Several HTTP responses share them.
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_ENUM(Mode, goose, duck)

@@ -7,7 +7,8 @@
 #include "names/messages.hpp"
 #include "wire/describe.hpp"
 
-/// How the messages about names look as JSON.
+/// The JSON form of the messages by which nodes ask the goose for services ("names", see `run
+/// --name`).
 namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
@@ -19,7 +20,8 @@ BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end))
 
 namespace duckduckgoose::wire {
 
-/// The JSON of a RenewRequest. It has either `as` or `list`.
+/// The JSON shape of a names::RenewRequest. Exactly one of two keys is set: `list`, the node's
+/// claims, or `as`, the number of an earlier request whose list is still valid.
 struct RenewRequestText {
   std::uint64_t number = 0;
   Term term;

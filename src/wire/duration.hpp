@@ -11,8 +11,8 @@
 
 namespace duckduckgoose::wire {
 
-/// Reads a duration such as "250ms", "1.5s", "5m", "1h" or "1500us", and so all that to_text() of
-/// raft/text.hpp writes. A bare number is refused, because nobody can tell its unit.
+/// Reads a duration such as "250ms", "1.5s", "5m", "1h" or "1500us". The output of
+/// to_text(Duration) is accepted, too. A bare number is refused, because its unit is unknown.
 [[nodiscard]] std::expected<Duration, WireError> parse_duration(std::string_view text);
 
 /// The longest duration that parse_duration() takes.
@@ -22,7 +22,8 @@ inline constexpr Duration duration_max = std::chrono::days{366};
 /// d".
 [[nodiscard]] std::string format_duration(Duration duration);
 
-/// A time of the wall clock. It is only shown to people, and decides nothing.
+/// A time of the wall clock, for reports such as the status and the history. Leases and elections
+/// never use it, because the wall clock may jump.
 using WallTime = std::chrono::sys_time<std::chrono::milliseconds>;
 
 using duckduckgoose::to_text;

@@ -10,13 +10,14 @@
 /// HTML standard defines them.
 namespace duckduckgoose::wire {
 
-/// The whole status of a node or of a name, as the first event of each connection.
+/// The first event of each connection. It has the whole status of a node, or of a service if
+/// NameStatus::name is set.
 [[nodiscard]] std::string state_event(const NameStatus& status);
 
 /// The server-sent events that describe the change from `before` to `after`. For the status of a
-/// node, each difference gives one event. For the status of a name, only a new holder or the loss
-/// of the holder gives one. Empty: there is nothing to report. `history` has the last two tenures
-/// (periods of one goose) that this node saw.
+/// node, each difference gives one event. For the status of a service, there is an event only if a
+/// machine gets or loses the service. Empty: there is nothing to report. `history` has the last two
+/// tenures (periods of one goose) that this node saw.
 [[nodiscard]] std::string events_between(const NameStatus& before, const NameStatus& after,
                                          const History& history);
 

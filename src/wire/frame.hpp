@@ -29,8 +29,8 @@ struct ProtocolRange {
 /// The highest version that both nodes speak. None: there is no such version.
 [[nodiscard]] std::optional<std::uint32_t> agree(ProtocolRange mine, ProtocolRange theirs);
 
-/// The bootstrap data of a node that is in no cluster yet, and founds one together with other
-/// nodes: the node's age, and the settings that all founders must share.
+/// The data that a node sends while it waits to create a new cluster with other nodes (the
+/// founders): the time of its first start, and the settings that all founders must share.
 struct Founding {
   std::uint64_t born = 0;            ///< When the node's id was made, in Unix milliseconds.
   std::vector<std::string> slots{};  ///< The host:port of all founders, ascending.
@@ -44,7 +44,8 @@ struct Founding {
 /// speaker.
 struct Hello {
   ProtocolRange protocol = protocol_spoken();
-  /// The speaker's membership::Profile, encoded as a list of words. A receiver may ignore them.
+  /// The speaker's properties, such as its host and its priority, as a list of words (see
+  /// membership::Profile). A receiver may ignore them.
   std::vector<std::string> features{};
   std::string version{};  ///< The version of the speaker's program. It is only shown to people.
   /// The name of the speaker's cluster. A node that is in no cluster yet sends the name of the
@@ -77,8 +78,8 @@ struct KnownGoose {
   bool operator==(const KnownGoose&) const = default;
 };
 
-/// The response to the Hello of a node that is in no cluster yet. It names the cluster that this
-/// node can join, if there is one.
+/// The response to the Hello of a node that is in no cluster yet. The response names the sender's
+/// cluster, if the sender has one, so that the receiver can join.
 struct Welcome {
   struct Enrolment {
     ClusterId cluster_id{};
@@ -123,9 +124,9 @@ struct Unsupported {
   bool operator==(const Unsupported&) const = default;
 };
 
-/// The request or response about names that is piggybacked under the key `names`: a RenewResponse
-/// on a heartbeat, a RenewRequest on a heartbeat_reply. Programs that do not support names ignore
-/// the key.
+/// The message about services ("names", see `run --name`) that is piggybacked under the key
+/// `names`: a RenewResponse on a heartbeat, a RenewRequest on a heartbeat_reply. std::monostate:
+/// there is none. Programs that do not support services ignore the key.
 using AboutNames = std::variant<std::monostate, names::RenewRequest, names::RenewResponse>;
 
 /// A Raft message as it is on the wire, without cluster, sender and receiver. The Hello frames of

@@ -47,10 +47,12 @@ struct PastTenure {
   void mark_guess(std::string_view key, bool is_guess = true);
 };
 
-/// The history of one name: the machines that have had it. Each of them was the goose of that name.
+/// The history of one service ("name", see `run --name`): the machines that have run it. In these
+/// tenures, PastTenure::goose is the node that ran the service, not the cluster's leader.
 struct NamedHistory {
   std::string name{};
-  std::vector<PastTenure> tenures{};  ///< The tenures of the name, the newest first.
+  /// The periods in which one machine ran the service, the newest first.
+  std::vector<PastTenure> tenures{};
   bool operator==(const NamedHistory&) const = default;
 };
 
@@ -61,13 +63,13 @@ struct History {
   /// The node's wall clock when it answered, so that a reader can compare it with its own clock.
   /// None in the file, and in the answer of an older program.
   std::optional<WallTime> now{};
-  /// The history of each name. Set only in the file and between nodes, and only if the cluster has
-  /// had names.
+  /// The history of each service. Set only in the file on the disk and in answers to other nodes,
+  /// and only if the cluster has had services.
   std::optional<std::vector<NamedHistory>> names{};
   bool operator==(const History&) const = default;
 };
 /// Converts the times in `history` from the wall clock of the node that sent it to the wall clock
-/// of the caller, which shows `now`. If the two clocks differ only slightly, the times stay
+/// of the caller, which shows `now`. If the two clocks differ by less than 2 s, the times stay
 /// unchanged.
 [[nodiscard]] History by_clock_of_reader(History history, WallTime now);
 

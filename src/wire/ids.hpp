@@ -18,7 +18,7 @@ using duckduckgoose::hex_text;
 using duckduckgoose::to_text;
 [[nodiscard]] std::string to_text(ClusterId id);
 
-/// The first 8 digits of the id, for tables with little room. Two nodes may share them.
+/// The first 8 hex digits of the id, for tables with little room. The result need not be unique.
 [[nodiscard]] std::string short_text(NodeId id);
 
 /// Reads exactly two hex digits for each of `bytes`.

@@ -113,8 +113,8 @@ class Reader {
   /// The path from the root to the value that is being read.
   std::vector<Step> path_;
   std::string reason_;
-  /// True while the reader is inside a type that is informative<>. Unknown enumerators in optional
-  /// members are then no error.
+  /// True while the reader is inside a type T for which informative<T> is true. An unknown
+  /// enumerator in an optional member is then no error, and the member stays empty.
   bool lenient_ = false;
   bool is_of_people_;
 };

@@ -14,8 +14,8 @@
 #include "wire/duration.hpp"
 #include "wire/ids.hpp"
 
-/// Writes described structs as JSON. The keys have the order of the description. Clients may rely
-/// on that order.
+/// Writes structs as JSON, with the member lists of Boost.Describe. The keys have the order of
+/// those lists. Clients may rely on that order.
 namespace duckduckgoose::wire::json {
 
 void write_integer(std::string& out, std::uint64_t number);
@@ -108,7 +108,8 @@ void write_member(std::string& out, std::string_view key, const std::optional<T>
   }
 }
 
-/// Writes the members without the braces, because a frame has its type before them.
+/// Writes the members of `object` without the braces around them, so that the caller can put the
+/// key "type" first.
 template <Described T>
 void write_members(std::string& out, const T& object) {
   static_assert(fully_described<T>);

@@ -12,7 +12,8 @@ inline constexpr std::uint64_t integer_max = (std::uint64_t{1} << 53U) - 1;
 
 inline constexpr std::size_t depth_max = 32;  ///< How deep objects and arrays may be nested.
 inline constexpr std::size_t frame_bytes_max = std::size_t{256} * 1024;
-/// The longest body of a Call or a Reply.
+/// The longest body of an HTTP request or response that one node forwards to another (Call and
+/// Reply in frame.hpp).
 inline constexpr std::size_t body_bytes_max = std::size_t{96} * 1024;
 
 /// The longest HTTP answer that a client reads, such as /status or a page of /members.
@@ -30,8 +31,8 @@ inline constexpr std::size_t host_bytes_max = 253;
 inline constexpr std::size_t address_bytes_max = host_bytes_max + sizeof("[]:65535") - 1;
 /// The most addresses in a list such as DUCK_JOIN.
 inline constexpr std::size_t addresses_max = 64;
-/// The longest request target of a Call. The HTTP server accepts only much shorter targets, so a
-/// forwarded target fits even if each of its bytes is replaced by U+FFFD.
+/// The longest HTTP request target (path and query). The limit applies to the HTTP server, and to a
+/// request that one node forwards to another (Call in frame.hpp).
 inline constexpr std::size_t target_bytes_max = std::size_t{8} * 1024;
 
 static_assert(2 * body_bytes_max + 6 * target_bytes_max + 1024 <= frame_bytes_max,

@@ -14,8 +14,8 @@
 namespace duckduckgoose::wire {
 
 /// A counter with one label: maps each label value, a string literal, to its count. Insert every
-/// label value with 0 at the start, because a monitoring system misses the first event of a series
-/// that begins with 1.
+/// label value with the count 0 at the start. Prometheus computes rates from differences, so it
+/// would miss the first event of a series that first appears with the count 1.
 using Tally = std::map<std::string_view, std::uint64_t>;
 
 /// Counts durations, in ranges between fixed bounds.
@@ -67,7 +67,7 @@ class MetricsWriter {
   explicit MetricsWriter(MetricsFormat format) : format_{format} {}
 
   /// Begins a metric; add() then gives its samples. `name` is a literal. The name of a counter ends
-  /// with "_total". If it has a unit, "_seconds" or "_bytes" stands before that.
+  /// with "_total". A unit stands before that ending, as in "_seconds_total" or "_bytes_total".
   MetricsWriter& gauge(std::string_view name, std::string_view help);
   MetricsWriter& counter(std::string_view name, std::string_view help);
   MetricsWriter& add(std::uint64_t value, Labels labels = {});

@@ -12,7 +12,9 @@
 #include "wire/status.hpp"
 
 /// The HTTP responses about names, that is, services such as `mail` (docs/api.md). One machine at a
-/// time has a name. The node of that machine is called the goose of the name, or its holder.
+/// time has a name. The node of that machine is the holder. In the comments below, "the goose" is
+/// the cluster's leader, which grants the names. But the JSON key `goose` of a name shows the
+/// holder.
 namespace duckduckgoose::wire {
 
 inline constexpr std::string_view names_path = "/names";
@@ -39,19 +41,20 @@ struct WaitingNode {
 /// One name as the goose of the cluster knows it.
 struct SharedName {
   std::string name{};
-  /// The node that has the name. Its machine may be silent: see `free_in_ms`. None: no node has the
-  /// name, or its holder has not yet claimed it from a new goose.
+  /// The holder: the node whose machine runs the service. That machine may be silent: see
+  /// `free_in_ms`. None: the name has no holder, or the cluster has a new leader to which the
+  /// holder has not reported yet.
   std::optional<GooseStatus> goose{};
   /// Why no machine can get the name, even by waiting. None: a machine has the name, or gets it
   /// soon.
   std::optional<std::string> cause{};
   std::optional<Token> token{};
   std::optional<std::uint64_t> since_ms{};  ///< How long the holder has had the name.
-  /// True: the holder has had the name for longer than `since_ms`, because an earlier goose granted
-  /// it.
+  /// True: `since_ms` is only a lower bound, because the holder may have got the name from an
+  /// earlier leader of the cluster.
   std::optional<bool> longer{};
-  /// The time after which the name is free if nothing more is heard. Set only if the machine that
-  /// has the name is silent, or no machine has claimed the name yet.
+  /// The remaining time until another machine may get the name, unless a holder reports before. Set
+  /// only while the holder is silent, or while the leader waits for a possible holder to report.
   std::optional<std::uint64_t> free_in_ms{};
   /// True: another machine gets the name as soon as the holder's command has ended.
   std::optional<bool> leaves{};
@@ -66,8 +69,8 @@ struct SharedName {
 /// Checks that the name is valid (names::is_name()), because it becomes part of commands that
 /// people type. Returns the error, or none.
 [[nodiscard]] std::optional<std::string> flaw_in(const SharedName& name);
-/// A sentence that says why the name has no confirmed holder: "its machine c:4001 is silent; free
-/// in 1.1 s". Empty: a machine has the name, or gets it in a moment.
+/// A sentence that says why no machine is known to run the service: "its machine c:4001 is silent;
+/// free in 1.1 s". Empty: a machine has the name, or gets it in a moment.
 [[nodiscard]] std::string trouble_with(const SharedName& name);
 
 /// The answer to GET /names, ascending by name. A duck reads it from the goose in pages, because a
@@ -88,10 +91,11 @@ struct NamesPage {
 /// are written. So one piece of code serves both paths.
 struct NameStatus : Status {
   std::string name{};
-  /// True: the holder has had the name for longer than `since_ms`, because an earlier goose granted
-  /// it.
+  /// True: `since_ms` is only a lower bound, because the holder may have got the name from an
+  /// earlier leader of the cluster.
   std::optional<bool> longer{};
-  /// The priority of the runner on this machine. None: this machine has no runner for the name.
+  /// The priority with which this machine asks for the name. None: no runner (a `run --name`
+  /// process) for the name runs on this machine.
   std::optional<std::uint64_t> priority{};
   /// The health of the service on this machine. False: the runner reports that this machine may not
   /// run the service. This member hides Status::healthy, which is about the node.
@@ -99,7 +103,8 @@ struct NameStatus : Status {
   bool operator==(const NameStatus&) const = default;
 };
 [[nodiscard]] std::string to_json(const NameStatus& status);
-/// Reads the status of `name`, or that of the cluster if it is empty.
+/// Parses the response to GET /names/NAME/status. If `name` is empty, parses the response to GET
+/// /status.
 [[nodiscard]] std::expected<NameStatus, WireError> parse_status_of(std::string_view name,
                                                                    std::string_view json);
 

@@ -51,14 +51,16 @@ struct SettingsRequest {
 };
 [[nodiscard]] std::string to_json(const SettingsRequest& request);
 
-/// POST /hold {"ms":500}: how long no other node may become the goose.
+/// The body of POST /hold: {"ms":500}. The client asks the goose to ensure that no other node
+/// becomes the goose for `ms` milliseconds.
 struct HoldRequest {
   std::uint64_t ms = 0;
   bool operator==(const HoldRequest&) const = default;
 };
 [[nodiscard]] std::string to_json(const HoldRequest& request);
 
-/// POST /death: a keeper proves that its node is dead.
+/// The body of POST /death. The keeper (the parent process) of a dead node sends it to the voters,
+/// so that they can elect a new goose at once.
 struct DeathRequest {
   NodeId id{};
   std::uint64_t starts = 0;

@@ -9,9 +9,9 @@
 #include "names/runner_protocol.hpp"
 #include "wire/error.hpp"
 
-/// The encoding of the protocol between a runner and the node of its machine: one JSON object per
-/// line. docs/protocol.md is the specification. Every input is safe to decode, and gives a value or
-/// an error. After an error the caller closes the connection.
+/// The encoding of the protocol between a runner (a `run --name` process) and the node of its
+/// machine: one JSON object per line. docs/protocol.md is the specification. Every input is safe to
+/// decode, and gives a value or an error. After an error the caller closes the connection.
 namespace duckduckgoose::wire {
 
 /// The longest line, without its newline.

@@ -33,8 +33,8 @@ enum class ShownRole : std::uint8_t {
   removed,
 };
 
-/// Which secret a member's certificate belongs to, compared with the secret file of the node that
-/// answers. The file may have several secrets, one per line.
+/// The place of a member's secret in the secret file of the node that answers. The file has several
+/// secrets, one per line, while the secret is being rotated.
 enum class KeyStanding : std::uint8_t {
   current,  ///< The secret is the first line of the file.
   old,      ///< The secret is another line of the file.
@@ -51,7 +51,8 @@ struct MemberStatus {
   bool connected = false;  ///< The node that answers has a working link to the member.
   std::optional<std::uint64_t> heard_ms{};  ///< How long ago the member was last heard.
   std::optional<std::string> version{};
-  /// Which secret the member uses. None if the node that answers has no secret.
+  /// Whether the member uses the current secret or an old one. None if the node that answers has no
+  /// secret.
   std::optional<KeyStanding> key{};
   /// Why the node that answers has no link to the member, as words for people.
   std::optional<std::string> trouble{};
@@ -59,9 +60,9 @@ struct MemberStatus {
   /// no code. Read it with has_other_secret().
   std::optional<std::string> trouble_code{};
   std::optional<bool> cordoned{};  ///< True: an operator does not want the member to be the goose.
-  /// The work that other nodes are configured to do as the goose, and that this member cannot do.
-  /// The items have the same form as in Status::undone. None: the member can do all work, or too
-  /// little is known about the member.
+  /// The work that this member would leave undone as the goose: commands, hooks and --vip addresses
+  /// that other nodes are configured with, and this member is not. The items have the same form as
+  /// in Status::job. None: the member lacks nothing, or its settings are unknown.
   std::optional<std::vector<std::string>> lacks{};
   bool operator==(const MemberStatus&) const = default;
 };
@@ -93,8 +94,8 @@ struct FatalHost {
   bool operator==(const FatalHost&) const = default;
 };
 
-/// Counts events of one kind since the node started: all of them, and those that took longer than a
-/// tenth of the promise.
+/// Two counts of one kind of event, such as saves, since the node started: all events, and the slow
+/// ones. An event is slow if it took more than a tenth of the failover time (Status::promise_ms).
 struct Slowness {
   std::uint64_t all = 0;
   std::uint64_t slow = 0;
@@ -124,8 +125,10 @@ struct Figures {
   Slowness timers{};  ///< The node's timers, which count as slow if they fired late.
   /// The round trip to each voter. Empty: the node is not the goose.
   std::vector<RoundTrip> round_trips{};
-  std::vector<std::string> names{};  ///< The names for which a runner runs on the node's machine.
-  /// The names whose runners say that their work may not be done on this machine.
+  /// The services for which a runner (a `run --name` process) runs on the node's machine.
+  std::vector<std::string> names{};
+  /// The services among `names` that this machine may not run now, for example because a health
+  /// check fails.
   std::vector<std::string> ill_names{};
   std::vector<Note> notes{};
   bool operator==(const Figures&) const = default;
@@ -163,9 +166,9 @@ struct Status {
   std::vector<MemberStatus> members{};
   std::optional<std::uint64_t> voters{};
   std::optional<std::uint64_t> voters_connected{};
-  /// The number of voters that may fail at the same time.
+  /// The number of voters that may fail at the same time without the loss of the majority.
   std::optional<std::uint64_t> tolerates{};
-  /// The number of hosts that may fail at the same time.
+  /// The number of hosts that may fail at the same time without the loss of the majority.
   std::optional<std::uint64_t> tolerates_hosts{};
   /// A host whose failure alone leaves the cluster without a goose. None: there is no such host.
   std::optional<FatalHost> fatal_host{};
@@ -173,8 +176,8 @@ struct Status {
   std::optional<ConfigVersion> config{};
   std::string cause{};
   std::string cause_code{};
-  /// `cause` in parts. None: this node is healthy and knows a goose, or its program is older. Read
-  /// it with cause_parts_of().
+  /// Two excerpts of the sentence in `cause`. None: this node is healthy and knows a goose, or runs
+  /// an older version. Read the member with cause_parts_of(), which also handles older versions.
   std::optional<CauseParts> cause_parts{};
   std::optional<WallTime> since{};
   std::optional<std::uint64_t> since_ms{};
@@ -201,8 +204,7 @@ struct Status {
   /// knows of no such reason.
   std::optional<std::string> vip_trouble{};
   /// The work that nobody does: other nodes are configured to do it as the goose, but the present
-  /// goose cannot. The items have the form of Hello::features (docs/protocol.md, section 3). None:
-  /// the goose can do all work.
+  /// goose cannot. The items have the same form as in `job`. None: the goose can do all work.
   std::optional<std::vector<std::string>> undone{};
   bool insecure = false;
   /// True: the node has a secret. None: the node runs a version without secrets.
