@@ -31,7 +31,8 @@ inline constexpr Duration heirs_time = std::chrono::seconds{5};
 
 /// The rules by which machines share one record: whether this machine has the turn, and until when.
 /// A turn lasts from taking the record to the death of all processes of the command. No two
-/// machines have one at the same time.
+/// machines have a turn at the same time. Below, a "start" is one runner process, the "wait" is the
+/// duration of the lease, and the "heir" is the successor in a handover.
 ///
 /// - E1: A write replaces exactly the version that was read last. It has a new nonce, and it leaves
 ///   once.
@@ -65,9 +66,10 @@ inline constexpr Duration heirs_time = std::chrono::seconds{5};
 ///     // 3. Without a write, go back to 1 at read_at(). Do it at once if the store reports a
 ///     //    change, and after wants(), seeks_heir() and turn_is_over().
 ///
-/// A runner that stops calls wants(false), and goes on until may_hold() is false. The keeper of a
-/// dead runner frees its record in the same way, when all that it had started is dead: with `me` =
-/// the dead start, wants(false) and turn_is_over().
+/// A runner that stops calls wants(false), and goes on with these steps until may_hold() is false.
+/// If a runner dies, its keeper first kills the runner's processes. Then the keeper frees the
+/// record with an elector of its own: `me` is the dead runner's name, and wants(false) and
+/// turn_is_over() are called at once.
 class LeaseElector {
  public:
   /// The settings of a LeaseElector. They do not change while the runner runs.
@@ -91,7 +93,8 @@ class LeaseElector {
   /// name of a machine. An empty `who` withdraws the request.
   void seeks_heir(std::string_view who) { sought_heir_ = word_of(who); }
   /// Reports that all processes of the command are dead, so the elector releases the record with
-  /// its next write. `why` is the reason for people, and becomes LeaseRecord::why.
+  /// its next write. `why` says why the lease ends, such as "was stopped" or `not_undone`. The
+  /// released record has it as LeaseRecord::why.
   void turn_is_over(std::string_view why);
 
   /// Takes in the result of a read from the store. `now` is the time at which the response arrived.
@@ -123,7 +126,7 @@ class LeaseElector {
   /// True if the record names this machine as its holder, or may still do so because of a write in
   /// flight. Also true before the first read.
   [[nodiscard]] bool may_hold(Instant now) const;
-  /// The result of the last read, for people.
+  /// The result of the last read that the store has answered. None: no read was answered yet.
   [[nodiscard]] const std::optional<ReadResult>& seen() const { return seen_; }
 
   /// All members that determine the elector's future behaviour.
@@ -139,8 +142,8 @@ class LeaseElector {
     LeaseRecord record{};
     std::string replaces{};  ///< The version of the record that the write replaces.
     Instant sent{};
-    /// The gain of this machine when a read confirms the write: nothing, the lease (`turn`), or a
-    /// renewal of the lease (`time`).
+    /// The effect of the write once a read has confirmed it: this machine gets the lease (`turn`),
+    /// its lease is renewed (`time`), or neither (`nothing`).
     Gives gives{};
   };
 

@@ -33,13 +33,16 @@ struct LeaseRecord {
   Duration wait{0};
   /// A random number that is new in each write, so no two records are alike.
   std::uint64_t nonce = 0;
-  /// The successor that the holder asks for: `anybody`, or a machine. Empty: it asks for none.
+  /// A request for a handover: the name of the machine that should take over, or `anybody`. Empty:
+  /// no handover is requested.
   std::string asks{};
   /// The successor: the runner process (see name_of_start()) that gets the record when the holder
   /// releases it. Empty: there is no successor.
   std::string heir{};
-  /// `from` is the previous holder, and `why` says why that holder's lease ended. Both are only for
-  /// people, and may be empty. See cause_of().
+  /// `from` is the previous holder, and `why` says why that holder's lease ended: "was-silent".
+  /// Both may be empty. They do not decide which machine gets the lease. They are shown to people
+  /// (cause_of()), and `duckduckgoose handover` exits with an error if `why` shows that the
+  /// previous holder has not confirmed its stop.
   std::string why{};
   std::string from{};
   bool operator==(const LeaseRecord&) const = default;
@@ -49,8 +52,8 @@ inline constexpr std::string_view anybody = "any";
 /// The LeaseRecord::why after a takeover: the previous holder did not release the record, and its
 /// lease expired.
 inline constexpr std::string_view was_silent = "was-silent";
-/// The `why` of a record whose holder has let its time run out, because its on-duck hook had
-/// failed.
+/// The LeaseRecord::why after the previous holder's on-duck hook has failed. Such a holder does not
+/// release the record early, but lets its lease expire.
 inline constexpr std::string_view not_undone = "has-not-undone-its-work";
 
 /// The record as text, which has only letters, digits and `. _ - = ,`. So it needs no quotes in a

@@ -52,16 +52,17 @@
 /// Operators: a shorter promise gets into the configuration as NameAllocator::next_promise()
 /// allows. A name moves by NameAllocator::move(). Holds and cordons are up to the NameAgent.
 ///
-/// A goose of an older release answers the frames with Unsupported. Then the node sends on this
-/// link only the key `names` of heartbeats, which that goose ignores.
+/// A goose of an older release does not know the frames about names, and answers Unsupported. The
+/// node then sends its requests to that goose only inside the acknowledgements of heartbeats, where
+/// the goose ignores them.
 ///
-/// A handover of the goose, a lost lease and a restart need nothing else: the NameAllocator is
-/// dropped, and all nodes claim their names from the next one.
+/// When the goose changes or restarts, its NameAllocator is dropped. All nodes then claim their
+/// names from the allocator of the next goose.
 namespace duckduckgoose::names {
 
-/// A name has 1 to 64 letters, digits, '.', '_' and '-', and begins with a letter or a digit. So it
-/// can be a file, a part of a URL and an instance of a systemd unit without any escaping, and is
-/// never taken for an option or a hidden file.
+/// The longest name of a service. A name has 1 to 64 letters, digits, '.', '_' and '-', and begins
+/// with a letter or a digit. So a name needs no escaping as a file name, in a URL or in the name of
+/// a systemd unit, and is never taken for an option or a hidden file.
 inline constexpr std::size_t name_bytes_max = 64;
 [[nodiscard]] bool is_name(std::string_view text);
 
@@ -78,7 +79,8 @@ inline constexpr std::uint8_t priority_default = 100;
 [[nodiscard]] constexpr Duration grant_of(Duration promise) { return 2 * promise; }
 
 /// The longest promise (failover time) with which a cluster grants names (docs/protocol.md, rule
-/// N8). So no grant lasts longer than 10 s, and the command `recover` waits 10 s.
+/// N8). So no grant lasts longer than 10 s. `duckduckgoose recover`, which revives a cluster that
+/// has lost its majority, relies on that limit to wait until all old grants have expired.
 inline constexpr Duration promise_max_with_names = std::chrono::seconds{5};
 
 /// How a RenewRequest and its response travel: with a heartbeat and its acknowledgement, or in

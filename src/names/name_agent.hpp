@@ -23,7 +23,7 @@ class NameAgent {
  public:
   /// The process and the cluster to which a NameAgent belongs.
   struct Options {
-    std::uint64_t starts = 0;  ///< Incarnation::starts of this process.
+    std::uint64_t starts = 0;  ///< How often this node has started: Incarnation::starts.
     ClusterId cluster{};
     /// The cluster's promise, as this node knows it at its start.
     Duration promise = promise_default;
@@ -110,7 +110,7 @@ class NameAgent {
     /// True: the previous holder timed out, and may still answer at the name's virtual IP address
     /// (Grant::late).
     bool late = false;
-    bool frees_vip = false;  ///< Claim::frees_vip, from the runner's last request.
+    bool frees_vip = false;  ///< The service's virtual IP addresses close when the grant expires.
     Duration stop{0};        ///< Claim::stop, from the runner's last request.
     bool must_end = false;   ///< The goose wants the name for another node.
     /// True: all processes that ran under `token` are dead, so the node may tell the goose that the
@@ -150,7 +150,8 @@ class NameAgent {
   /// promise. The limit is needed because many runners may change their state at once, and each
   /// frame has the whole list of claims.
   static constexpr int frames_max = 8;
-  /// After this number of requests without a response, a node sends its whole list again.
+  /// The most requests in a row that may stay unanswered before the node sends its whole list of
+  /// claims again. Other requests only refer to the last list that was sent.
   static constexpr int unanswered_max = 8;
 
  private:

@@ -80,9 +80,9 @@ class NameAllocator {
   /// Each step halves the promise at most. Heartbeats keep the interval of the present promise, so
   /// a much shorter grant would expire before the next response.
   ///
-  /// In a cluster without names the result is `wanted` at once. But for two promises after its
-  /// election (docs/protocol.md, rule N3) a goose assumes that there are names, because runners may
-  /// outlive their nodes.
+  /// In a cluster without names the result is `wanted` at once. But a new goose assumes for twice
+  /// the promise that there are names, because a runner may still hold a grant of an earlier goose
+  /// (docs/protocol.md, rule N3).
   [[nodiscard]] std::optional<Duration> next_promise(Instant now, Duration wanted);
 
   /// The state of one name, for showing to an operator.
@@ -116,7 +116,7 @@ class NameAllocator {
     /// True: the previous holder timed out, and may still answer at the name's virtual IP address.
     /// Sent as Grant::late to the holder, or to the next holder if the name is free.
     bool late = false;
-    bool frees_vip = false;  ///< Claim::frees_vip, from the holder's last request.
+    bool frees_vip = false;  ///< The holder's virtual IP addresses close when its grant expires.
     /// The node that has just given the name up. It comes last in the choice of the next holder.
     std::optional<NodeId> left{};
     bool moves = false;  ///< An operator wants the name to move to another node.

@@ -18,9 +18,9 @@
 ///     {"type":"ask"}     RunnerRequest    {"type":"answer"}  RunnerResponse
 ///     {"type":"report"}  Report           {"type":"call"}    RunnerWakeup
 ///
-/// A runner first reads the node's hello. Then it sends a request when its state changes, when it
-/// gets a RunnerWakeup, and, while it has the name, as often as RunnerLease says. A runner that
-/// only waits sends nothing.
+/// A runner first reads the node's hello. Then it sends a request when its state changes, and when
+/// it gets a RunnerWakeup. A runner that has the name also sends requests to renew its lease. A
+/// runner that only waits sends no regular requests.
 namespace duckduckgoose::names {
 
 /// The name of the process of a runner. Its parent is its keeper.
@@ -107,9 +107,10 @@ struct RunnerResponse {
   /// (Grant::late).
   bool late = false;
   bool end = false;  ///< The runner must end its command and hand the name over.
-  /// `goose` says which machine has the name, and `why` says why this machine does not have it.
-  /// Both are only information for people and for programs that wait for the name. The node sends
-  /// them in a separate response, because it may have to ask the cluster's goose first.
+  /// Two texts for a runner that waits. `goose` is the address of the machine that holds the name,
+  /// which need not be the leader of the cluster. `why` is a sentence that says why this machine
+  /// does not have the name. Both may be empty, and neither grants or ends a lease. The node sends
+  /// them in a second response, because it may have to ask the leader first.
   std::string goose{};
   std::string why{};
   bool operator==(const RunnerResponse&) const = default;

@@ -43,8 +43,8 @@ struct Loop::Impl {
   /// A timerfd, because Asio's timers stand still while the machine is suspended.
   Descriptor clock_;
   Instant armed_ = Instant::max();  ///< The time for which `clock_` is set.
-  /// The time from which the delay of a timer is measured, for `delays`. It is `armed_`, or the
-  /// moment when `clock_` was set if `armed_` was already in the past.
+  /// The time at which `clock_` should expire: `armed_`, or the moment of setting `clock_` if that
+  /// was later. `delays` records how long after this time the loop woke.
   Instant due_;
   std::uint64_t serial_ = 0;
 

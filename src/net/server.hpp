@@ -56,7 +56,7 @@ struct ServerLimits {
 inline constexpr std::size_t files_reserved = 256;
 
 /// Returns how many file descriptors the HTTP sessions may use: the limit of open files minus
-/// `files_reserved`. The same number also limits the links.
+/// `files_reserved`. A node also derives its limit of links to peers from the result.
 [[nodiscard]] std::size_t files_for_connections();
 
 /// The number of file descriptors that always stay free, even if links to peers use up
@@ -108,8 +108,8 @@ class Server {
   /// None: new connections use no TLS.
   void set_credentials(std::optional<trust::Credentials> credentials);
 
-  /// Sets more names of this node, without port, that a page in a browser may use. `localhost` and
-  /// IP addresses are always allowed (browser_rules.hpp).
+  /// Sets the host names, without port, under which a browser may reach this node. `localhost` and
+  /// IP addresses are always allowed. The list protects against DNS rebinding (browser_rules.hpp).
   void set_hosts(std::vector<std::string> hosts);
 
   /// Sets the IP addresses whose clients have priority: the addresses of the voters, without port.

@@ -46,7 +46,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
  private:
   enum class Phase : std::uint8_t {
     idle,
-    greeted,  ///< The client began TLS, and waits in the FairScheduler.
+    greeted,  ///< The client has begun TLS, and the handshake waits for CPU time.
     handshake,
     header,
     body,

@@ -12,8 +12,8 @@
 
 namespace duckduckgoose::os {
 
-/// The programs that run on the goose: a command without a shell, and hooks, which are shell
-/// commands.
+/// The programs that a node runs while it is the goose, or a runner while it holds its service. The
+/// command runs without a shell. The hooks and the health check are shell commands.
 struct Job {
   std::vector<std::string> command;  ///< The command and its arguments. Empty: there is no command.
   /// The shell command that runs when the machine becomes the goose. Empty: none.

@@ -16,8 +16,8 @@ struct Liveness {
   using Time = std::atomic<Duration::rep>;
 
   Time goose{};  ///< The time of the node's last sign of life as the goose. 0: the node is a duck.
-  /// The end of the goose's lease. A `Beat` message from the node to the keeper would carry the
-  /// same value. The node writes `lease_end` before it writes `goose`.
+  /// The end of the goose's lease. The node writes `lease_end` before it writes `goose`, so the
+  /// keeper never pairs a new sign of life with an older lease.
   Time lease_end{};
   /// The keeper raises this counter to show that it lives.
   std::atomic<std::uint64_t> keeper_passes{};

@@ -13,13 +13,15 @@
 
 namespace duckduckgoose::runner {
 
-/// Runs a hook for a command of --warm that uses the library, and returns the exit code of the
-/// hook. `what` is sent to the socket at `path`: "begin TOKEN" waits until the program has begun
-/// its turn (its work under one lease), and "end" waits until all its work has ended.
+/// The built-in on-goose and on-duck hook for a command of --warm that uses the library
+/// (docs/library.md). Sends `what` to the runner's socket at `path`, and returns the exit code of
+/// the hook. "begin TOKEN" waits until the program has begun to work, and "end" waits until the
+/// program has stopped working.
 [[nodiscard]] int run_hook(const std::string& path, const std::string& what);
 
-/// The socket for a command of --warm that uses the library. To that program this runner acts as
-/// the node of its machine. The hooks (run_hook()) connect to the same socket.
+/// The runner's socket for a command of --warm that uses the library. The command asks on this
+/// socket whether it may work, with the protocol that a runner speaks to its node. The hooks
+/// (run_hook()) connect to the same socket.
 class LibraryChannel {
  public:
   /// `lease_source` must outlive this object. `path` is the path of the socket.

@@ -8,11 +8,15 @@
 /// section 12).
 namespace duckduckgoose::runner {
 
-/// Waits and runs until it is told to stop, or has to end. After a normal stop the exit code is 0
-/// and the sentence is empty.
+/// The main function of a runner: waits for the lease, and runs the command, until a signal or an
+/// error ends the runner. After a normal stop the result has the exit code 0 and no message.
 ///
-/// Errors: the exit code of the command, as the settings say; 74 if no folder takes the run
-/// marker; 75 if the keeper is dead; 76 if the node speaks no version that this program knows.
+/// The other exit codes:
+/// - the exit code of the command, with --once or --on-exit `stop`;
+/// - 74 if the runner cannot create its folder, or a socket in that folder;
+/// - 75 if the keeper or the store's helper processes are dead, if the on-duck hook has failed at
+///   the stop, or if a command of --once was stopped or never ran;
+/// - 76 if the runner and the node have no common version of their protocol.
 [[nodiscard]] ProcessExit run(const Settings& settings);
 
 }  // namespace duckduckgoose::runner

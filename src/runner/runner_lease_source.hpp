@@ -29,23 +29,24 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   RunnerLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
       : loop_{loop}, settings_{settings}, listener_{std::move(listener)} {}
 
-  /// Begins to ask for the lease. `last_run` is the id of the last run of this runner, if all that
-  /// it had started is dead or about to be. Empty: no such run is known.
+  /// Begins to ask for the lease. `last_run` is the run id of the previous runner of this service
+  /// on this machine, whose processes are dead or are being killed. Empty: no such runner is known.
   virtual void start(std::string_view last_run) = 0;
   /// Gives the lease back for good, as soon as nothing runs any more.
   virtual void stop(ReleaseReason why) = 0;
 
   [[nodiscard]] bool has_lease() const { return until().has_value(); }
-  /// All programs are dead, but the last hook has failed. So the lease is not given back: the next
-  /// machine has to wait until its time is over.
+  /// True if all programs are dead, but the on-duck hook has failed. The lease is not given back
+  /// then, so the next machine has to wait until the lease expires.
   [[nodiscard]] bool stop_has_failed() const { return stop_has_failed_; }
 
   /// The node or the store knows that this runner has no lease, or the runner never had one.
   [[nodiscard]] virtual bool is_release_confirmed() const = 0;
   /// How long a runner that stops waits for is_release_confirmed().
   [[nodiscard]] virtual Duration release_timeout() const = 0;
-  /// If this process dies, its keeper sends this message when all programs are dead. So another
-  /// machine need not wait for the end of the lease. Empty: there is nothing to release.
+  /// The message that releases the lease after a crash of this process. The keeper sends it when
+  /// all programs are dead, so that another machine need not wait for the end of the lease. Empty:
+  /// there is nothing to release.
   [[nodiscard]] virtual keeper::Proof death_proof() const = 0;
 
   /// Why this runner cannot get or renew a lease now, in a sentence. Empty: it can.

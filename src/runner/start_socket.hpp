@@ -14,9 +14,9 @@ namespace duckduckgoose::runner {
 /// The socket at which the ExecCondition= of a unit asks its runner whether the unit may start. The
 /// runner answers each connection with one line, "yes" or "no".
 ///
-/// A "yes" needs no time limit, because the caller is in the control group of the unit. When the
-/// lease ends, the caller is killed with that group, and the next step of the unit's start is
-/// frozen in the group.
+/// A "yes" cannot start the unit too late, because the process that asks is in the unit's control
+/// group. When the lease ends, that group is killed and frozen, so nothing that systemd starts in
+/// the group afterwards can run.
 class StartSocket {
  public:
   StartSocket(net::Loop& loop, std::string path, std::function<bool()> may_start)
@@ -32,8 +32,8 @@ class StartSocket {
   std::unique_ptr<net::LocalServer> server_;
 };
 
-/// Asks the runner at `path` whether its unit may start. A runner that is silent for 5 s has said
-/// no. None: no runner listens there.
+/// Asks the runner at `path` whether its unit may start. False also if the runner does not answer
+/// within 5 s. None: no runner of this user listens there.
 [[nodiscard]] std::optional<bool> ask_for_start(const std::string& path);
 
 }  // namespace duckduckgoose::runner

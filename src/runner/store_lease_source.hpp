@@ -26,7 +26,8 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   void start(std::string_view last_run) override;
   void stop(ReleaseReason why) override;
   [[nodiscard]] bool is_release_confirmed() const override;
-  /// If the store does not answer in this time, the keeper frees the record.
+  /// How long a runner that stops waits for the store to confirm the release of the record: the
+  /// timeout of one request. After that time the runner exits, and its keeper frees the record.
   [[nodiscard]] Duration release_timeout() const override;
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
@@ -58,8 +59,9 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   const StoreSettings& store_settings_;
   std::unique_ptr<elector::Store> store_;
   std::optional<elector::LeaseElector> elector_;  ///< None before start().
-  /// The poller is made when this machine is first ready for a lease. Until then processes of an
-  /// earlier run may be left on this machine, and a poller would free the record of that run.
+  /// Reads and writes the record. None until this machine is first ready for a lease. Before that,
+  /// processes of an earlier run may still live here, and a poller would free the record of that
+  /// run too early.
   std::optional<StorePoller> poller_;
   bool is_answered_ = false;  ///< The last read has shown the record.
   bool had_lease_ = false;    ///< This runner had the lease after the last read.

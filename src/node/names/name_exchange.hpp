@@ -26,8 +26,8 @@ class NameExchange {
   struct Listener {
     /// Called on the goose when a machine has got a name or given it back.
     std::function<void()> on_turn;
-    /// Finds out where a name is, for a runner that waits for it: `on_found` gets a response in
-    /// which only `goose` and `why` are set.
+    /// Finds out which machine holds a name, for a runner that waits for the name. `on_found` gets
+    /// a response in which only `goose` (the holder's address) and `why` (a sentence) are set.
     std::function<void(const std::string& name,
                        std::function<void(names::RunnerResponse)> on_found)>
         find;
@@ -109,7 +109,7 @@ class NameExchange {
   RunnerServer runners_;
   NameLog name_log_;
   NodeState seen_;                  ///< The state at the last update().
-  std::uint64_t changes_seen_ = 0;  ///< NameAllocator::changes() at the last update().
+  std::uint64_t changes_seen_ = 0;  ///< The allocator's count of changes at the last update().
   /// True while runners are attached, or the goose may still have to hear that they have gone.
   bool is_busy_ = false;
   /// The last goose that has not understood a request about names, because it is of an older

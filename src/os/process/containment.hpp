@@ -113,8 +113,8 @@ class Containment {
   /// is the caller, it also reaps its dead children.
   [[nodiscard]] bool kill_all(pid_t starter, pid_t except, Duration limit) const;
 
-  /// Like kill_all(), for the child of the process that has called choose(). The child calls this
-  /// when its parent is dead, or must start no more programs.
+  /// Like kill_all(), but called by the node instead of the keeper (the process that has called
+  /// choose()). The node calls this when the keeper is dead, or must start no more programs.
   [[nodiscard]] bool kill_all_as_child(Duration limit) const;
 
   /// Removes the control group. Call it when all processes are dead.

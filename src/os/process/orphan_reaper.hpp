@@ -24,10 +24,10 @@ struct RunMarker {
   Process keeper;
   /// The path of the run's control group. Empty: the run had none, or the path is unknown.
   std::string cgroup;
-  /// The user of the runner that has reported this marker over the node's local socket. None: the
-  /// marker comes from the node's own disk. Any user may start a runner, so a reported marker is
-  /// not trusted. Only processes of this user are killed (of all users, if the user is root), and
-  /// the keeper is not killed.
+  /// The user whose runner has sent this marker over the node's local socket. Such a marker is not
+  /// trusted, because any user may start a runner. So the OrphanReaper spares the keeper, and kills
+  /// only processes of this user, unless the user is root. None: the marker comes from the node's
+  /// own disk.
   std::optional<uid_t> teller{};
 };
 
@@ -44,9 +44,10 @@ struct RunMarker {
 ///   belong to that other node.
 [[nodiscard]] std::optional<RunMarker> marker_of_earlier_run(std::string_view text);
 
-/// Returns the run id in the marker `text`, if the marker's node is dead and the machine has not
-/// rebooted since. A restart of only the container does not matter. In all other cases the result
-/// is empty, because the marker may come from another machine with the same name.
+/// Returns the run id in the marker `text`, if that run is known to be over: its node is dead, and
+/// the marker is from the present boot of this machine. A restart of a container is no new boot.
+/// Otherwise the result is empty, because a marker from another boot may be a copy from another
+/// machine.
 [[nodiscard]] std::string last_run_in(std::string_view text);
 
 /// Kills the processes that an earlier run of the node has left behind. The work runs in a thread,

@@ -11,10 +11,10 @@
 
 namespace duckduckgoose::os {
 
-/// A thread that kills the processes of a Containment as a last resort. Normally the chooser kills
-/// them: the process that has called Containment::choose(). If the chooser is dead or stopped, its
-/// child must kill them. The child's main thread may be blocked on a disk, so the child also runs
-/// this thread.
+/// A thread that kills the processes of a Containment as a last resort. Normally the keeper kills
+/// them, which has called Containment::choose() and is the parent of this process. If the keeper is
+/// dead or stopped, this process must kill them. A thread is needed for that, because the main
+/// thread may be blocked on a disk.
 ///
 /// If a timerfd, a pidfd or the thread cannot be created, the watchdog works only in part, and
 /// reports no error. Source: timerfd_create(2), pidfd_open(2).

@@ -42,7 +42,7 @@ inline constexpr std::int32_t loopback_index = 1;
 
 [[nodiscard]] std::string drop();
 
-/// The kind of packets that a table sees. Only a table of `netdev` has to name interfaces.
+/// The address family of a table, as in nft(8): the kind of packets that the table sees.
 enum class Family : std::uint8_t { ip, ip6, arp, netdev };
 
 /// The netfilter hook of a chain. At both hooks the chain sees the packets of all interfaces,

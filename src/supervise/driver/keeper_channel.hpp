@@ -43,8 +43,8 @@ class KeeperChannel {
   /// True if there is a keeper, and it does not answer.
   [[nodiscard]] bool is_silent() const { return socket_ && silent_; }
 
-  /// Sends the keeper the present promise and lease. From then on this object shows that the node
-  /// lives, as often as the keeper expects.
+  /// Sends the keeper the present promise (the failover time) and the end of the lease. After the
+  /// first call a timer gives the keeper regular signs of life.
   void beat();
 
   /// Gives the keeper a sign of life while this node is the goose. To be called after each event,
@@ -53,19 +53,19 @@ class KeeperChannel {
   /// hung.
   void keep_alive();
 
-  /// To be called whenever this node may have become the goose, or stopped being the goose, before
-  /// any other node hears of it. A duck sends the keeper nothing then, because an election needs
-  /// all cores.
+  /// Tells the keeper if this node has become the goose, or has stopped being the goose. To be
+  /// called at each change of the goose, before any other node hears of the change. A duck that
+  /// stays a duck sends nothing, to leave the CPU to the election.
   void leader_changed();
 
-  /// To be called before and after each write of the record, because the node cannot beat while it
-  /// waits for the disk. A duck mostly sends nothing then, because its keeper has a much longer
-  /// timeout.
+  /// saving() and saved() tell the keeper that a write to the disk begins and ends. The node gives
+  /// no sign of life meanwhile, and the keeper could take it for hung. A duck usually sends neither
+  /// message, because the keeper tolerates a much longer silence of a duck.
   void saving(std::optional<Instant> lease_end);
   void saved();
 
-  /// Sends one sentence on what this node is or waits for. The keeper passes the sentence on to the
-  /// service manager, if there is one.
+  /// Sends the keeper the status line for `systemctl status`. Does nothing if there is no service
+  /// manager.
   void report(const std::string& message);
 
   /// Sends a message. False: the keeper has not got the message, or there is no keeper.
@@ -93,7 +93,8 @@ class KeeperChannel {
   Instant timer_at_;                               ///< When `timer_` is due.
   Instant keep_alive_after_;                       ///< keep_alive() does nothing before this time.
   std::optional<os::ProcessInspector> inspector_;  ///< Samples the process of the keeper.
-  std::uint64_t heard_ = 0;  ///< The last value of os::Liveness::keeper_passes that was read.
+  /// The keeper's counter of signs of life (os::Liveness::keeper_passes), as it was last read.
+  std::uint64_t heard_ = 0;
   /// Measures how long the keeper has shown no sign of life: since `heard_` last changed.
   std::optional<keeper::Silence> silence_;
   bool silent_ = false;                 ///< The keeper has exceeded its timeout, or is dead.
@@ -101,7 +102,8 @@ class KeeperChannel {
   bool is_goose_ = false;               ///< The last Beat had a lease.
   Duration promise_ = promise_default;  ///< The promise in the last Beat.
   bool is_saving_ = false;              ///< The keeper has got Saving, and Saved has to follow.
-  keeper::Proof proof_;                 ///< The argument of the last arm().
+  /// The request that the keeper sends to the voters if this process dies.
+  keeper::Proof proof_;
   bool is_proof_sent_ =
       true;  ///< The keeper has got `proof_`. If not, the next beat() sends it again.
 };

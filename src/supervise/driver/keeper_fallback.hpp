@@ -38,8 +38,8 @@ class KeeperFallback {
   /// Runs the on-duck hook with these variables. Supervisor::HookExited follows.
   void run_hook(const std::vector<std::string>& variables);
 
-  /// To be called before the keeper takes the addresses again. Finishes their release at once,
-  /// because this process must not remove them later.
+  /// Completes a pending removal of the addresses of --vip at once. To be called before the keeper
+  /// adds the addresses again, because this process would otherwise remove them afterwards.
   void leave_addresses() {
     if (vip_release_.is_going_on()) static_cast<void>(vip_release_.finish());
   }

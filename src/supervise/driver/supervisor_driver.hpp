@@ -52,9 +52,9 @@ class SupervisorDriver {
   void stay_duck() { post(Supervisor::ShuttingDown{}); }
   /// To be called whenever the lease may have changed.
   void reconcile() { post(Supervisor::LeaseChanged{}); }
-  /// Lets the work go on until the present lease ends. A process calls this before it waits for its
-  /// disk, because the watchdog would otherwise kill at an end of the lease that is out of date.
-  /// This event bypasses the queue, which is safe because its only effect is on the watchdog.
+  /// Gives the watchdog thread the present end of the lease. To be called before this process
+  /// blocks on its disk, because the watchdog would otherwise kill the command at an outdated time.
+  /// The event bypasses the queue, which is safe because it affects only the watchdog.
   void follow_lease() { step(Supervisor::AboutToSave{}); }
   void on_keeper_message(const keeper::FromKeeper& message);
   /// The keeper does not answer, or is dead. So this process ends the work itself.
@@ -76,8 +76,8 @@ class SupervisorDriver {
   [[nodiscard]] std::string address_trouble() const {
     return addresses_ ? addresses_->trouble() : "";
   }
-  /// Why this machine may not take a lease yet (see Supervisor::is_clean()), in words that follow
-  /// "this node ".
+  /// The reason why this machine may not take a lease yet, such as an on-duck hook that is due. The
+  /// text completes a sentence that begins with "this node ".
   [[nodiscard]] std::string cleanup_text() const;
 
  private:

@@ -13,8 +13,9 @@
 
 namespace duckduckgoose::keeper {
 
-/// The operating system as a Keeper sees it, so that the simulator can replace it with a fake. Only
-/// the programs of the goose are not started here, but by os::Containment. No call waits.
+/// The interface through which a Keeper uses the operating system, so that the simulator can
+/// replace the system with a fake. Starting programs is not part of it: os::Containment does that.
+/// No call blocks.
 class Host {
  public:
   virtual ~Host() = default;

@@ -14,7 +14,7 @@
 
 namespace duckduckgoose::keeper {
 
-/// The processes that a goose has started: its command, its hooks and its health check.
+/// The processes that a keeper has started for a job: the command, the hooks and the health check.
 class JobProcesses {
  public:
   explicit JobProcesses(os::Job job) : job_{std::move(job)} {}
@@ -53,16 +53,16 @@ class JobProcesses {
   [[nodiscard]] std::optional<ProgramKind> reaped(pid_t child);
   [[nodiscard]] bool runs(ProgramKind part) const { return process(part) != 0; }
   [[nodiscard]] bool runs_any() const;
-  /// The command has ended, and processes that it has started are left in its group. They got the
-  /// SIGTERM of end() too.
+  /// True if the command has ended, but its process group still has processes that may take their
+  /// time to stop. Always false with os::KillMode::mixed, in which those processes get no SIGTERM.
   [[nodiscard]] bool has_stopping_rest() const;
 
-  /// The program that reaped() has returned last has left living processes behind. The other
-  /// programs and `node` do not count.
+  /// True if the program that ended last (see reaped()) has left living processes behind. The other
+  /// programs of the job and the process `node` do not count.
   [[nodiscard]] bool has_others(pid_t node) const;
-  /// To be called when reaped() has just returned a health check, or a hook beside a standby. Kills
-  /// the processes that it has left in its group, because clear() comes much later. True: there
-  /// were some.
+  /// Kills the processes that the program which ended last has left in its process group. True:
+  /// there were some. To be called after a health check, or after a hook while a command of --warm
+  /// runs, because clear() would kill those processes only much later.
   [[nodiscard]] bool kill_rest(pid_t node) const;
 
   /// Sends SIGKILL to all processes that the goose has started, but not to `node`. True if none is

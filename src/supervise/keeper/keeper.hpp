@@ -43,8 +43,9 @@ class Keeper {
   /// Host::wake_at().
   void run_once();
 
-  /// Nothing is left to do. After a second signal to stop, the keeper waits neither for a warm
-  /// command nor for the reset of the connections to the addresses.
+  /// True if the keeper has nothing left to do, and may exit. Normally the keeper first waits until
+  /// a command of --warm has ended, and until the connections to the addresses of --vip are reset.
+  /// A second signal to stop (SIGINT) ends both waits.
   [[nodiscard]] bool has_ended() const {
     const bool are_leaving = addresses_ && addresses_->are_leaving();
     const bool ends_standby = job_processes_ && job_processes_->is_warm() &&
@@ -71,7 +72,7 @@ class Keeper {
   void on(StartWarmCommand& standby) { standby_due_ = std::move(standby); }
   void on(const KillProgram& request);
   void on(const auto& message) { step(message); }
-  /// Nothing is started for a dead node, or when the work has to end.
+  /// True if a program may start now: the node lives, and the work does not have to end.
   [[nodiscard]] bool may_start() const { return node_ != 0 && core_.may_start(host_.now()); }
   void poll_release();
   void keep_addresses();
@@ -95,8 +96,9 @@ class Keeper {
   /// Holds the addresses of --vip. None: the node has no job.
   std::optional<VipHolder> addresses_;
   std::optional<Beat> last_beat_;  ///< None: the node has not sent a Beat yet.
-  Instant liveness_at_;            ///< The last value of os::Liveness::goose that was read.
-  std::vector<ProgramKind> due_;   ///< The programs that start when all waiting messages are read.
+  /// The time of the goose's last sign of life, as last read from the shared memory.
+  Instant liveness_at_;
+  std::vector<ProgramKind> due_;  ///< The programs that start when all waiting messages are read.
   /// A pending start of the --warm command, which waits until all processes of the previous one are
   /// dead. None: no start is pending.
   std::optional<StartWarmCommand> standby_due_;
@@ -113,8 +115,8 @@ class Keeper {
   std::optional<os::KillTimer> kill_timer_;
   /// When WorkUnkillable was sent last. None: the present killing has not exceeded kill_timeout.
   std::optional<Instant> unkillable_sent_at_;
-  /// The exit of a program, which the node gets only when all that the program has left behind is
-  /// dead.
+  /// The exit of a program that is not reported to the node yet. The report waits until all
+  /// processes that the program has left behind are dead. None: no report waits.
   std::optional<ProgramExited> pending_exit_;
   os::ProcessInspector inspector_;  ///< Samples the process of the node.
   KeeperCore core_;

@@ -22,15 +22,16 @@ using BeNode = std::function<int(int socket, os::SharedLiveness liveness)>;
 /// when the node is dead, all that the goose has started is dead, and the voters have been told. It
 /// returns the exit code of the node, or 128 and the number of the signal that killed it.
 ///
-/// `job` is what the node may start while it is the goose. If the job has a command, SIGHUP,
-/// SIGQUIT, SIGUSR1, SIGUSR2 and SIGWINCH go on to it.
+/// `job` has the programs that the node may start while it is the goose. If the job has a command,
+/// the keeper forwards SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 and SIGWINCH to the command.
 ///
 /// `say` writes one sentence of the keeper to the log. It must not wait.
 ///
-/// Call this before any thread is started. SIGINT, SIGTERM, SIGHUP and SIGQUIT stop the node; a
-/// SIGINT after one of these kills it. `ignore` is for a job without a command: it is called for
-/// each of os::for_services, which then stop nothing. Error: 71, and one sentence on standard
-/// error, if the operating system refuses a process or a descriptor.
+/// SIGINT and SIGTERM stop the node, and so do SIGHUP and SIGQUIT if there is no command. A SIGINT
+/// during a stop kills the node. If `ignore` is set, SIGHUP and SIGUSR1 only call `ignore`.
+///
+/// Call this before any thread is started. If the operating system refuses a process or a
+/// descriptor, the result is 71, and one sentence on standard error says why.
 [[nodiscard]] int keep(std::optional<os::Job> job,
                        const std::function<void(const std::string& message)>& say,
                        const BeNode& be_node, const std::function<void(int signal)>& ignore = {},

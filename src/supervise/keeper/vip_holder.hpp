@@ -28,13 +28,14 @@ class VipHolder {
   /// This machine has the addresses.
   [[nodiscard]] bool are_here() const { return here_since_.has_value(); }
 
-  /// Adds or renews the addresses if they are wanted and enough is left of the lease, and takes
-  /// them off this machine if they are not wanted. `beat` is the node's last one. Error: the kernel
-  /// refuses an address; then none is wanted any longer.
+  /// Adds or renews the addresses if want() was called and enough is left of the lease. Removes the
+  /// addresses if they are not wanted. `beat` is the node's last sign of life, with the end of its
+  /// lease. If the kernel refuses an address, all addresses are given up, and the error says why.
   [[nodiscard]] std::expected<void, std::string> maintain(const Beat& beat);
 
-  /// The result of a probe, once for each probe. While this machine has the addresses, it probes
-  /// again and again whether another machine has one, too. None: there is no new result.
+  /// Returns the result of the last ARP or NDP probe, only once. While this machine has the
+  /// addresses, a probe asks every 10 s whether another machine has one, too. None: there is no new
+  /// result.
   [[nodiscard]] std::optional<AddressProbed> probe_result();
 
   /// Closes the addresses, so that this machine receives nothing for them, and stops wanting them.
@@ -49,7 +50,8 @@ class VipHolder {
   /// process is killed instead, the rules stay, but have no effect after 10 s.
   void end() const;
 
-  /// When maintain() has something to do. None: only if something happens.
+  /// The time at which maintain() must be called next. None: no call is due before the next message
+  /// of the node.
   [[nodiscard]] std::optional<Instant> wake_at() const;
 
  private:
@@ -72,8 +74,10 @@ class VipHolder {
   bool are_guarded_;  ///< Rules of nftables close the addresses in time: see vip_timing.hpp.
   os::VipRelease vip_release_;
   std::vector<os::AddressGuard> guards_;  ///< One for each address, if they are guarded.
-  Duration guards_promise_{0};            ///< The promise for which `guards_` were made.
-  /// The request of the node. None: the addresses must not be here.
+  /// The promise (failover time) that `guards_` are set for.
+  Duration guards_promise_{0};
+  /// The times from which this machine may take the addresses, as want() has set them. None: the
+  /// addresses are not wanted, so maintain() removes them.
   std::optional<TakeAddresses> wanted_;
   /// This machine may have one of the addresses. True at the start, because an earlier run may have
   /// left an address behind.

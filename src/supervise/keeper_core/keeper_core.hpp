@@ -17,7 +17,7 @@ struct Beat {
   Duration promise = promise_default;
   /// The end of the node's lease, as far as the node knows now. None: the node is not the goose.
   std::optional<Instant> lease_end{};
-  Instant at{};  ///< When the node has shown that it lives. 0: now.
+  Instant at{};  ///< The time of this sign of life. Instant{}: the time at which it arrives.
 };
 /// The node is about to save its record, and sends nothing until the save is over. `lease_end`
 /// means the same as in Beat.
@@ -41,12 +41,12 @@ struct WorkBegan {
   /// How long the last hook (--on-duck) may take. The hook starts when all other programs are dead,
   /// and may run after the end of the lease. None: there is no such hook.
   std::optional<Duration> last_hook{};
-  /// The command runs also before and after the work (--warm). Only the last hook ends its work, so
-  /// that hook must succeed before the lease ends, or the command dies.
+  /// True with --warm: the command also runs without a lease, and only the last hook makes it stop
+  /// working. So the keeper kills the command unless that hook succeeds before the lease ends.
   bool is_warm = false;
 };
-/// The goose hands over, so its command has to end, and is killed at `limit`. The lease is renewed
-/// meanwhile.
+/// The order to end the command, for example for a handover. The command gets SIGTERM now, and
+/// SIGKILL at `limit` at the latest. The node may still renew the lease meanwhile.
 struct EndWork {
   Instant limit{};
 };
@@ -113,8 +113,8 @@ inline constexpr Duration beat_every_as_duck = std::chrono::seconds{2};
 /// live.
 inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
 
-/// How often a keeper samples a silent goose. If the machine stood still meanwhile, the keeper
-/// wakes late, and so knows that the silence proves nothing.
+/// The interval at which the keeper wakes to check its goose. A late wake-up shows that the whole
+/// machine was stalled, so that the silence of the goose proves no hang.
 [[nodiscard]] constexpr Duration poll_interval(Duration promise) { return promise / 10; }
 
 /// The time between SIGKILL and the end of the lease. Killed processes need some time to die.
@@ -124,8 +124,8 @@ inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
   return std::clamp<Duration>(promise / 20, shortest, longest);
 }
 
-/// A keeper that wakes later than planned by this much was stalled itself. The node may have been
-/// stalled with it, so the keeper counts the silence anew.
+/// The delay of a wake-up from which the keeper counts itself as stalled. The node may have been
+/// stalled too, so the keeper then measures the node's silence from zero again.
 [[nodiscard]] constexpr Duration late_after(Duration promise) { return promise / 20; }
 
 /// How long the keeper tries to send the Release: enough for several round trips and a lost packet.
@@ -135,8 +135,8 @@ inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
   return std::clamp<Duration>(promise / 2, shortest, longest);
 }
 
-/// A process that does not die of SIGKILL within this time sleeps uninterruptibly. The keeper waits
-/// no longer, and releases nothing.
+/// How long the keeper waits for a process to die of SIGKILL. A process that lives longer is in
+/// uninterruptible sleep. The keeper then gives up, and sends no Release.
 inline constexpr Duration kill_timeout = std::chrono::seconds{10};
 
 /// The time from SIGTERM to SIGKILL, if --grace does not set it.

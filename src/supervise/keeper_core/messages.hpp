@@ -26,24 +26,25 @@ struct Proof {
   bool operator==(const Proof&) const = default;
 };
 
-/// The node's state in one sentence, for the service manager. The first one also says that the node
-/// is ready.
+/// The node's state in one sentence, for `systemctl status`. At the first StatusText the keeper
+/// also tells systemd that the node is ready (READY=1).
 struct StatusText {
   std::string message;
   bool operator==(const StatusText&) const = default;
 };
 
-/// The programs that a goose can start. The keeper knows their command lines; the node says when to
-/// start them.
+/// The kinds of programs that a keeper starts for its node or runner. The keeper knows their
+/// command lines, and the node or runner says when to start them.
 enum class ProgramKind : std::uint8_t {
-  on_goose,  ///< The hook that runs first.
+  on_goose,  ///< The on-goose hook, which runs before the command.
   command,
   on_duck,  ///< The last hook. The keeper starts it when all other programs are dead.
   health,
 };
 inline constexpr std::size_t program_kinds = 4;
 
-/// The goose is about to start programs. From here on the keeper watches them.
+/// Tells the keeper that this node or runner is about to start programs. From then on the keeper
+/// kills the programs before the lease ends.
 struct BeginWork {
   WorkBegan work;
   /// The reason for the end of the work, which the last hook gets in DUCK_CAUSE. A StopWork

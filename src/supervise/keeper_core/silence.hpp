@@ -9,14 +9,15 @@ namespace duckduckgoose::keeper {
 
 /// The silence of a process: how long it lasts, and how much of it counts towards a timeout.
 ///
-/// Only time in which the process could have sent something counts. All time counts for a process
-/// that is stopped or sleeps. Time in which a process waits for a core or for a disk does not. An
-/// endless loop gets a core now and then and sends nothing, while a healthy process sends as soon
-/// as it has a core. So the processor time of a silent process counts, `rivals` times over.
+/// Only time in which the process could have sent something counts:
+/// - While the process is stopped or sleeps, all time counts.
+/// - While the process waits for a core or for a disk, no time counts.
+/// - While the process runs, its processor time counts, multiplied by `rivals`. A healthy process
+///   sends as soon as it has a core, so a process that runs and stays silent is in an endless loop.
 class Silence {
  public:
-  /// A silence begins at a sign of life of the process. It also begins anew when the observer was
-  /// stalled, and so cannot know whether the process could run.
+  /// Starts a silence at `now`. To be used at each sign of life of the process, and also after the
+  /// measuring process was stalled itself, because the time of that stall proves nothing.
   explicit Silence(Instant now) : began_{now}, seen_at_{now} {}
 
   /// The process was silent until `now`. Without a `sample` all of that time counts.
@@ -32,7 +33,7 @@ class Silence {
   static constexpr int rivals = 8;
   /// The shortest time between two samples of a process that waits for a core.
   static constexpr Duration delay_min = std::chrono::milliseconds{1};
-  /// A silence of this length is a hang, whatever the process waits for.
+  /// The longest silence that is tolerated, even if the process waits for a core or a disk.
   static constexpr Duration longest = std::chrono::minutes{1};
 
  private:

@@ -6,8 +6,8 @@
 
 #include "base/types.hpp"
 
-/// How long a machine answers at the address of the goose (--vip) if no process is left to remove
-/// it. See docs/address.md.
+/// The times that limit how long a machine still answers at a virtual IP address (--vip) if no
+/// process is left to remove the address. See docs/address.md.
 ///
 /// An address is guarded if rules of nftables (os::AddressGuard) close it before the lease ends.
 /// The kernel removes any other address at the end of a lifetime, which the keeper renews.
@@ -26,12 +26,13 @@ inline constexpr std::chrono::seconds lifetime_if_guarded{3};
   return std::min<Duration>(promise / 2, lifetime_if_guarded);
 }
 
-/// The time that must be left of the lease to open or to renew an address. The time is short,
-/// because the command goes on while the lease runs low: for example, the store of --elector may
-/// not answer for 30 s of a lease of 60 s.
+/// The time that must be left of the lease for the keeper to add or renew an address. The time is
+/// kept short, so that the address stays while the command still runs on a lease that is not
+/// renewed. For example, the store of --elector may be silent for 30 s of a lease of 60 s.
 ///
-/// The kernel may begin to count a little late, and its clock may be 8 % slow while somebody
-/// corrects the wall clock. Without a guard the shortest lifetime has to fit.
+/// For a guarded address the time is address_open_for() plus a margin, because the kernel's timer
+/// may start late, and may run 8 % slow while the wall clock is corrected. For any other address
+/// the time is the shortest lifetime plus `kernel_is_late`. The limit is 4/5 of the promise.
 [[nodiscard]] constexpr Duration lease_needed_to_renew(Duration promise, bool is_guarded) {
   constexpr Duration counts_late = std::chrono::milliseconds{100};
   const Duration needed = is_guarded ? address_open_for(promise) * 108 / 100 + counts_late
@@ -39,8 +40,9 @@ inline constexpr std::chrono::seconds lifetime_if_guarded{3};
   return std::min(promise * 4 / 5, needed);
 }
 
-/// When this time is left of the lease, the keeper renews the address once more, ahead of time. So
-/// the address stays almost until the command is killed, even if the keeper wakes a little late.
+/// The time that is left of the lease when the keeper renews the address for the last time, outside
+/// its regular interval. That renewal keeps the address almost until the command is killed. The
+/// time has a margin for a keeper that wakes a little late.
 [[nodiscard]] constexpr Duration lease_at_last_renewal(Duration promise, bool is_guarded) {
   return lease_needed_to_renew(promise, is_guarded) +
          std::min<Duration>(promise / 50, std::chrono::milliseconds{100});
@@ -69,7 +71,8 @@ inline constexpr std::chrono::seconds lifetime_if_guarded{3};
 /// The longest time for which a kernel was ever seen to keep an address after the lease.
 inline constexpr Duration address_outlives_lease_max = std::chrono::seconds{6};
 
-/// Gives this machine the addresses of the goose (--vip), as soon as no other one has them.
+/// A request to the keeper to add the addresses of --vip to this machine, as soon as no other
+/// machine has them.
 struct TakeAddresses {
   /// Before this time another machine may have the addresses, even if no process is left there.
   Instant free_at{};

@@ -27,8 +27,9 @@ using HookFailure = std::optional<std::string>;
 /// | interrupted | the hook runs again soon, if      | as in `due`       |             |
 /// |             | possible before the lease is gone |                   |             |
 ///
-/// A run is interrupted when a keeper that stood still wakes up. Then the keeper and this process
-/// both end the work, and each may kill the hook of the other. That says nothing about the hook.
+/// A run can be interrupted if the keeper was stalled. This process then ends the work in its
+/// place, the keeper wakes up and does the same, and each may kill the hook that the other has
+/// started. Such a run does not count as a failure of the hook.
 class LastHook {
  public:
   static constexpr Duration backoff_min = std::chrono::milliseconds{100};
@@ -37,7 +38,8 @@ class LastHook {
   /// Makes the on-duck hook due. To be called when the process starts and when the work starts,
   /// because this machine may have something to undo from then on.
   void require(const Step& step);
-  /// The keeper will run the hook when the work ends. Until it reports, the run counts as failed.
+  /// Notes that the keeper will run the hook when the work ends. That run counts as failed until
+  /// the keeper reports its exit.
   void expect_run() { reported_ = "it was not run"; }
   /// The keeper reports the exit of the hook. `stops_standby`: if the hook has failed, the keeper
   /// ends the command of --warm.
@@ -51,9 +53,10 @@ class LastHook {
   [[nodiscard]] const HookFailure& reported() const { return reported_; }
   /// How the hook has failed last. None: the hook has not failed, or has succeeded since.
   [[nodiscard]] const HookFailure& failure() const { return failure_; }
-  /// Returns failure() if that is set, and otherwise the failure of the hook for which the command
-  /// of --warm was stopped. After such a stop the machine may take a lease again. The failure is
-  /// still reported, because the hook may have had more to undo than the work of the command.
+  /// The failure of the hook that is shown to people. None: there is no failure. Usually the result
+  /// is failure(). With --warm, a failed hook makes the keeper stop the command, and the machine
+  /// may then take a lease again. That failure is still returned here, because the hook may have
+  /// left other things undone.
   [[nodiscard]] const HookFailure& any_failure() const {
     return failure_ ? failure_ : warm_failure_;
   }

@@ -11,9 +11,9 @@
 
 namespace duckduckgoose::supervise {
 
-/// Counts how the work fails on this machine, and says when another machine should try. Work that
-/// starts gets some time first: its health checks fail until it is ready. Without that time a slow
-/// program would be killed on each machine in turn, and run nowhere.
+/// Counts the failures of the work on this machine, and says when another machine should try.
+/// Failed health checks are tolerated for a while after a start, because a program needs time to
+/// get ready. Otherwise a slow program would be killed on each machine in turn, and run nowhere.
 ///
 /// The first start has --start-timeout. If that start does not succeed and the work comes back to
 /// this machine, the next start gets twice the time. So a broken machine costs little time, and a
@@ -27,11 +27,12 @@ class RestartPolicy {
   static constexpr int checks_max = 3;
   /// Another machine should try when the command has failed within `soon` this many times in a row.
   static constexpr int failures_max = 3;
-  /// A command fails soon if it exits with an error within this time after its start.
+  /// The shortest run that counts as stable. An exit with an error before this time counts towards
+  /// a crash loop.
   static constexpr Duration soon = std::chrono::seconds{10};
   static constexpr Duration backoff_min = std::chrono::seconds{1};
   static constexpr Duration backoff_max = std::chrono::seconds{30};
-  /// start_time() is not doubled beyond this, or beyond --start-timeout if that is longer.
+  /// The upper limit of start_time(). If --start-timeout is longer, that value is the limit.
   static constexpr Duration start_time_max = std::chrono::seconds{90};
 
   /// `has_checks`: the job has a health command. `start_timeout` is --start-timeout, or 0 if the
@@ -42,7 +43,8 @@ class RestartPolicy {
         longest_{shortest_ == Duration{0} ? shortest_ : std::max(shortest_, start_time_max)},
         start_time_{shortest_} {}
 
-  /// The work comes to this machine, perhaps not for the first time.
+  /// To be called when this machine gets the work. If the previous start on this machine has not
+  /// succeeded, start_time() doubles.
   void turn_begins() {
     came_back();
     starts_since_.reset();
@@ -107,10 +109,10 @@ class RestartPolicy {
     has_failed_ = false;
     failures_ = 0;
   }
-  /// To be called when no other machine can take the failing work. The counts of failures are
-  /// reset, and the backoff is kept. The command was not killed for the offer, so its start timeout
-  /// is not renewed, and a machine that appears later may try at once. An on-goose hook that has
-  /// not succeeded starts anew.
+  /// Resets the counts of failures, and keeps the backoff. To be called when the failing work stays
+  /// here, because no other machine can take it. A running command gets no new start timeout, so
+  /// the next offer to other machines is not delayed. An on-goose hook that has not succeeded gets
+  /// twice the time for its next run.
   void stayed() {
     failures_ = 0;
     failed_checks_ = 0;
@@ -125,7 +127,8 @@ class RestartPolicy {
     failed_checks_ = 0;
     if (starts_since_) start_time_ = std::min(2 * start_time_, longest_);
   }
-  /// The next start gets twice the time that this start took, within `shortest_` and `longest_`.
+  /// Records a successful start. The next start gets twice the time that this one took, within
+  /// `shortest_` and `longest_`.
   void succeeded(Instant now) {
     if (!starts_since_) return;
     const Duration took = now - *std::exchange(starts_since_, std::nullopt);

@@ -11,31 +11,44 @@
 namespace duckduckgoose::supervise {
 
 /// Starts the parts of a job in their order while this machine has the lease, and starts the
-/// command again when it has ended. The service has these states:
+/// command again when it has ended. The parts are the addresses of --vip, the on-goose hook, the
+/// command, and the health checks. The service has these states:
 ///
-/// | state         | means                        | event                     | next state    |
-/// |---------------|------------------------------|---------------------------|---------------|
-/// | inactive      | nothing runs                 | start()                   | start_hook    |
-/// | start_hook    | the addresses are taken, and | the hook succeeds         | start_command |
-/// |               | then the on-goose hook runs  | the hook fails: an offer  | start_hook    |
-/// | start_command | the command is due, perhaps  | the keeper starts it      | running       |
-/// |               | after a backoff              |                           |               |
-/// | running       | the command and its health   | the command exits         | start_command |
-/// |               | checks run                   | checks fail: an offer     | running       |
-/// |               |                              | stop()                    | stopping      |
-/// | stopping      | the command got SIGTERM      | its exit, or reset()      | inactive      |
+/// | state         | means                      | event                         | next state    |
+/// |---------------|----------------------------|-------------------------------|---------------|
+/// | inactive      | the job is not started     | start() with an on-goose hook | start_hook    |
+/// |               |                            | start() without one           | start_command |
+/// | start_hook    | the on-goose hook is due,  | the hook succeeds             | start_command |
+/// |               | or runs                    | the hook fails: an offer      | start_hook    |
+/// |               |                            | the hook times out: SIGKILL   | start_hook    |
+/// | start_command | the command is due,        | the request to start it was   | running       |
+/// |               | perhaps after a backoff    | sent to the keeper            |               |
+/// |               |                            | no command has to start       | running       |
+/// | running       | the command and the health | the command exits             | start_command |
+/// |               | checks run, if there are   | checks fail: an offer         | running       |
+/// |               | any                        | stop() with a command         | stopping      |
+/// | stopping      | the keeper or the          | the command exits             | inactive      |
+/// |               | KeeperFallback ends the    | stop()                        | stopping      |
+/// |               | command                    |                               |               |
 ///
-/// In the other states stop() leads to `inactive`. If the kernel has refused an address, the
-/// addresses are taken again in any active state. A job skips the states of the parts that it does
-/// not have. A command of --warm may run in all states, so a job with one waits in `start_command`
-/// only for its addresses, and skips `stopping`. When a warm command dies, the lease is given back,
-/// and the command starts again as a standby.
+/// In all other cases stop() leads to `inactive`, and reset() always does. A hook that was killed
+/// at its timeout counts as failed when it has exited. If the request for the addresses, the hook
+/// or the command cannot be sent to the keeper, the state stays, and the request is repeated after
+/// 1 s.
 ///
-/// The command does not always start again. With --on-exit `stop`, or in a job that runs once, this
-/// process exits. With --on-exit `handover`, or in a crash loop, an offer comes first. An address
-/// that cannot be taken also leads to an offer. With an offer (Effects::offer) this machine asks
-/// for another one to take the work. If there is one, the lease is revoked, and stop() follows.
-/// Otherwise retry() follows.
+/// The addresses are taken first: in `start_hook`, or in `start_command` if the job has no hook. If
+/// an address cannot be taken, or is lost later, the state stays, and an offer follows. After
+/// retry() the addresses are taken again.
+///
+/// An offer (Effects::offer) asks for another machine to take the work. If a machine takes it, the
+/// lease is revoked, and stop() follows. Otherwise retry() follows.
+///
+/// The command does not always start again. With --on-exit `stop`, or with --once, this process
+/// exits. With --on-exit `handover`, or in a crash loop, an offer comes first.
+///
+/// A command of --warm (a standby) may run in all states, and the table treats its job like a job
+/// without a command. If a warm command dies, the state does not change, and no offer is made.
+/// Instead an active service gives the lease back, and the command starts again after a backoff.
 class Service {
  public:
   enum class State : std::uint8_t { inactive, start_hook, start_command, running, stopping };

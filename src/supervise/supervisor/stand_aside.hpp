@@ -7,7 +7,7 @@
 
 namespace duckduckgoose::supervise {
 
-/// The reason with which the lease is given back for this cause.
+/// Converts the cause of giving up into the reason that the release of the lease carries.
 [[nodiscard]] ReleaseReason release_reason_of(GiveUpCause cause);
 
 /// A failure of the work on this machine, which is remembered until the time `until`.
@@ -50,7 +50,8 @@ class StandAside {
  private:
   RecentFailure moved_;
   RecentFailure kept_;
-  Instant announced_;  ///< The last Effects::aside_until.
+  /// The time before which this machine wants no lease, as the lease source was last told it.
+  Instant announced_;
 };
 
 }  // namespace duckduckgoose::supervise

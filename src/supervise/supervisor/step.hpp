@@ -14,11 +14,12 @@
 /// The inputs and the effects of one step of the Supervisor, which its state machines share.
 namespace duckduckgoose::supervise {
 
-/// The words of the log that differ between the command of the goose and that of a service.
+/// The phrases of the log that differ between a node and a runner (`run --name`). Each member's
+/// comment quotes the phrase of a node.
 struct LogVocabulary {
   std::string self;   ///< This process: "this node".
   std::string owner;  ///< The owner of the programs: "the goose".
-  std::string begin;  ///< The thing that this process waits to do: "become the goose".
+  std::string begin;  ///< The phrase for taking the lease: "become the goose".
   /// The words for refusing the lease after a failure: "this node stays a duck".
   std::string stays_away;
   std::string nobody_else;  ///< The words if no successor exists: "no other node can be the goose".
@@ -28,8 +29,8 @@ struct LogVocabulary {
   /// The reason that the on-duck hook gets in the variable DUCK_CAUSE if the keeper ends the work
   /// on its own: "its node could not stay the goose".
   std::string was_late;
-  /// The name of the last hook in the log. If the command uses the library, duckduckgoose supplies
-  /// that hook, and the user knows of no on-duck hook.
+  /// The name of the on-duck hook in the log. The name differs for a command that uses the library
+  /// (docs/library.md), because that hook is built in, and the user has set none.
   std::string last_hook = "the on-duck hook";
 };
 
@@ -38,7 +39,7 @@ struct Inputs {
   Instant now;
   /// The present lease. None: this machine has no lease.
   std::optional<LeaseSource::WorkLease> lease{};
-  Duration promise{};  ///< The result of LeaseSource::promise().
+  Duration promise{};  ///< The failover time that applies to the lease: LeaseSource::promise().
   bool keeper_answers = false;
   bool keeper_is_silent = false;     ///< There is a keeper, and it does not answer.
   bool watchdog_has_killed = false;  ///< The watchdog thread has begun to kill all programs.
@@ -53,7 +54,7 @@ enum class Timer : std::uint8_t {
   start,          ///< The work begins, or its next program starts.
   start_timeout,  ///< The on-goose hook has taken too long.
   health,         ///< The next health check is due, or the present one has taken too long.
-  /// The lease is revoked, and the time that the command was given (Revocation::at) is over.
+  /// The command has to stop now: the lease is revoked, and Revocation::at has come.
   hold,
   stop,          ///< The keeper is told again that the work has to stop.
   takeover,      ///< The keeper should have killed all programs by now.
@@ -62,7 +63,8 @@ enum class Timer : std::uint8_t {
 };
 inline constexpr std::size_t timers = 8;
 
-/// The things that a supervisor asks for. The driver answers each one with a Response.
+/// The requests of a supervisor to its lease source or its keeper. The driver answers each request
+/// with a Supervisor::Response.
 enum class Request : std::uint8_t {
   acquire,           ///< Asks the lease source to keep the lease until the work has ended.
   prepare_hook,      ///< Prepares a run of only the last hook. The lease source is not asked.
@@ -131,15 +133,17 @@ struct Effects {
   std::optional<Request> request{};
   std::optional<keeper::BeginWork> begin{};   ///< The message of Request::begin, without variables.
   std::optional<keeper::ProgramKind> kill{};  ///< The keeper kills this program, which is too slow.
-  std::optional<bool> work_ended{};           ///< The argument of LeaseSource::work_ended().
-  std::optional<Stop> stop{};                 ///< The keeper has to end the work.
+  /// Tells the lease source that all programs are dead. The value is false if the cleanup may be
+  /// incomplete. None: there is nothing to tell.
+  std::optional<bool> work_ended{};
+  std::optional<Stop> stop{};  ///< The keeper has to end the work.
   /// Gives the lease back for this reason, because this machine cannot keep it.
   std::optional<ReleaseReason> give_back{};
   /// Offers the lease to other machines for this cause. The answer is Supervisor::OfferAnswered.
   std::optional<GiveUpCause> offer{};
   bool status_changed = false;  ///< The state that `status` shows of the Supervisor has changed.
   std::optional<Exit> exit{};
-  bool reconcile = false;  ///< The Supervisor needs a LeaseChanged with new Inputs.
+  bool reconcile = false;  ///< The driver must send a LeaseChanged event, with fresh Inputs.
 };
 
 /// One step of the Supervisor while it runs: the inputs, and the effects so far.
@@ -150,7 +154,8 @@ struct Step {
   const LogVocabulary& words;
   const Inputs& in;
   Effects out{};
-  /// A cause of failure that is over, because that part of the work has succeeded in this step.
+  /// The kind of failure that this step has shown to be over: for example `unhealthy` after a
+  /// successful health check. None: the step has shown no such thing.
   std::optional<GiveUpCause> recovered{};
 
   void wake_at(Timer timer, Instant at) { out.wake_at.at(std::size_t(timer)) = at; }

@@ -16,8 +16,9 @@ namespace duckduckgoose::supervise {
 /// Decides when the job of this machine runs. The keeper starts the programs, and ends them in time
 /// also without being told (docs/safety.md).
 ///
-/// The supervisor is a value: each event gives one Effects. It has the states below, which say what
-/// the lease source and the keeper know. All other states are in four smaller machines: Service,
+/// The supervisor does no I/O: each event gives one Effects. The states below track the "work": all
+/// programs that run under one lease. The "last hook" is the on-duck hook, and a "warm command"
+/// (--warm) also runs without a lease. Four smaller state machines have all other states: Service,
 /// HealthCheck, LastHook and Takeover.
 ///
 /// | state        | means                        | event                         | next state   |
@@ -92,16 +93,17 @@ class Supervisor {
 
   [[nodiscard]] Effects step(const Inputs& inputs, const Event& event);
 
-  /// This machine may take a lease: no program of an earlier run lives, the last hook has undone
-  /// the last work, and a warm command is ready.
+  /// True if this machine may take a lease: no program of an earlier run lives, the on-duck hook is
+  /// not due, and the command of --warm runs, if there is one.
   [[nodiscard]] bool is_clean() const {
     return !has_orphans_ && !last_hook_.is_due() && (!is_warm() || service_.command_runs());
   }
   /// True with --warm: the command runs all the time, and the hooks tell it when this machine has
   /// the lease.
   [[nodiscard]] bool is_warm() const { return job_ != nullptr && job_->job.warm; }
-  /// The health command and the last hook have not failed, or have succeeded since. All that was
-  /// killed is dead, and this machine has not given up the work lately.
+  /// False if the last health check or the last run of the on-duck hook has failed, if a program
+  /// survives SIGKILL, or if the work has failed on this machine lately (StandAside). On an idle
+  /// machine a failed check counts only for StandAside::aside_time.
   [[nodiscard]] bool is_healthy(Instant now) const;
   /// A program is still alive, although it got SIGKILL keeper::kill_timeout ago.
   [[nodiscard]] bool is_unkillable() const { return is_unkillable_; }
@@ -191,8 +193,9 @@ class Supervisor {
   bool is_shutting_down_ = false;
   bool has_exited_ = false;   ///< Effects::exit was given, so no work begins any more.
   bool is_first_run_ = true;  ///< Neither the work nor the last hook has begun in this process.
-  /// The end of the lease when the work last tried to begin. If too little of the lease is left,
-  /// the work waits for a renewal beyond this time. None: the work has not tried with this lease.
+  /// The end of the lease at the last attempt to begin the work. If too little of the lease was
+  /// left then, the next attempt waits until a renewal has moved the end. None: there was no
+  /// attempt under the present lease.
   std::optional<Instant> short_lease_;
   Effects::Stop stop_;  ///< The last order to stop, which Timer::stop sends again.
 };

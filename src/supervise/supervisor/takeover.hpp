@@ -7,9 +7,9 @@
 
 namespace duckduckgoose::supervise {
 
-/// Knows which process ends the work: the keeper, or this process in place of a keeper that is
-/// late, silent or dead. The command must be dead before the lease ends. The last hook may take
-/// longer.
+/// Tracks which process ends the work (the command and its hooks). Normally the keeper does that.
+/// If the keeper is late, silent or dead, this process "takes over", and ends the work itself. The
+/// command must be dead before the lease ends. The last hook (--on-duck) may take longer.
 ///
 /// | state            | means                          | event               | next state       |
 /// |------------------|--------------------------------|---------------------|------------------|
@@ -38,14 +38,15 @@ class Takeover {
     waiting
   };
 
-  /// Lets the work go on until the present lease ends, and moves the watchdog to that end.
-  /// `is_at_work`: programs may run.
+  /// Notes the present end of the lease. If `is_at_work` (programs may be running), the deadline at
+  /// which the watchdog thread kills the programs moves to just before that end.
   void follow_lease(Step& step, bool is_at_work);
   /// Returns true if the keeper's deadline to kill all programs has passed. Otherwise sets
   /// Timer::takeover and returns false.
   [[nodiscard]] bool is_keeper_late(Step& step);
-  /// To be called when Timer::takeover expires. True: the loop has read all messages of the keeper
-  /// that were waiting. False: the timer is set again, for one more pass of the loop.
+  /// Delays a takeover until the event loop has read the waiting messages of the keeper. To be
+  /// called when Timer::takeover expires. True: the messages are read. False: the timer is set
+  /// again, for one more pass of the loop.
   [[nodiscard]] bool has_read_all(Step& step);
 
   void on_keeper_hook(Step& step);
