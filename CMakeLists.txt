@@ -10,7 +10,10 @@ set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON CACHE BOOL "The installed program finds
 project(duckduckgoose VERSION 0.1.0 LANGUAGES C CXX)
 
 option(BUILD_TESTING "The usual name of DDG_TESTS" OFF)
-option(DDG_TESTS "Build the quick tests and the simulator" ${BUILD_TESTING})
+option(DDG_TESTS "Build the quick tests and the simulator" OFF)
+if(BUILD_TESTING)
+  set(DDG_TESTS ON)  # also in a folder that was configured without tests before
+endif()
 option(DDG_UNIT_TESTS "Build the tests of parts too, not only those of whole programs" ON)
 option(DDG_ALL_TESTS "Add the slow tests, which need root and scripts/bootstrap" OFF)
 option(DDG_WERROR "Take warnings for errors" OFF)

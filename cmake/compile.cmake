@@ -5,6 +5,15 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and a scanned file is never joined to others.
 
+include(CheckCXXSourceCompiles)
+check_cxx_source_compiles("#include <expected>\nint main() { return *std::expected<int, int>{}; }"
+  DDG_HAS_EXPECTED)
+if(NOT DDG_HAS_EXPECTED)
+  unset(DDG_HAS_EXPECTED CACHE)  # The next run may have other flags.
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} does not compile std::expected of C++23 with these "
+    "flags: take g++ 12, clang 19 or a newer one")
+endif()
+
 option(DDG_FAST_TOOLS "Use ccache and lld, if they are there" OFF)
 if(DDG_FAST_TOOLS)
   find_program(DDG_CCACHE ccache)

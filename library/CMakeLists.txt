@@ -32,8 +32,8 @@ find_dependency(Threads)
 include(${CMAKE_CURRENT_LIST_DIR}/targets.cmake)
 ]])
 write_basic_package_version_file(duckduckgoose-config-version.cmake COMPATIBILITY SameMinorVersion)
-file(WRITE ${PROJECT_BINARY_DIR}/duckduckgoose.pc
-"prefix=${CMAKE_INSTALL_PREFIX}
+file(WRITE ${PROJECT_BINARY_DIR}/duckduckgoose.pc.in
+"prefix=@CMAKE_INSTALL_PREFIX@
 Name: duckduckgoose
 Description: waits for a name that one program of a cluster has at a time
 Version: ${PROJECT_VERSION}
@@ -43,4 +43,7 @@ Libs.private: -pthread -lrt
 ")
 install(FILES ${PROJECT_BINARY_DIR}/duckduckgoose-config.cmake
   ${PROJECT_BINARY_DIR}/duckduckgoose-config-version.cmake DESTINATION ${package})
+# `cmake --install --prefix` may name another prefix.
+install(CODE "configure_file([[${PROJECT_BINARY_DIR}/duckduckgoose.pc.in]]
+  [[${PROJECT_BINARY_DIR}/duckduckgoose.pc]] @ONLY)")
 install(FILES ${PROJECT_BINARY_DIR}/duckduckgoose.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)

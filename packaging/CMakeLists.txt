@@ -5,7 +5,7 @@
 # fail.
 install(CODE "file(REMOVE \"${PROJECT_BINARY_DIR}/install_manifest.txt\")")
 
-install(TARGETS duckduckgoose RUNTIME)
+install(TARGETS duckduckgoose RUNTIME DESTINATION bin)  # The units and the generator name bin/.
 # Not below share/doc: services run them, and small systems leave that folder out.
 file(GLOB electors ${PROJECT_SOURCE_DIR}/examples/electors/*.sh)
 install(PROGRAMS ${electors} DESTINATION share/duckduckgoose/electors)

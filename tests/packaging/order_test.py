@@ -136,6 +136,7 @@ class Clone(unittest.TestCase):
         self.run_it(*flags, "cmake", "-B", "flags")
         self.assertIn("set by an earlier command", self.call("cmake", "--build", "flags").stderr)
         self.assertIn("-z,origin", next(self.root.glob("flags/src/**/link.txt")).read_text())
+        self.run_it("cmake", "-B", "plain")
         self.run_it("cmake", "-B", "plain", "-DBUILD_TESTING=ON")
         self.run_it("cmake", "--build", "plain")
         self.assertIn("0 tests failed out of 2", self.call("ctest", "--test-dir", "plain").stdout)
@@ -144,7 +145,7 @@ class Clone(unittest.TestCase):
 
     def test_goes_on_or_names_what_is_missing_on_another_linux(self):
         (self.root / "os-release").write_text("ID=fedora\nVERSION_ID=43\n")
-        elsewhere = "env", "DDG_OS_RELEASE=./os-release"
+        elsewhere = "env", "DDG_OS_RELEASE=./os-release", "CXX=c++ -pipe"
         self.assertEqual(self.run_it(*elsewhere, "scripts/test"), QUICK_PASSED)
         (self.root / "hide.cmake").write_text("set(CMAKE_DISABLE_FIND_PACKAGE_CLI11 ON)\n")
         done = self.call(*elsewhere, f"CMAKE_TOOLCHAIN_FILE={self.root}/hide.cmake", "scripts/demo")

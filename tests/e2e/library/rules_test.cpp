@@ -109,7 +109,9 @@ TEST_F(LibraryAlone, reads_lines_with_texts_and_keys_that_it_does_not_know) {
   for (std::size_t size = 0; size + 1 < std::string{given}.size(); ++size) {
     const std::string cut = std::string{given}.substr(0, size);
     rules_read(its.get(), 1 * ms, std::vector<char>(cut.c_str(), cut.c_str() + size + 1).data(), 0);
-    if (rules_until(its.get()) != 0) EXPECT_GT(size, std::string{given}.find("cluster_id"));
+    if (rules_until(its.get()) != 0) {
+      EXPECT_GT(size, std::string{given}.find("cluster_id"));
+    }
   }
 }
 
