@@ -17,8 +17,8 @@ class Notices {
   Notices(net::Loop& loop, const Engine& engine, Peers& peers)
       : loop_{loop}, engine_{engine}, peers_{peers} {}
 
-  /// Sends the notice to the linked nodes that get no heartbeats: at once, or after a handover
-  /// when `no_goose_delay` is over.
+  /// Sends the notice to the linked nodes that get no heartbeats. Only a notice that there is no
+  /// goose because of a handover waits for `no_goose_delay`.
   void send(const Message& notice);
   /// Sends the notice that waits, if there is one, without further delay.
   void send_waiting();

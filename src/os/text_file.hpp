@@ -6,7 +6,7 @@
 
 namespace duckduckgoose::os {
 
-/// The size limit for a settings file. Linux starts no command of more than 128 KiB anyway.
+/// The most bytes that are read from a settings file, or from a similar one such as /etc/hosts.
 inline constexpr std::size_t settings_bytes_max = std::size_t{1024} * 1024;
 
 /// The content of a file, as far as it was read.

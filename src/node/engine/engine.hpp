@@ -192,7 +192,9 @@ class Engine {
   membership::AddressBook& address_book_;
   EngineOwner& owner_;
   StepWatcher& watcher_;
-  DeathProof proof_;  ///< Proves the death of this incarnation. Only its keeper may ever see it.
+  /// The secret with which the keeper proves that this process has died. No other process may see
+  /// the secret before then.
+  DeathProof proof_;
   Raft raft_;
   std::deque<Event> events_;          ///< The events that wait for the end of the present step.
   std::map<Ticket, OnAnswer> asked_;  ///< The callers that wait for an answer of the core.

@@ -49,7 +49,8 @@ class LastHook {
 
   [[nodiscard]] bool is_due() const { return state_ != State::done; }
   [[nodiscard]] bool is_interrupted() const { return state_ == State::interrupted; }
-  /// The result of the keeper's present run.
+  /// How the hook has failed, as the keeper has reported it. None: it has succeeded. From
+  /// expect_run() until that report the value is "it was not run".
   [[nodiscard]] const HookFailure& reported() const { return reported_; }
   /// How the hook has failed last. None: the hook has not failed, or has succeeded since.
   [[nodiscard]] const HookFailure& failure() const { return failure_; }
