@@ -116,6 +116,10 @@ struct Claim {
   bool frees_vip = false;
   /// The time that the command may need to stop. Set only with `runs` and `leaves`. 0: unknown.
   Duration stop{0};
+  /// With `waits`: the service has failed on this machine lately, so other machines come first.
+  /// With `runs`: the service fails here now, so the machine gives way to one that has not failed
+  /// (docs/protocol.md, rule N9).
+  bool failed = false;
   bool operator==(const Claim&) const = default;
 };
 

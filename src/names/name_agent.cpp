@@ -58,6 +58,7 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   entry->is = request.is;
   entry->frees_vip = request.frees_vip;
   entry->stop = request.stop;
+  entry->failed = request.failed;
   if (has_name(request.is)) {
     if (entry->turn == TurnState::alone && request.token == entry->token)
       entry->turn = TurnState::runs;
@@ -166,12 +167,15 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
     claim.token = entry.token;
     claim.frees_vip = entry.frees_vip;
     claim.stop = entry.stop;
+    claim.failed = entry.failed && has_name(entry.is);  // An earlier failure does not count now.
     return claim;
   }
   if (entry.turn == TurnState::alone || now < entry.held_until) return {};
   if (entry.is_over) claim.token = entry.token;
-  if (entry.turn == TurnState::offered || (entry.is == ClaimState::waits && !is_cordoned_))
+  if (entry.turn == TurnState::offered || (entry.is == ClaimState::waits && !is_cordoned_)) {
+    claim.failed = entry.failed;
     return claim;
+  }
   if (!entry.is_over) return {};
   claim.is = ClaimState::over;
   return claim;

@@ -112,6 +112,7 @@ class NameAgent {
     bool late = false;
     bool frees_vip = false;  ///< The service's virtual IP addresses close when the grant expires.
     Duration stop{0};        ///< Claim::stop, from the runner's last request.
+    bool failed = false;     ///< Claim::failed, from the runner's last request.
     bool must_end = false;   ///< The goose wants the name for another node.
     /// True: all processes that ran under `token` are dead, so the node may tell the goose that the
     /// name is free (docs/protocol.md, rule N5).

@@ -145,9 +145,7 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     if (entry.holder != node.who || (has_name(claim.is) && claim.token != entry.token)) continue;
     entry.until = std::max(entry.until, now + answer.lasts);
     answer.yours.push_back({claim.name, entry.token, entry.late});
-    const bool gives_up =
-        claim.is == ClaimState::leaves && another_waits(now, claim.name, node.who.id);
-    if (entry.moves || gives_up) answer.end.push_back(claim.name);
+    if (entry.moves || gives_way(now, claim, node.who.id)) answer.end.push_back(claim.name);
   }
   return answer;
 }
@@ -203,24 +201,36 @@ bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId b
   });
 }
 
+/// True if the holder has to give its name to a node that waits: because the holder offers the
+/// name, or because the service fails on the holder and has not failed on the other node.
+bool NameAllocator::gives_way(Instant now, const Claim& claim, NodeId holder) const {
+  if (claim.is == ClaimState::leaves) return another_waits(now, claim.name, holder);
+  if (claim.is != ClaimState::runs || !claim.failed) return false;
+  return std::ranges::any_of(nodes_, [&](const auto& it) {
+    const Claim* const other = waiting_claim(now, it.second, claim.name);
+    return other != nullptr && !other->failed;
+  });
+}
+
 std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
   return std::ranges::count_if(
       entries_, [id](const auto& it) { return it.second.holder && it.second.holder->id == id; });
 }
 
 /// The node that gets a free name: the one that an operator wants, or else the highest priority,
-/// then the fewest names, then a lot. A node that has just given the name up comes last.
+/// then the fewest names, then a lot. A node that has just given the name up comes last, and
+/// before it those on which the service has failed.
 NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name) {
   const auto known = entries_.find(name);
   const Entry entry = known == entries_.end() ? Entry{} : known->second;
-  using Place = std::tuple<bool, bool, int, std::ptrdiff_t, std::uint64_t>;
+  using Place = std::tuple<bool, bool, bool, int, std::ptrdiff_t, std::uint64_t>;
   Node* best = nullptr;
   Place first;
   for (auto& [id, node] : nodes_) {
     const Claim* const claim = waiting_claim(now, node, name);
     if (claim == nullptr) continue;
-    const Place place{entry.heir != id, entry.left == id, -claim->priority, names_of(id),
-                      lot(name, id)};
+    const Place place{entry.heir != id, entry.left == id, claim->failed,
+                      -claim->priority, names_of(id),     lot(name, id)};
     if (best != nullptr && place >= first) continue;
     best = &node;
     first = place;
@@ -300,7 +310,7 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
     for (const Claim& claim : node.list) {
       const auto held = views.find(claim.name);
       if (has_name(claim.is) && held != views.end() && held->second.holder == id) {
-        held->second.leaves = held->second.leaves || claim.is == ClaimState::leaves;
+        held->second.leaves = held->second.leaves || gives_way(now, claim, id);
         held->second.stop = claim.stop;
       }
       if (waiting_claim(now, node, claim.name) == nullptr) continue;

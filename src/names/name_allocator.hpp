@@ -163,6 +163,7 @@ class NameAllocator {
   [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node,
                                            const std::string& name) const;
   [[nodiscard]] bool another_waits(Instant now, const std::string& name, NodeId but) const;
+  [[nodiscard]] bool gives_way(Instant now, const Claim& claim, NodeId holder) const;
   [[nodiscard]] Node* choose(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t names_of(NodeId id) const;
   [[nodiscard]] bool give_away(Instant now);

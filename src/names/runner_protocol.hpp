@@ -45,6 +45,8 @@ struct RunnerHello {
   /// The runner has an on-duck hook, which has to undo the work even if the runner dies.
   bool hook = false;
   bool alone = false;  ///< All work of the runner ends with the runner's own process.
+  /// The service has virtual IP addresses on this machine. None: the runner does not say.
+  std::optional<bool> has_vip{};
   bool operator==(const RunnerHello&) const = default;
 };
 
@@ -76,17 +78,45 @@ struct RunnerRequest {
   Duration left{0};
   bool frees_vip = false;  ///< The node passes this on as Claim::frees_vip.
   Duration stop{0};        ///< The node passes this on as Claim::stop.
+  bool failed = false;     ///< The node passes this on as Claim::failed.
   bool operator==(const RunnerRequest&) const = default;
 };
 
-/// A runner's report about problems with its service on this machine. The report is only shown to
-/// people, and no decision depends on it.
+/// The state of a service on one machine.
+enum class ServiceState : std::uint8_t {
+  unknown,  ///< The runner is of a release that reports no state.
+  waiting,  ///< The machine is a spare: it would take the service.
+  // In the next four states the machine has the service.
+  starting,
+  running,  ///< All parts of the service run, and its health check has succeeded.
+  failing,
+  stopping,
+  aside,  ///< The machine does not take the service now.
+  // The last two states are never reported by a runner. The node reads them from a UnitRecord.
+  stopped,  ///< The runner's unit of systemd is enabled, but an operator has stopped it.
+  failed,   ///< The runner itself has failed.
+};
+
+/// True for the states in which the machine has the service, but the service does not work.
+[[nodiscard]] constexpr bool is_down(ServiceState state) {
+  using enum ServiceState;
+  return state == starting || state == failing || state == stopping;
+}
+
+/// A runner's report about its service on this machine, for people. The node decides only one thing
+/// by it: it stops waiting for an on-duck hook that fails.
 struct Report {
   /// Why this machine may not do the work, as a sentence. Empty: nothing is wrong.
   std::string trouble{};
   /// How the on-duck hook has failed: "exit code 2". None: its last run has succeeded.
   std::optional<std::string> on_duck_failure{};
   std::vector<std::string> notes{};  ///< The risks in the runner's settings, each as a sentence.
+  ServiceState state = ServiceState::unknown;
+  /// The reason for `state`, as a clause: "its on-goose hook fails". Empty: none is needed.
+  std::string why{};
+  /// The settings of the service, sorted, so that machines can be compared: "kind=unit",
+  /// "unit=3f2a", "vip=10.0.0.7". "3f2a" is a hash, because a command line may have a password.
+  std::vector<std::string> job{};
   bool operator==(const Report&) const = default;
 };
 

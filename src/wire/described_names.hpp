@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "names/messages.hpp"
+#include "names/runner_protocol.hpp"
 #include "wire/describe.hpp"
 
 /// The JSON form of the messages by which nodes ask the goose for services ("names", see `run
@@ -12,7 +13,9 @@
 namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
-BOOST_DESCRIBE_STRUCT(Claim, (), (name, is, token, priority, frees_vip, stop))
+BOOST_DESCRIBE_STRUCT(Claim, (), (name, is, token, priority, frees_vip, stop, failed))
+BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
+                    stopped, failed)
 BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late))
 BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end))
 
@@ -44,6 +47,11 @@ template <>
 inline constexpr bool mostly_usual<&names::Claim::frees_vip> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Claim::stop> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Claim::failed> = true;
+template <>
+inline constexpr std::optional<names::ServiceState> unknown_word<names::ServiceState>{
+    names::ServiceState::unknown};
 template <>
 inline constexpr bool mostly_usual<&names::Grant::late> = true;
 template <>

@@ -9,9 +9,10 @@ namespace duckduckgoose {
 
 namespace names {
 
-BOOST_DESCRIBE_STRUCT(RunnerHello, (), (versions, version, run, name, priority, hook, alone))
+BOOST_DESCRIBE_STRUCT(RunnerHello, (),
+                      (versions, version, run, name, priority, hook, alone, has_vip))
 BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused))
-BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes))
+BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes, state, why, job))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 
 }  // namespace names
@@ -28,10 +29,11 @@ struct RunnerRequestText {
   std::optional<Duration> left_us;
   bool frees_vip = false;
   Duration stop{0};
+  bool failed = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerRequestText, (),
-                      (number, is, token, cluster_id, left_us, frees_vip, stop))
-static_assert(json::arity<names::RunnerRequest>() == 7);
+                      (number, is, token, cluster_id, left_us, frees_vip, stop, failed))
+static_assert(json::arity<names::RunnerRequest>() == 8);
 
 std::optional<std::string> flaw_in(const RunnerRequestText& text) {
   if (!has_name(text.is) || (text.token && text.cluster_id && text.left_us)) return {};
@@ -84,6 +86,14 @@ inline constexpr bool mostly_usual<&names::RunnerHello::alone> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Report::notes> = true;
 template <>
+inline constexpr bool mostly_usual<&names::Report::state> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Report::why> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Report::job> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerRequestText::failed> = true;
+template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::frees_vip> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::stop> = true;
@@ -106,11 +116,13 @@ struct Mirror<names::RunnerRequest> {
             it.cluster_id,
             has_name(it.is) ? std::optional{it.left} : std::nullopt,
             it.frees_vip,
-            it.stop};
+            it.stop,
+            it.failed};
   }
   static names::RunnerRequest value_of(const Text& text) {
     const Duration left = has_name(text.is) ? *text.left_us : Duration{0};
-    return {text.number, text.is, text.token, text.cluster_id, left, text.frees_vip, text.stop};
+    return {text.number, text.is,        text.token, text.cluster_id,
+            left,        text.frees_vip, text.stop,  text.failed};
   }
 };
 
@@ -170,6 +182,7 @@ std::string encode_line(const names::RunnerHello& it) { return runner_line(it); 
 std::string encode_line(const names::RunnerRequest& it) { return runner_line(it); }
 std::string encode_line(names::Report it) {
   while (!it.notes.empty() && runner_line(it).size() > line_bytes_max) it.notes.pop_back();
+  if (runner_line(it).size() > line_bytes_max) it.why.clear();  // It may repeat `trouble`.
   return runner_line(it);
 }
 std::string encode_line(const names::NodeHello& it) { return node_line(it); }

@@ -174,6 +174,25 @@ TEST(NameAllocator, says_whether_a_silent_holder_may_have_its_address) {
   }
 }
 
+Claim failed(Claim claim) {
+  claim.failed = true;
+  return claim;
+}
+
+// N9
+TEST(NameAllocator, takes_a_failing_service_away_only_for_a_machine_that_has_not_failed) {
+  Goose goose;
+  ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
+  ASSERT_EQ(goose.ask(2100ms, node(2), {failed(waits("mail", {}, 200))}), "");
+  EXPECT_EQ(goose.ask(2100ms, node(3), {failed(runs("mail", first))}), "mail 1011001 late");
+  ASSERT_EQ(goose.ask(2200ms, node(4), {waits("mail")}), "");
+  EXPECT_EQ(goose.ask(2200ms, node(3), {runs("mail", first)}), "mail 1011001 late");
+  EXPECT_EQ(goose.ask(2200ms, node(3), {failed(runs("mail", first))}),
+            "mail 1011001 late, end mail");
+  goose.take(2300ms, node(3), {over("mail", first)});
+  EXPECT_EQ(Goose::told(node(4), goose.effects(2300ms)), "mail 1011002");
+}
+
 TEST(NameAllocator, repeats_an_answer_that_was_lost_under_the_same_token) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
