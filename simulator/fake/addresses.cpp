@@ -152,6 +152,8 @@ void AddressGuard::open() const {
 
 void announce_address(const VirtualAddress& /*address*/) {}
 
+bool is_link_down(const VirtualAddress& /*address*/) { return false; }
+
 Reach reach_of(const VirtualAddress& /*address*/) { return Reach::network; }
 
 ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {}

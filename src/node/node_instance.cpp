@@ -228,12 +228,15 @@ std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_a
     }
     address_book_.proved(who, theirs.address, reached);
   }
+  if (!is_anew) name_exchange_.sync().forget(who);
+  name_exchange_.sync().linked(who);
   connector_.linked(who);
   return std::nullopt;
 }
 
 void NodeInstance::lost(NodeId who, const LostLink& link) {
   reporter_.link_ended(who, link, stopping_.has_begun());
+  name_exchange_.sync().forget(who);
   engine_.step(LinkDown{who});
   connector_.link_lost();
 }
@@ -275,6 +278,9 @@ void NodeInstance::on_death(const wire::DeathRequest& request) {
 /// before the answer is ready, it numbers its calls from 1 again. It would take this answer for
 /// that to another call, so the answer is dropped.
 void NodeInstance::called(NodeId who, const wire::Call& call) {
+  if (name_exchange_.sync().take(who, call)) {
+    return peers_.reply(who, {.id = call.id, .status = 200, .body = {}});
+  }
   if (auto body = history_sync_.answer(call)) {
     return peers_.reply(who, {.id = call.id, .status = 200, .body = *std::move(body)});
   }

@@ -1,6 +1,7 @@
 #include "os/usage.hpp"
 
 #include <sys/resource.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -38,6 +39,16 @@ Usage usage() {
           .resident_bytes = resident * page_bytes,
           .virtual_bytes = all * page_bytes,
           .open_files = count_open_files()};
+}
+
+/// Some file systems count no blocks, or no files.
+bool is_disk_full(const std::string& path) {
+  constexpr std::uint64_t bytes_min = std::uint64_t{64} * 1024;
+  struct statvfs disk{};
+  if (statvfs(path.c_str(), &disk) != 0) return false;
+  const bool lacks_bytes =
+      disk.f_blocks > 0 && std::uint64_t{disk.f_bavail} * disk.f_frsize < bytes_min;
+  return lacks_bytes || (disk.f_files > 0 && disk.f_favail == 0);
 }
 
 }  // namespace duckduckgoose::os

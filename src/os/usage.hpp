@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "base/types.hpp"
 
@@ -16,5 +17,8 @@ struct Usage {
 
 /// Measures the usage now. That takes some microseconds for each open file.
 [[nodiscard]] Usage usage();
+
+/// True if this process can make no new file of a usual size in the file system of `path`.
+[[nodiscard]] bool is_disk_full(const std::string& path);
 
 }  // namespace duckduckgoose::os

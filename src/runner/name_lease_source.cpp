@@ -33,7 +33,8 @@ names::RunnerHello hello_of(const Settings& settings) {
   names::RunnerHello hello{.version = std::string{store::program_version},
                            .name = settings.name,
                            .priority = settings.priority,
-                           .hook = !settings.job->job.on_duck.empty() && !settings.uses_library};
+                           .hook = !settings.job->job.on_duck.empty() && !settings.uses_library,
+                           .has_vip = !settings.job->job.addresses.empty()};
   // The id of the run fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
   static_cast<void>(
@@ -84,6 +85,7 @@ void NameLeaseSource::ask() {
   if (!until || (now < *until && !stop_has_failed_)) {
     names::RunnerRequest request = runner_.ask(now);
     request.frees_vip = has_lease() && os::frees_addresses(settings_.job->job);
+    request.failed = has_lease() ? is_failing_ : now < failed_until_;
     last_request_ = request.number;
     is_answered_ = false;
     node_.send(request);
@@ -120,7 +122,7 @@ std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const 
   if (!until || net::Loop::now() < restart_at_) return std::nullopt;
   WorkLease lease{.until = *until};
   const ReleaseReason move_reason = on_answer_ ? offer_reason_ : ReleaseReason::handover;
-  if (ends_ || runner_.must_end()) lease.end = Revocation{.why = ends_.value_or(move_reason)};
+  if (ends_ || runner_.must_end()) lease.end = revocation(ends_.value_or(move_reason));
   return lease;
 }
 
@@ -210,6 +212,8 @@ void NameLeaseSource::arm() {
     if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
   } else if (!is_stopping_ && now < aside_until_ && aside_until_ != Instant::max()) {
     at = aside_until_;
+  } else if (now < failed_until_) {
+    at = failed_until_;
   }
   if (at) timer_ = loop_.timer_at(*at, [this] { wake(); });
 }
@@ -237,6 +241,12 @@ std::string NameLeaseSource::trouble() const {
 /// The node shows the report in `status`, because people ask the cluster first.
 void NameLeaseSource::report(const names::Report& report) {
   if (report != reported_ && node_.send(report)) reported_ = report;
+}
+
+/// The next request tells the node. One comes soon, because the work fails only under a lease.
+void NameLeaseSource::set_failures(bool is_failing, Instant failed_until) {
+  is_failing_ = is_failing;
+  failed_until_ = failed_until;
 }
 
 /// The token is that of the name, not of the goose.

@@ -44,6 +44,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::string trouble() const override;
   [[nodiscard]] std::string waits_for() const override { return "waits for " + settings_.name; }
   void report(const names::Report& report) override;
+  void set_failures(bool is_failing, Instant failed_until) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
   // LeaseSource
@@ -75,7 +76,8 @@ class NameLeaseSource final : public RunnerLeaseSource {
   std::uint64_t last_request_ = 0;    ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that gave the last lease.
   bool is_answered_ = false;          ///< The node has answered the last request.
-  Instant restart_at_;                ///< The command does not start again before this time.
+  Instant failed_until_;  ///< Until this time a request without a lease has `failed` set.
+  Instant restart_at_;    ///< The command does not start again before this time.
   /// The timeout of give_back(): it expires if no other machine takes the name.
   net::Timer offer_timer_;
   net::Timer timer_;  ///< Calls wake().

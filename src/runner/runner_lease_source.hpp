@@ -55,6 +55,10 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] virtual std::string waits_for() const = 0;
   /// Passes the state of the work on to the node, which shows it in `status`.
   virtual void report(const names::Report& /*report*/) {}
+  /// Tells this source how the work has failed on this machine. `is_failing`: the work fails now,
+  /// and no other machine has taken it. Then the lease goes to the next machine that appears.
+  /// Until `failed_until` other machines should get a free lease first.
+  virtual void set_failures(bool is_failing, Instant failed_until) = 0;
   /// The variables that tell the command about this lease: "DUCK_TOKEN=7".
   [[nodiscard]] virtual std::vector<std::string> variables() const = 0;
 
@@ -82,12 +86,19 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     if (is_late) addresses_free_ = keeper::take_addresses_after(net::Loop::now(), last_promise);
   }
 
+  /// The order to give the lease back for this reason.
+  [[nodiscard]] Revocation revocation(ReleaseReason why) const {
+    return {.why = why,
+            .is_for_failure = is_failing_ && !on_answer_ && why == ReleaseReason::handover};
+  }
+
   net::Loop& loop_;
   const Settings& settings_;
   Listener listener_;
   keeper::TakeAddresses addresses_free_;
   bool works_ = false;                 ///< True from work_begins() until work_ended().
   bool stop_has_failed_ = false;       ///< The last hook of the present lease has failed.
+  bool is_failing_ = false;            ///< The first argument of the last set_failures().
   bool is_stopping_ = false;           ///< stop() was called.
   Instant aside_until_;                ///< This machine wants no lease before this time.
   std::optional<ReleaseReason> ends_;  ///< Why this runner gives the lease back. None: it keeps it.

@@ -6,6 +6,7 @@
 #include "os/exit_code.hpp"
 #include "os/process/orphan_reaper.hpp"
 #include "runner/name_lease_source.hpp"
+#include "runner/runner_report.hpp"
 #include "runner/store_lease_source.hpp"
 #include "store/version.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
@@ -15,7 +16,7 @@ namespace duckduckgoose::runner {
 namespace {
 
 constexpr Duration lock_backoff_max = std::chrono::seconds{1};
-constexpr Duration warnings_interval = std::chrono::milliseconds{500};
+constexpr Duration unit_interval = std::chrono::milliseconds{500};
 
 }  // namespace
 
@@ -63,7 +64,7 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
 void RunnerProcess::start() {
   log_.info("start", "duckduckgoose " + std::string{store::program_version} +
                          " runs the command of " + settings_.name +
-                         " while that name is on this machine");
+                         " while that service is on this machine");
   log_.info("containment", "processes that it starts are contained by " +
                                std::string{os::to_text(settings_.job->job.containment.level())});
   lock_directory();
@@ -102,6 +103,10 @@ void RunnerProcess::begin() {
     const std::string why = start_socket_->listen();
     if (!why.empty()) log_.warn("name", why + ", so the unit needs the network to start");
   }
+  if (!settings_.active_socket.empty()) {
+    active_socket_.emplace(loop_, settings_.active_socket, [this] { report_state(); });
+    if (!active_socket_->listen().empty()) active_socket_.reset();  // Then the command counts.
+  }
   // The driver replaces the run marker when it starts, so the marker is read first.
   const std::string last_run = os::last_run_in(directory_->run_marker().value_or(""));
   driver_.emplace(supervise::DriverContext{.loop = loop_,
@@ -115,11 +120,11 @@ void RunnerProcess::begin() {
                   supervise::SupervisorDriver::Listener{
                       .environment = [this] { return environment(); },
                       .on_done = [this](int code, ReleaseReason why) { stop(why, {code, {}}); },
-                      .on_change = [this] { report_state(); }});
+                      .on_change = [this] { publish_soon(); }});
   driver_->start();
   keeper_.beat();
   lease_source_->start(last_run);
-  if (settings_.present_warnings) update_warnings();
+  if (settings_.unit_problems) poll_unit();
 }
 
 /// The keeper ends the work one grace before the lease ends. No process would kill a unit that
@@ -132,14 +137,13 @@ bool RunnerProcess::may_start_unit() const {
          lease->until - keeper::kill_margin(promise) - settings_.job->grace_for(promise);
 }
 
-void RunnerProcess::update_warnings() {
-  const auto before = std::exchange(warnings_, settings_.present_warnings());
-  for (const std::string& it : warnings_) {
-    if (std::ranges::find(before, it) == before.end()) log_.warn("setting", it);
+void RunnerProcess::poll_unit() {
+  const UnitProblems before = std::exchange(unit_problems_, settings_.unit_problems());
+  for (const std::string& it : unit_problems_.risks) {
+    if (std::ranges::find(before.risks, it) == before.risks.end()) log_.warn("setting", it);
   }
-  if (warnings_ != before) report_state();
-  warnings_timer_ =
-      loop_.timer_at(net::Loop::now() + warnings_interval, [this] { update_warnings(); });
+  if (unit_problems_ != before) report_state();
+  unit_timer_ = loop_.timer_at(net::Loop::now() + unit_interval, [this] { poll_unit(); });
 }
 
 supervise::LogVocabulary RunnerProcess::words() const {
@@ -162,11 +166,15 @@ std::vector<std::string> RunnerProcess::environment() const {
   return variables;
 }
 
-/// The lease may have changed. The state is published later, so that the command starts first.
 void RunnerProcess::on_lease_changed() {
   if (driver_) driver_->reconcile();
-  publish_timer_ = loop_.timer_at(net::Loop::now(), [this] { publish_state(); });
+  publish_soon();
   if (is_stopping_) resume_stopping();
+}
+
+/// The state is published from the loop, so that the command starts first.
+void RunnerProcess::publish_soon() {
+  publish_timer_ = loop_.timer_at(net::Loop::now(), [this] { publish_state(); });
 }
 
 void RunnerProcess::publish_state() {
@@ -176,63 +184,40 @@ void RunnerProcess::publish_state() {
   report_state();
 }
 
-/// Reports where the name is and what this runner waits for: to the node, to the log, and to the
-/// service manager. The first report tells the service manager that this service is ready.
+/// Reports the state of the service: to the lease source and so to the node, to the log, and to the
+/// service manager.
 void RunnerProcess::report_state() {
-  std::vector<std::string> notes = settings_.job->warnings;
-  notes.insert(notes.end(), warnings_.begin(), warnings_.end());
-  lease_source_->report({.trouble = trouble(),
-                         .on_duck_failure = driver_ && !library_
-                                                ? driver_->supervisor().last_hook().any_failure()
-                                                : std::nullopt,
-                         .notes = std::move(notes)});
-  std::string now = state();
-  if (now == reported_state_ || is_stopping_) return;
-  reported_state_ = std::move(now);
-  keeper_.report(reported_state_);
-  if (lease_source_->trouble().empty()) return log_.info("name", reported_state_);
+  if (!driver_) {
+    if (directory_) return;
+    return show(
+        "another runner for " + settings_.name + " runs on this machine: this one waits for it",
+        "");
+  }
+  const RunnerFacts facts{.settings = settings_,
+                          .lease_source = *lease_source_,
+                          .driver = *driver_,
+                          .unit = unit_problems_,
+                          .waits_for_library = library_ && !library_->has_program(),
+                          .waits_for_unit = active_socket_ && !active_socket_->is_active(),
+                          .is_stopping = is_stopping_};
+  const names::Report report = report_of(facts);
+  const supervise::StandAside& aside = driver_->supervisor().aside();
+  lease_source_->set_failures(aside.kept(net::Loop::now()) != nullptr, aside.distrust().until);
+  lease_source_->report(report);
+  const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
+  show(sentence_of(facts, report.trouble), needs_detail ? "; " + report.why : "");
+}
+
+/// The first sentence tells the service manager that this service is ready. The log does not get
+/// `detail`, because it has a line of its own about each failure.
+void RunnerProcess::show(const std::string& sentence, const std::string& detail) {
+  if (is_stopping_) return;
+  const std::string whole = sentence + detail;
+  if (std::exchange(shown_state_, whole) != whole) keeper_.report(whole);
+  if (std::exchange(logged_state_, sentence) == sentence) return;
+  if (lease_source_->trouble().empty()) return log_.info("name", sentence);
   // A node that cannot start may come and go many times a second.
-  log_.repeat(LogLevel::warn, "name", "no node", reported_state_, net::Loop::now());
-}
-
-std::string RunnerProcess::state() const {
-  const std::string& name = settings_.name;
-  if (!directory_)
-    return "another runner for " + name + " runs on this machine: this one waits for it";
-  std::string source_trouble = lease_source_->trouble();
-  if (lease_source_->has_lease()) {
-    const std::string but = source_trouble.empty() ? trouble() : source_trouble;
-    return name + " is on this machine" + (but.empty() ? "" : ", but " + but);
-  }
-  if (!source_trouble.empty()) return source_trouble;
-  if (driver_ && !waits_for_library()) {
-    const supervise::Supervisor& supervisor = driver_->supervisor();
-    if (!supervisor.is_clean() && !supervisor.last_hook().failure())
-      return "this runner " + driver_->cleanup_text();
-  }
-  const std::string why_not = trouble();
-  return why_not.empty() ? lease_source_->waits_for() : why_not;
-}
-
-/// Why the work of the name may not be done here, as a sentence. Empty: no reason is known.
-std::string RunnerProcess::trouble() const {
-  if (!driver_) return {};
-  const Instant now = net::Loop::now();
-  if (lease_source_->has_lease()) {
-    const auto* const kept = driver_->supervisor().aside().kept(now);
-    return kept != nullptr ? kept->why() : driver_->address_trouble();
-  }
-  if (waits_for_library()) {
-    return "its command has not called ddg_join() yet. If it does not use the library, give it "
-           "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
-  }
-  if (const auto& hook = driver_->supervisor().last_hook().failure()) {
-    return "the on-duck hook fails (" + *hook + "), so this machine does not take " +
-           settings_.name;
-  }
-  const auto* const aside = driver_->supervisor().aside().moved(now);
-  if (aside == nullptr) return driver_->address_trouble();
-  return "this machine does not take " + settings_.name + " for 1 min, because " + aside->why();
+  log_.repeat(LogLevel::warn, "name", "no node", sentence, net::Loop::now());
 }
 
 void RunnerProcess::on_keeper_silent() {

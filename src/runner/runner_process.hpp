@@ -9,6 +9,7 @@
 #include "base/process_exit.hpp"
 #include "log/log.hpp"
 #include "net/loop.hpp"
+#include "runner/active_socket.hpp"
 #include "runner/library_channel.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/settings.hpp"
@@ -40,13 +41,12 @@ class RunnerProcess {
   void wait_for_lock();
   void begin();
   [[nodiscard]] bool may_start_unit() const;
-  void update_warnings();
+  void poll_unit();
   void on_lease_changed();
+  void publish_soon();
   void publish_state();
   void report_state();
-  [[nodiscard]] std::string state() const;
-  [[nodiscard]] std::string trouble() const;
-  [[nodiscard]] bool waits_for_library() const { return library_ && !library_->has_program(); }
+  void show(const std::string& sentence, const std::string& detail);
   [[nodiscard]] supervise::LogVocabulary words() const;
   [[nodiscard]] std::vector<std::string> environment() const;
   void on_keeper_silent();
@@ -69,18 +69,20 @@ class RunnerProcess {
   std::optional<LibraryChannel> library_;  ///< Set if the command uses the library under --warm.
   std::optional<supervise::SupervisorDriver> driver_;  ///< None until `directory_` is locked.
   std::optional<StartSocket> start_socket_;            ///< Set if the command is a unit of systemd.
-  std::vector<std::string> warnings_;  ///< The last result of Settings::present_warnings.
-  std::string reported_state_;         ///< The last state() in the log.
-  bool is_stopping_ = false;           ///< stop() was called.
-  bool has_ended_ = false;             ///< The call of `on_end_` is scheduled, or was made.
-  ProcessExit exit_;                   ///< The exit code and the message with which a stop ends.
+  std::optional<ActiveSocket> active_socket_;          ///< Set if the command is a unit of systemd.
+  UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
+  std::string logged_state_;    ///< The last sentence about the state in the log.
+  std::string shown_state_;     ///< The last sentence about the state for `systemctl status`.
+  bool is_stopping_ = false;    ///< stop() was called.
+  bool has_ended_ = false;      ///< The call of `on_end_` is scheduled, or was made.
+  ProcessExit exit_;            ///< The exit code and the message with which a stop ends.
   /// Until when a runner that stops waits for the confirmation of its release.
   Instant release_deadline_;
   /// The wait before the next try to lock the directory.
   Duration lock_backoff_ = std::chrono::milliseconds{50};
-  net::Timer timer_;           ///< Tries the lock again, resumes the stop, or calls `on_end_`.
-  net::Timer warnings_timer_;  ///< Calls update_warnings().
-  net::Timer publish_timer_;   ///< Calls publish_state().
+  net::Timer timer_;          ///< Tries the lock again, resumes the stop, or calls `on_end_`.
+  net::Timer unit_timer_;     ///< Calls poll_unit().
+  net::Timer publish_timer_;  ///< Calls publish_state().
 };
 
 }  // namespace duckduckgoose::runner

@@ -33,6 +33,14 @@ struct StoreSettings {
   std::string mailbox;
 };
 
+/// The problems of a unit of systemd that may come and go while its runner runs.
+struct UnitProblems {
+  /// Why this machine could not run the unit, or not safely, as a sentence. Empty: it can.
+  std::string trouble{};
+  std::vector<std::string> risks{};  ///< The risks in the unit's settings, each as a sentence.
+  bool operator==(const UnitProblems&) const = default;
+};
+
 /// The settings of a runner at its start. They were checked when they were read.
 struct Settings {
   std::string name;                    ///< The name of the service: "mail".
@@ -50,10 +58,11 @@ struct Settings {
   /// still has that lock. Empty: no such lock is needed, because this runner can see and kill all
   /// processes of an earlier run.
   std::function<bool()> take_lock;
-  std::string start_socket{};  ///< The path of the StartSocket, for a unit. Empty: there is none.
-  /// Returns the risks that may come and go while the runner runs, each as a sentence. The call
-  /// must not block. Empty: there are no such risks.
-  std::function<std::vector<std::string>()> present_warnings{};
+  std::string start_socket{};   ///< The path of the StartSocket, for a unit. Empty: there is none.
+  std::string active_socket{};  ///< The path of the ActiveSocket, for a unit. Empty: there is none.
+  /// Returns the present problems of the unit. The call must not block. Empty: there is no unit.
+  std::function<UnitProblems()> unit_problems{};
+  std::vector<std::string> marks{};  ///< The settings as names::Report::job has them.
   /// True if the command of --warm uses the library. The command then learns when it may work
   /// through the socket that the variable DUCK_LINE names.
   bool uses_library = false;

@@ -94,10 +94,20 @@ void StoreLeaseSource::seek_heir() {
   const Duration timeout = std::min(elector::heirs_time, store_settings_.wait);
   heir_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
     heir_timer_.cancel();
-    elector_->seeks_heir({});
+    elector_->seeks_heir(is_failing_ ? elector::anybody : std::string_view{});
     poller_->poll_now();
     if (on_answer_) std::exchange(on_answer_, {})(false);
   });
+}
+
+/// While the work fails, the record keeps asking for an heir. The record has no room to say which
+/// machines have failed, so any machine that does not stand aside may answer.
+void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
+  const bool begins = is_failing && !is_failing_;
+  is_failing_ = is_failing;
+  if (begins && has_lease() && !ends_ && elector_->sought_heir().empty()) {
+    elector_->seeks_heir(elector::anybody);
+  }
 }
 
 void StoreLeaseSource::end_with(ReleaseReason why) {
@@ -109,7 +119,7 @@ void StoreLeaseSource::end_with(ReleaseReason why) {
 std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const {
   if (!has_lease()) return std::nullopt;
   WorkLease lease{.until = *elector_->until()};
-  if (ends_) lease.end = Revocation{.why = *ends_};
+  if (ends_) lease.end = revocation(*ends_);
   return lease;
 }
 

@@ -32,6 +32,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
   [[nodiscard]] std::string waits_for() const override;
+  void set_failures(bool is_failing, Instant failed_until) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
   // LeaseSource

@@ -11,11 +11,15 @@
 
 namespace duckduckgoose::wire {
 
+BOOST_DESCRIBE_STRUCT(Outage, (), (from, until, why))
 BOOST_DESCRIBE_STRUCT(PastTenure, (),
                       (goose, term, token, from, until, lasted_ms, gap_ms, cause, cause_code,
-                       because, about))
+                       because, about, outages))
 BOOST_DESCRIBE_STRUCT(NamedHistory, (), (name, tenures))
 BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names))
+
+template <>
+inline constexpr bool json::mostly_usual<&PastTenure::outages> = true;
 
 bool PastTenure::is_guess(std::string_view key) const {
   return about && std::ranges::find(*about, key) != about->end();
@@ -34,10 +38,14 @@ History by_clock_of_reader(History history, WallTime now) {
   const auto behind = history.now ? now - *history.now : std::chrono::milliseconds{0};
   history.now.reset();
   if (std::chrono::abs(behind) < difference_min) return history;
-  const auto shift = [behind](std::vector<PastTenure>& tenures) {
+  const auto shift_span = [behind](auto& span) {
+    span.from += behind;
+    if (span.until) *span.until += behind;
+  };
+  const auto shift = [&](std::vector<PastTenure>& tenures) {
     for (PastTenure& it : tenures) {
-      it.from += behind;
-      if (it.until) *it.until += behind;
+      shift_span(it);
+      std::ranges::for_each(it.outages, shift_span);
     }
   };
   shift(history.tenures);

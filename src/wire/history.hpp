@@ -21,6 +21,15 @@ struct NamedGoose {
   bool operator==(const NamedGoose&) const = default;
 };
 
+/// A time in which a machine had a service, but the service was failing there.
+struct Outage {
+  WallTime from{};
+  /// When the service ran again. None: the outage lasts, or has lasted until the tenure ended.
+  std::optional<WallTime> until{};
+  std::string why{};  ///< The first reason that the runner has given, as a clause.
+  bool operator==(const Outage&) const = default;
+};
+
 /// One tenure, the period in which one node was the goose, as one observing node saw it.
 struct PastTenure {
   NamedGoose goose{};
@@ -41,6 +50,8 @@ struct PastTenure {
   /// The keys among `from`, `until`, `lasted_ms` and `gap_ms` whose values are estimates, because
   /// the node did not observe that moment. None: no value is an estimate.
   std::optional<std::vector<std::string>> about{};
+  /// The last outages of a service in this tenure, the oldest first. Empty for a goose.
+  std::vector<Outage> outages{};
   bool operator==(const PastTenure&) const = default;
 
   [[nodiscard]] bool is_guess(std::string_view key) const;
@@ -63,8 +74,8 @@ struct History {
   /// The node's wall clock when it answered, so that a reader can compare it with its own clock.
   /// None in the file, and in the answer of an older program.
   std::optional<WallTime> now{};
-  /// The history of each service. Set only in the file on the disk and in answers to other nodes,
-  /// and only if the cluster has had services.
+  /// The history of each service. Set only in the file on the disk, in answers to other nodes, and
+  /// for GET /history?names.
   std::optional<std::vector<NamedHistory>> names{};
   bool operator==(const History&) const = default;
 };

@@ -5,6 +5,7 @@
 
 #include "names/messages.hpp"
 #include "wire/described_goose.hpp"
+#include "wire/described_names.hpp"
 #include "wire/ids.hpp"
 #include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
@@ -13,22 +14,31 @@
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address))
+BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why))
 BOOST_DESCRIBE_STRUCT(SharedName, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
-                       waiting))
+                       waiting, state, why, state_ms, vips, differs, machines))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
                        since, since_ms, longer, was_goose_ms, priority, healthy, on_duck_failure,
-                       insecure, secure, promise_ms, version, held_for_ms))
+                       insecure, secure, promise_ms, version, held_for_ms, state, why, vips))
 
 template <>
 inline constexpr bool json::informative<NamesPage> = true;
 template <>
 inline constexpr bool json::informative<NameStatus> = true;
+template <>
+inline constexpr bool json::mostly_usual<&SharedName::vips> = true;
+template <>
+inline constexpr bool json::mostly_usual<&SharedName::differs> = true;
+template <>
+inline constexpr bool json::mostly_usual<&SharedName::machines> = true;
+template <>
+inline constexpr bool json::mostly_usual<&NameStatus::vips> = true;
 /// It has not all members of its Status, but all of its own.
 template <>
-inline constexpr bool json::fully_described<NameStatus> = json::arity<NameStatus>() == 5;
+inline constexpr bool json::fully_described<NameStatus> = json::arity<NameStatus>() == 8;
 
 std::optional<NamePath> parse_name_path(std::string_view path) {
   if (!path.starts_with(names_path)) return std::nullopt;

@@ -38,6 +38,15 @@ struct WaitingNode {
   bool operator==(const WaitingNode&) const = default;
 };
 
+/// The state of a service on one of its machines.
+struct MachineState {
+  NodeId id{};
+  std::optional<std::string> address{};  ///< The node's address. None: the goose does not know it.
+  names::ServiceState state = names::ServiceState::unknown;
+  std::optional<std::string> why{};  ///< The reason for `state`, as a clause. None: none is needed.
+  bool operator==(const MachineState&) const = default;
+};
+
 /// One name as the goose of the cluster knows it.
 struct SharedName {
   std::string name{};
@@ -62,6 +71,17 @@ struct SharedName {
   std::uint64_t runners = 0;
   /// The nodes that wait for the name, ascending by id, at most `waiting_shown_max`.
   std::vector<WaitingNode> waiting{};
+  /// The state of the service on its holder. None: no machine surely has the service, or the goose
+  /// is of a release that knows no states.
+  std::optional<names::ServiceState> state{};
+  std::optional<std::string> why{};         ///< The reason for `state`, as a clause.
+  std::optional<std::uint64_t> state_ms{};  ///< The holder's RunnerStatus::state_ms.
+  /// The virtual IP addresses of the service on its holder, or else on another of its machines.
+  std::vector<std::string> vips{};
+  /// True: the machines have different addresses for the service, or different kinds of service.
+  bool differs = false;
+  /// The machines that have a runner for the service, ascending by id, at most `waiting_shown_max`.
+  std::vector<MachineState> machines{};
   bool operator==(const SharedName&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;
@@ -100,6 +120,10 @@ struct NameStatus : Status {
   /// The health of the service on this machine. False: the runner reports that this machine may not
   /// run the service. This member hides Status::healthy, which is about the node.
   std::optional<bool> healthy{};
+  /// The state of the service on its holder, as in SharedName. None: no machine has the service.
+  std::optional<names::ServiceState> state{};
+  std::optional<std::string> why{};  ///< The reason for `state`, as a clause.
+  std::vector<std::string> vips{};   ///< The virtual IP addresses of the service.
   bool operator==(const NameStatus&) const = default;
 };
 [[nodiscard]] std::string to_json(const NameStatus& status);

@@ -5,6 +5,7 @@
 #include "names/messages.hpp"
 #include "wire/described_core.hpp"
 #include "wire/described_goose.hpp"
+#include "wire/described_runners.hpp"
 #include "wire/ids.hpp"
 #include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
@@ -23,7 +24,9 @@ BOOST_DESCRIBE_STRUCT(FatalHost, (), (host, votes, better_voters))
 BOOST_DESCRIBE_STRUCT(Slowness, (), (all, slow))
 BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
 BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
-BOOST_DESCRIBE_STRUCT(Figures, (), (saves, timers, round_trips, names, ill_names, notes))
+BOOST_DESCRIBE_STRUCT(Figures, (),
+                      (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
+                       disk_full))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
@@ -45,6 +48,12 @@ template <>
 inline constexpr bool informative<MembersPage> = true;
 template <>
 inline constexpr bool mostly_usual<&Figures::notes> = true;
+template <>
+inline constexpr bool mostly_usual<&Figures::runners> = true;
+template <>
+inline constexpr bool mostly_usual<&Figures::foreign_names> = true;
+template <>
+inline constexpr bool mostly_usual<&Figures::disk_full> = true;
 
 }  // namespace json
 
@@ -80,7 +89,7 @@ std::expected<Status, WireError> parse_status(std::string_view json) {
 }
 
 std::optional<std::string> flaw_in(const Figures& figures) {
-  for (const auto& all : {figures.names, figures.ill_names}) {
+  for (const auto& all : {figures.names, figures.ill_names, figures.foreign_names}) {
     const auto wrong = std::ranges::find_if_not(all, names::is_name);
     if (wrong != all.end()) return wire::quoted(*wrong) + " breaks the rule for names";
   }

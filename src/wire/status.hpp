@@ -11,6 +11,7 @@
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
 #include "wire/frame.hpp"
+#include "wire/runner_status.hpp"
 
 namespace duckduckgoose::wire {
 
@@ -131,6 +132,10 @@ struct Figures {
   /// check fails.
   std::vector<std::string> ill_names{};
   std::vector<Note> notes{};
+  std::vector<RunnerStatus> runners{};  ///< The state of each service on the node's machine.
+  /// The services whose units run on the node's machine, but with another node or with a store.
+  std::vector<std::string> foreign_names{};
+  bool disk_full = false;  ///< The file system of the node's data directory has no room left.
   bool operator==(const Figures&) const = default;
 };
 /// Checks that all names in `figures` are valid (names::is_name()), because they become parts of

@@ -66,10 +66,11 @@ class ReleasedNames(ReleasesTest, RunnersTest):
         harness.until("the command has ended", lambda: not any(map(alive, pids)))
         self.assert_released_commands_work(old, nodes)
         harness.until("the node that had the name says why it has gone", lambda: any(
-            "the goose is of an older release that gives no names" in it.words() for it in nodes))
+            "the goose is of an older release that knows no services" in it.words()
+            for it in nodes))
         for node in first, second:
             remedy = f"duckduckgoose handover --to {node.address}"
-            why = f"the goose {old.address} is of an older release that gives no names: " \
+            why = f"the goose {old.address} is of an older release that knows no services: " \
                   f"type `{remedy}`"
             self.assertIn(why, node.command("status")[1])
             code, out, _ = node.command("status", "--name", self.name)

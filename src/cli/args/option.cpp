@@ -105,7 +105,7 @@ constexpr auto table = std::to_array<OptionSpec>({
      "60s"},
     {Opt::exit_code, "--exit-code", "", "N", "the exit code on a duck, 0 to 255", "0", "", "-E"},
     {Opt::node, "--node", "DUCK_NODE", "HOST:PORT", "the node to ask", "localhost:$DUCK_PORT"},
-    {Opt::name, "--name", "", "NAME", "a name such as mail, which is on one machine at a time"},
+    {Opt::name, "--name", "", "NAME", "a service such as mail, which is on one machine at a time"},
     {Opt::all, "--all", "", "", "ask all nodes, and say what is wrong and what to type"},
     {Opt::timeout, "--timeout", "", "TIME", "how long to wait for the answer"},
     {Opt::json, "--json", "", "", "print the node's answer as one line of JSON"},

@@ -228,7 +228,7 @@ Expected<void> check_name(const std::string& typed, Capitals capitals) {
     return refused("is the name of a unit, and not of what it runs", meant);
   }
   if (typed.contains('@')) {
-    return refused("has an @: a name belongs to no machine, because it moves", meant);
+    return refused("has an @: a service belongs to no machine, because it moves", meant);
   }
   if (!names::is_name(typed)) {
     const std::string letters = capitals == Capitals::taken ? "letters" : "small letters";
@@ -238,7 +238,7 @@ Expected<void> check_name(const std::string& typed, Capitals capitals) {
   }
   if (typed != meant) {
     return refused(
-        "has capital letters, and would be another name than " + meant + " on the next machine",
+        "has capital letters, and would be another service than " + meant + " on the next machine",
         meant);
   }
   return {};

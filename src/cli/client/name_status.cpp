@@ -29,28 +29,65 @@ std::string waiting_text(const wire::SharedName& name) {
   return text + (waiting == 1 ? " waits for it" : " wait for it");
 }
 
-/// What an operator should know about the name. Empty: nothing.
-std::string remark_on(const wire::SharedName& name) {
-  const bool leaves = name.goose && name.leaves.value_or(false);
-  const std::string trouble = wire::trouble_with(name);
-  return leaves && trouble.empty()
-             ? "leaves " + place_of(*name.goose) + " as soon as its command there has ended"
-             : trouble;
+/// "b:4001 has failed: its runner was killed", for a machine that does not wait for the service.
+std::string text_of_absent(const wire::MachineState& machine) {
+  const bool is_aside = machine.state == names::ServiceState::aside;
+  return place_of(machine) + (is_aside ? " stands aside" : "") +
+         (machine.why ? ": " + *machine.why : "");
 }
 
-/// While the machine of a name is silent, nobody knows whether it still has the name.
-Table::Row row_of(const wire::SharedName& name) {
+bool is_absent(const wire::MachineState& machine) {
+  using enum names::ServiceState;
+  return machine.state == aside || machine.state == stopped || machine.state == failed;
+}
+
+constexpr const char* differs_text =
+    "its machines have different settings: `duckduckgoose status --all`";
+
+std::string leaves_text(const wire::SharedName& name) {
+  return "leaves " + place_of(*name.goose) + " as soon as its command there has ended";
+}
+
+/// What an operator should know about the service, the worst first. Empty: nothing.
+std::string remark_on(const wire::SharedName& name) {
+  if (std::string trouble = wire::trouble_with(name); !trouble.empty()) return trouble;
+  if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
+  if (name.why) return *name.why;
+  if (name.differs) return differs_text;
+  const auto failed =
+      std::ranges::find(name.machines, names::ServiceState::failed, &wire::MachineState::state);
+  return failed == name.machines.end() ? "" : text_of_absent(*failed);
+}
+
+/// While the machine of a service is silent, nobody knows whether it still has the service.
+Table::Row row_of(const wire::SharedName& name, bool shows_addresses) {
   const std::string remark = remark_on(name);
   const bool is_sure = name.goose && !name.free_in_ms;
   const auto silence = name.goose ? name.goose->heard_ms : std::nullopt;
-  Table::Row row{
-      {.text = "  " + name.name},
-      {.text = is_sure ? place_of(*name.goose) : "-"},
-      {.text = is_sure && name.token ? std::to_string(name.token->value) : "-"},
-      {.text = is_sure ? length_text(name.since_ms, name.longer) : length_text(silence, false)},
-      {.text = std::to_string(name.runners)}};
+  const names::ServiceState state = name.state.value_or(names::ServiceState::unknown);
+  const bool is_bad = !is_sure || state == names::ServiceState::failing;
+  Table::Row row{{.text = "  " + name.name},
+                 {.text = is_sure ? place_of(*name.goose) : "-"},
+                 {.text = std::string{name.goose ? wire::word_of(state) : "nowhere"},
+                  .style = is_bad ? Style::red : Style::plain}};
+  if (shows_addresses) row.push_back({.text = name.vips.empty() ? "-" : few_of(name.vips, 2)});
+  row.push_back({.text = is_sure && name.token ? std::to_string(name.token->value) : "-"});
+  row.push_back(
+      {.text = is_sure ? length_text(name.since_ms, name.longer) : length_text(silence, false)});
+  row.push_back({.text = std::to_string(name.runners)});
   if (!remark.empty()) row.push_back({.text = remark, .style = Style::red});
   return row;
+}
+
+/// "it is running, at 10.0.0.7"
+std::string state_text(const wire::NameStatus& status) {
+  const names::ServiceState state = status.state.value_or(names::ServiceState::unknown);
+  if (state == names::ServiceState::unknown) {
+    return "its state is unknown, because a runner or a node is of an older release";
+  }
+  return "it is " + std::string{wire::word_of(state)} +
+         (status.vips.empty() ? "" : ", at " + joined(status.vips)) +
+         (status.why ? ": " + *status.why : "");
 }
 
 /// The name of the cluster that `word` is, or else one that differs only in small and capital
@@ -84,9 +121,9 @@ std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& nam
 std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word, CliError why) {
   const auto found = name_like(std::move(asked), word);
   if (!found) return std::nullopt;
-  why.message = found->name + " is no node but a name" +
+  why.message = found->name + " is no node but a service" +
                 (found->goose ? ", which is on " + place_of(*found->goose) : "") +
-                ". Commands take a name behind --name, as in `duckduckgoose status --name " +
+                ". Commands take a service behind --name, as in `duckduckgoose status --name " +
                 found->name + "`";
   return why;
 }
@@ -95,19 +132,22 @@ CliError with_other_spelling(TargetNode asked, const std::string& name, CliError
   const auto found = name_like(std::move(asked), name);
   if (!found || found->name == name) return why;
   if (name != wire::to_lower(name)) why.exit_code = exit_code::usage;
-  why.message += " Small and capital letters make different names: type " + found->name + ".";
+  why.message += " Small and capital letters make different services: type " + found->name + ".";
   return why;
 }
 
 std::vector<std::string> names_lines(const std::vector<wire::SharedName>& names,
                                      const Colorizer& paint) {
   if (names.empty()) return {};
-  std::vector<std::string> titles{"  NAME", "ON", "TOKEN", "FOR", "RUNNERS"};
+  std::vector<std::string> titles{"  SERVICE", "ON", "STATE", "TOKEN", "FOR", "RUNNERS"};
+  const bool has_addresses =
+      std::ranges::any_of(names, [](const wire::SharedName& it) { return !it.vips.empty(); });
+  if (has_addresses) titles.insert(std::ranges::find(titles, "TOKEN"), "ADDRESS");
   const bool has_trouble =
       std::ranges::any_of(names, [](const wire::SharedName& it) { return !remark_on(it).empty(); });
   if (has_trouble) titles.emplace_back("TROUBLE");
   Table table{titles};
-  for (const wire::SharedName& it : names) table.add(row_of(it));
+  for (const wire::SharedName& it : names) table.add(row_of(it, has_addresses));
   return table.lines(paint);
 }
 
@@ -123,11 +163,19 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
     first += " is on no machine" + (status.cause.empty() ? "" : ": " + status.cause);
   }
   std::vector<std::string> lines{paint(Style::plain, first)};
+  const bool fails = status.state == names::ServiceState::failing;
+  if (status.goose) lines.push_back(paint(fails ? Style::red : Style::plain, state_text(status)));
   if (is_unhealthy) lines.push_back(paint(Style::red, status.address + ": " + status.cause));
-  if (known != nullptr && known->leaves.value_or(false)) {
-    lines.push_back(paint(Style::plain, "it " + remark_on(*known)));
+  if (known == nullptr) return lines;
+  if (known->goose && known->leaves.value_or(false)) {
+    lines.push_back(paint(Style::plain, "it " + leaves_text(*known)));
   }
-  if (known != nullptr) lines.push_back(paint(Style::plain, waiting_text(*known)));
+  lines.push_back(paint(Style::plain, waiting_text(*known)));
+  for (const wire::MachineState& it : known->machines) {
+    const bool is_told = is_unhealthy && it.id == status.id;
+    if (is_absent(it) && !is_told) lines.push_back(paint(Style::red, text_of_absent(it)));
+  }
+  if (known->differs) lines.push_back(paint(Style::red, differs_text));
   return lines;
 }
 

@@ -46,8 +46,9 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
   if (is_cordoned) {
     return "the command has not ended. To go on waiting, type the same command again";
   }
-  return "an older release cordons no node that is never the goose. `duckduckgoose handover --name "
-         "NAME` moves a name";
+  return "an older release cordons no node that is never the goose. `duckduckgoose handover "
+         "--name " +
+         leaving(names, node).front() + "` moves that service";
 }
 
 /// Returns when the machine has no name left that another one waits for. An operator may turn the
@@ -66,7 +67,7 @@ Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId no
       const bool may_answer_later = code == exit_code::try_again || code == exit_code::nobody;
       if (!may_answer_later) return exit_code::success;  // a release without names
       if (!is_over) continue;
-      return refuse(exit_code::try_again, "nobody says which names are still there: {}",
+      return refuse(exit_code::try_again, "nobody says which services are still there: {}",
                     names.error().message);
     }
     const auto left = leaving(*names, node);

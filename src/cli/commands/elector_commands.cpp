@@ -15,6 +15,7 @@
 #include "cli/args/terminal.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/config/elector_store.hpp"
+#include "cli/config/unit_record.hpp"
 #include "elector/kubernetes.hpp"
 #include "net/loop.hpp"
 #include "store/fresh.hpp"
@@ -294,6 +295,8 @@ Expected<int> run_status_of_record(const ParsedCommand& call) {
   if (!read_result) return std::unexpected(read_result.error());
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   if (!is_quiet) print_line(record_text((*store)->name(), *read_result));
+  const std::string here = is_quiet ? "" : state_of_store_runner((*store)->name());
+  if (!here.empty()) print_line(Colorizer{false}(Style::plain, "on this machine: " + here));
   const std::string machine = machine_in(*read_result);
   if (machine.empty()) return exit_code::try_again;
   return is_quiet && machine != (*store)->machine() ? exit_code::no : exit_code::success;

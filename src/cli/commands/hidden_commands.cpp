@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -21,12 +22,14 @@
 #include "cli/commands/commands.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/unit.hpp"
+#include "cli/config/unit_record.hpp"
 #include "names/messages.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
 #include "os/process/program.hpp"
+#include "runner/active_socket.hpp"
 #include "runner/library_channel.hpp"
 #include "runner/start_socket.hpp"
 
@@ -50,11 +53,13 @@ int no_answer() {
   return exit_code::try_again;
 }
 
-/// The file of started_file_of(), for the name whose runner has started this process.
-std::string started_file() {
+/// The name whose runner has started this process. Empty: no runner has started it.
+std::string own_name() {
   const char* const name = std::getenv("DUCK_NAME");  // NOLINT(concurrency-mt-unsafe): one thread
-  return name != nullptr ? started_file_of(name) : std::string{};
+  return name != nullptr ? name : "";
 }
+
+std::string started_file() { return own_name().empty() ? "" : started_file_of(own_name()); }
 
 /// Gives systemd a job, such as "start". False: there is no job, and the reason was printed.
 bool queue_job(const std::string& job, const std::string& unit) {
@@ -78,8 +83,18 @@ bool is_stuck_starting(const UnitProperties& unit, const os::Cgroup& group) {
   return value_of(unit, "ActiveState") == "activating" && group.is_empty();
 }
 
+/// Opens or closes `line`, so that it is open while the unit is active. See runner::ActiveSocket.
+void tell_runner(const UnitProperties& unit, Descriptor& line) {
+  const std::string state = value_of(unit, "ActiveState");
+  if (state != "active" && state != "reloading" && state != "refreshing") return line.close();
+  if (!line.is_open()) line = runner::announce_active(active_socket_of(own_name()));
+}
+
 /// The command of a name with UNIT=: it lasts as long as the unit runs, and stops it on SIGTERM.
 /// `systemctl restart` does not end it. If systemd hangs, the keeper kills the unit.
+///
+/// Each question to systemd costs a process. So this asks with a backoff until the unit is active,
+/// and then only every 10 s, or when its main process or all its processes have ended.
 int follow(const std::string& unit, const os::Cgroup& group) {
   struct sigaction on_end{};
   on_end.sa_handler = [](int) { has_sigterm = 1; };
@@ -91,21 +106,27 @@ int follow(const std::string& unit, const os::Cgroup& group) {
   bool is_stopping = false;
   bool is_stuck = false;
   Duration backoff = backoff_min;
-  for (Instant poll_at{};;) {
+  Descriptor active;
+  pid_t main_process = 0;  // 0: the unit is not active, or has no main process.
+  for (Instant poll_at{}, populated_at = os::now();;) {
     if ((has_sigterm != 0 || is_stuck) && !std::exchange(is_stopping, true)) {
       if (!queue_job("stop", unit)) return exit_code::try_again;
     }
     // A service may leave processes behind that go on, so this also polls systemd.
-    if (!group.is_empty() && os::now() < poll_at) {
-      group.await_end(1s);
-      backoff = backoff_min;
+    if (const Duration left = poll_at - os::now(); left > 0s && !group.is_empty()) {
+      group.await_end(std::min<Duration>(left + 1ms, 1s));
+      populated_at = os::now();
+      if (group.is_empty() || (main_process != 0 && !os::is_alive(main_process))) {
+        backoff = backoff_min;
+        poll_at = {};
+      }
       continue;
     }
-    poll_at = os::now() + unit_poll_interval;
     const auto state = ask_systemd(unit);
     if (!state) {
       const bool was_interrupted = has_sigterm != 0 && !is_stopping;  // SIGTERM hits it too
       if (group.is_empty() && !was_interrupted) return no_answer();
+      poll_at = os::now() + backoff_max;
       continue;
     }
     if (has_ended(*state)) {
@@ -116,8 +137,18 @@ int follow(const std::string& unit, const os::Cgroup& group) {
           fmt::format("{0} has ended: {1}; `systemctl status {0}` says more", unit, result));
       return exit_code::try_again;
     }
-    is_stuck = backoff == backoff_max && is_stuck_starting(*state, group);
-    std::this_thread::sleep_for(backoff);
+    tell_runner(*state, active);
+    const std::string main_id = active.is_open() ? value_of(*state, "MainPID") : "";
+    main_process = 0;
+    std::from_chars(main_id.data(), main_id.data() + main_id.size(), main_process);
+    is_stuck = os::now() > populated_at + backoff_max && is_stuck_starting(*state, group);
+    poll_at = os::now() + (active.is_open() || is_stopping ? unit_poll_interval : backoff);
+    if (group.is_empty()) {
+      std::this_thread::sleep_for(backoff);
+      poll_at = {};
+    } else {
+      populated_at = os::now();
+    }
     backoff = std::min(2 * backoff, backoff_max);
   }
 }
@@ -269,6 +300,10 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& words) {
   if (words.size() == 3 && words[1].ends_with("/generator.early")) return generate(words[0]);
   if (words.size() == 3 && words[0] == "turn") return runner::run_hook(words[1], words[2]);
   if (words.size() > 4 && words == condition_of(words[4])) return check_start(words[4]);
+  if (words.size() == 3 && words[0] == "unit" && words[1] == "ended") {
+    if (names::is_name(words[2])) record_end_of_unit(Environment::of_process(), words[2]);
+    return exit_code::success;
+  }
   if (words.size() != 4 || words[0] != "unit") return std::nullopt;
   const auto group = os::Cgroup::at(words[3]);
   if (words[1] == "follow") return follow(words[2], group);

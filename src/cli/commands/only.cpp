@@ -82,9 +82,9 @@ class Hold {
     if (final_error_) return std::unexpected(*final_error_);
     if (!is_held) {
       return not_run(status_.address +
-                     (name_.empty()
-                          ? " is the goose and gave no hold: it may be handing over"
-                          : " has " + name_ + " and gave no hold: the name may be about to move"));
+                     (name_.empty() ? " is the goose and gave no hold: it may be handing over"
+                                    : " has " + name_ +
+                                          " and gave no hold: the service may be about to move"));
     }
     return true;
   }

@@ -143,7 +143,7 @@ void wait_for_grants(Instant asked) {
   if (left <= Duration{0}) return;
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(left).count();
   print_line("Waits " + std::to_string(seconds) +
-             " s. If the cluster had names, their commands on other machines have ended by then.");
+             " s. If the cluster had services, they have ended on other machines by then.");
   // The clock of sleep_for() may be faster than this one.
   for (Duration rest = left; rest > Duration{0}; rest = end - net::Loop::now()) {
     std::this_thread::sleep_for(rest);

@@ -18,10 +18,12 @@
 #include "cli/client/installed_node.hpp"
 #include "cli/config/elector_store.hpp"
 #include "cli/config/job.hpp"
+#include "cli/config/marks.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
 #include "cli/config/unit.hpp"
 #include "cli/config/unit_notes.hpp"
+#include "cli/config/unit_record.hpp"
 #include "log/log.hpp"
 #include "names/runner_protocol.hpp"
 #include "net/local.hpp"
@@ -192,13 +194,14 @@ Expected<void> end_with_name(const Unit& unit, const Values& values, bool has_ru
   os::Job& job = settings.job;
   if (job.warm || job.containment.level() == os::Level::pidns) {
     return refuse(exit_code::configuration,
-                  "{} does not go with UNIT=, because systemd starts {}, and only with the name: "
+                  "{} does not go with UNIT=, because systemd starts {}, and only on one machine: "
                   "leave it out, or write CMD=",
                   job.warm ? "--warm" : "--contain pidns", unit.name);
   }
   // The first runner since the boot may find a service that ran before it belonged to a name.
   if (!has_run) static_cast<void>(systemctl("stop " + shell_word(unit.name), stop_seconds_max));
   runner.start_socket = start_socket_of(runner.name);
+  runner.active_socket = active_socket_of(runner.name);
   job.containment.add_service(os::Cgroup::at(unit.group));
   const std::string group = shell_word(unit.group);
   const std::string end =
@@ -234,10 +237,14 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
     settings.keeper = channel;
     settings.liveness = std::move(liveness);
     std::optional<UnitWatcher> watcher;  // Its thread begins after the fork.
-    if (unit) settings.present_warnings = [&it = watcher.emplace(*unit)] { return it.notes(); };
+    if (unit) settings.unit_problems = [&it = watcher.emplace(*unit)] { return it.problems(); };
     return log_exit(settings.log, runner::run(settings));
   };
   const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
+  const Environment& environment = call.values.environment();
+  const auto port = elector ? std::nullopt : std::optional{*call.values.port()};
+  record_group(settings.name, unit ? unit->group : "");
+  record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code =
       keeper::keep(settings.job->job, log_error, runner_main, settings.ignore,
                    {.child = "the runner",
@@ -247,7 +254,20 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   if (elector) {
     elector->free_record(*settings.store, settings.job->job.containment.run_id(), log_error);
   }
+  record_runner(environment, settings.name, port, exit_code);
   return exit_code;
+}
+
+/// To be called before end_with_name(), which adds to the settings what the user has not written.
+void mark_settings(runner::Settings& settings, const ParsedCommand& call, const NameFile& file,
+                   const std::optional<Unit>& unit) {
+  std::string program = file.command;
+  for (const std::string& word : call.program) program += " " + word;
+  if (unit) {
+    settings.job->unit = unit->name;
+    program = std::filesystem::path{unit->group}.filename();  // the same for each alias
+  }
+  settings.marks = marks_of(*settings.job, program, settings.uses_library);
 }
 
 /// A command of --warm may give its name to the library, which takes capital letters.
@@ -300,6 +320,7 @@ Expected<int> run_name(const ParsedCommand& call) {
   if (*elector) (*elector)->add_variables_of(file.store);
   auto settings = settings_of(whole, name, *elector);
   if (!settings) return std::unexpected(with_place(settings.error(), file, name));
+  mark_settings(*settings, call, file, unit);
   if (unit) {
     const bool has_run = std::filesystem::exists(settings->notes.front());
     const auto can = end_with_name(*unit, whole.values, has_run, *settings);

@@ -1,13 +1,18 @@
+#include <unistd.h>
+
 #include <csignal>
 #include <functional>
 #include <utility>
 
 #include "cli/args/error_output.hpp"
 #include "cli/args/terminal.hpp"
+#include "cli/client/installed_node.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/config/ignored_settings.hpp"
 #include "cli/config/job.hpp"
+#include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
+#include "cli/config/unit_record.hpp"
 #include "log/log.hpp"
 #include "node/node.hpp"
 #include "os/process/change_hook.hpp"
@@ -66,6 +71,10 @@ Expected<int> run_node(const ParsedCommand& call) {
   auto job = job_in(call);
   if (!job) return std::unexpected(job.error());
   settings->job = *std::move(job);
+  settings->port_of_runner = [usual = port_of_service()](const std::string& name) {
+    const bool is_readable = access((std::string{names_folder} + "/" + name).c_str(), R_OK) == 0;
+    return is_readable ? port_in_file(name, usual) : std::nullopt;
+  };
   // Without these two lines a signal would end the node if nobody reads its log, or if a file
   // reaches the limit for its size. The second now makes a save fail.
   std::signal(SIGPIPE, SIG_IGN);

@@ -97,7 +97,7 @@ std::string shares_text(const NameList& names) {
   for (const auto& [id, share] : shares_of(names)) shares.push_back(share);
   std::ranges::sort(shares, {}, &Share::machine);
   return joined(shares, [](const Share& it) {
-    return it.machine + " has " + count_text(static_cast<std::uint64_t>(it.names), "name");
+    return it.machine + " has " + count_text(static_cast<std::uint64_t>(it.names), "service");
   });
 }
 
@@ -127,7 +127,7 @@ Expected<int> run_spread(const ParsedCommand& call) {
     names = carry_out(call.values, *by_operator, *move);
   }
   if (!names) return std::unexpected(names.error());
-  if (!is_quiet) print_line(names->empty() ? "there are no names" : shares_text(*names));
+  if (!is_quiet) print_line(names->empty() ? "there are no services" : shares_text(*names));
   return exit_code::success;
 }
 

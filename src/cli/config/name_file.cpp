@@ -123,7 +123,7 @@ std::string setting_meant_by(std::string_view typed) {
 std::string why_ignored_here(const std::string& key, std::string_view value) {
   const auto options = all_options();
   if (std::ranges::find(options, key, &OptionSpec::variable) != options.end()) {
-    return key + " is a setting of the node, and has no effect on a name: ignored";
+    return key + " is a setting of the node, and has no effect on a service: ignored";
   }
   if (key == "USER" || key == "GROUP") {
     return key + " has no effect here: the command runs as the user of its unit";
@@ -203,13 +203,18 @@ std::string unit_of(const std::string& value) {
 
 }  // namespace
 
-std::string unit_in_name_file(std::string_view text) {
-  std::string unit;
+std::string value_in_name_file(std::string_view text, std::string_view key) {
+  std::string value;
   for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
     const auto setting = setting_in(line);
-    if (setting && setting->key == "UNIT") unit = unit_of(setting->value);
+    if (setting && setting->key == key) value = setting->value;
   }
-  return unit;
+  return value;
+}
+
+std::string unit_in_name_file(std::string_view text) {
+  const std::string value = value_in_name_file(text, "UNIT");
+  return value.empty() ? value : unit_of(value);
 }
 
 std::string unit_in_name_file_at(const std::string& path) {
@@ -265,8 +270,8 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
   const int kinds = int{has_command} + int{!file.unit.empty()} + int{only_holds};
   if (kinds > 1) {
     return refuse(exit_code::configuration,
-                  "{} has two of CMD, UNIT and HOLD=yes: a name runs a command or a service of "
-                  "systemd, or the machine only has the name. So leave one of them out",
+                  "{} has two of CMD, UNIT and HOLD=yes: a service is a command or a unit of "
+                  "systemd, or it runs nothing. So leave one of them out",
                   path);
   }
   if (kinds == 0) {
@@ -274,7 +279,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
     const std::string ignored = file.warnings.empty() ? "" : "; " + file.warnings.front();
     return refuse(exit_code::configuration,
                   "{} names no command: write {}, UNIT=nginx.service for a service of systemd, or "
-                  "HOLD=yes if the machine is only to have the name{}",
+                  "HOLD=yes if nothing is to run{}",
                   path, example, ignored);
   }
   file.command = command.value_or("");

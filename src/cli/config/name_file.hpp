@@ -7,11 +7,11 @@
 
 #include "cli/args/cli_error.hpp"
 #include "cli/args/environment.hpp"
+#include "os/runner_unit.hpp"
 
 namespace duckduckgoose::cli {
 
-/// The folder with one file for each name that this machine may have.
-inline constexpr std::string_view names_folder = "/etc/duckduckgoose/names.d";
+using os::names_folder;
 
 /// The external store that the file of a name chooses with DUCK_ELECTOR.
 struct NamedStore {
@@ -46,6 +46,10 @@ struct NameFile {
 /// The systemd service in the text of a name's file, even if other lines are wrong. Empty: the text
 /// has no valid UNIT.
 [[nodiscard]] std::string unit_in_name_file(std::string_view text);
+
+/// The value of one setting in the text of a name's file, even if other lines are wrong. Empty: the
+/// text does not have the setting.
+[[nodiscard]] std::string value_in_name_file(std::string_view text, std::string_view key);
 
 /// The systemd service (UNIT) in the name's file at `path`, as unit_in_name_file() finds it. Of a
 /// file that is too long, the first os::settings_bytes_max bytes are read. If such a file were

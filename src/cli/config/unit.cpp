@@ -38,10 +38,6 @@ std::string drop_ins_of(const UnitProperties& unit) {
 
 }  // namespace
 
-std::string run_folder_of(std::string_view name) {
-  return "/run/duckduckgoose-names/" + std::string{name};
-}
-
 bool belongs_to_name(const UnitProperties& unit) { return !drop_ins_of(unit).empty(); }
 
 Duration stop_timeout_in(const std::string& text) {
@@ -87,8 +83,9 @@ std::string why_no_unit_for_names(const UnitProperties& unit) {
         id, it);
   }
   if (!starter.empty()) {
-    return id + " is started by " + starter + ", and not by its name: type `systemctl mask --now " +
-           starter + "`, or write CMD= and the program";
+    return id + " is started by " + starter +
+           ", and not by its runner: type `systemctl mask --now " + starter +
+           "`, or write CMD= and the program";
   }
   return {};
 }
@@ -122,7 +119,7 @@ Expected<Unit> find_unit(const std::string& unit, const std::string& name) {
                   unit, name, program_of_units());
   }
   if (drop_ins.contains(' ')) {
-    return refuse(exit_code::configuration, unit + " belongs to several names (" + drop_ins +
+    return refuse(exit_code::configuration, unit + " belongs to several services (" + drop_ins +
                                                 "): leave UNIT= in one file of names.d");
   }
   return Unit{

@@ -6,6 +6,7 @@
 #include "base/types.hpp"
 #include "cli/args/cli_error.hpp"
 #include "cli/config/systemd.hpp"
+#include "os/runner_unit.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -17,17 +18,18 @@ struct Unit {
   Duration stop_timeout{};  ///< The unit's TimeoutStopSec=: how long a handover waits for its stop.
 };
 
-/// The folder below /run through which the runner of a name with UNIT=, its hooks and the unit's
-/// ExecCondition= communicate.
-[[nodiscard]] std::string run_folder_of(std::string_view name);
 /// The socket at which the runner of a name answers whether its unit may start.
 [[nodiscard]] inline std::string start_socket_of(std::string_view name) {
-  return run_folder_of(name) + "/start.sock";
+  return os::run_folder_of(name) + "/start.sock";
+}
+/// The socket at which the runner of a name learns whether its unit is active.
+[[nodiscard]] inline std::string active_socket_of(std::string_view name) {
+  return os::run_folder_of(name) + "/active.sock";
 }
 /// The path of a marker file, which exists from the start of the name's unit until all steps of its
 /// stop are over.
 [[nodiscard]] inline std::string started_file_of(std::string_view name) {
-  return run_folder_of(name) + "/started";
+  return os::run_folder_of(name) + "/started";
 }
 
 /// Parses a TimeoutStopUSec, which systemd writes as "1min 30s" or "infinity". The result is at

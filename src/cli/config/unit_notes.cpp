@@ -126,12 +126,13 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   std::vector<std::string> notes;
   if (const std::string how = how_to_disable(unit, starters); !how.empty()) {
     notes.push_back(id + " " + how +
-                    ". Otherwise a boot starts it without its name, after a typo in names.d or "
+                    ". Otherwise a boot starts it beside the machine that has the service, after a "
+                    "typo in names.d or "
                     "without duckduckgoose");
   }
   if (!others.empty()) {
     notes.push_back(id + " pulls in " + few_of(others, named_units_max) +
-                    ". They stay when the name moves, and may start on machines that only wait: "
+                    ". They stay when the service moves, and may start on machines that only wait: "
                     "make sure that they may run on all machines at once");
   }
   return notes;
@@ -159,10 +160,10 @@ UnitWatcher::UnitWatcher(Unit unit) : unit_{std::move(unit)} {
   }
 }
 
-std::vector<std::string> UnitWatcher::notes() const {
+runner::UnitProblems UnitWatcher::problems() const {
   const std::scoped_lock lock{mutex_};
-  std::vector<std::string> all = on_dependencies_;
-  if (!on_main_process_.empty()) all.push_back(on_main_process_);
+  runner::UnitProblems all{.trouble = trouble_, .risks = on_dependencies_};
+  if (!on_main_process_.empty()) all.risks.push_back(on_main_process_);
   return all;
 }
 
@@ -203,6 +204,12 @@ bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
   const std::string groups = os::contents_of("/proc/" + value_of(*unit, "MainPID") + "/cgroup");
   const std::scoped_lock lock{mutex_};
   on_main_process_ = note_on_main_process(*unit, groups);
+  trouble_ = why_no_unit_for_names(*unit);
+  if (trouble_.empty() && !belongs_to_name(*unit)) {
+    trouble_ = unit_.name +
+               " is in no file of names.d any more, so systemd would start it on any machine: "
+               "write it there again, or disable this runner";
+  }
   if (notes) on_dependencies_ = *notes;
   return notes.has_value();
 }

@@ -11,6 +11,7 @@
 
 #include "cli/config/systemd.hpp"
 #include "cli/config/unit.hpp"
+#include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -36,21 +37,22 @@ class UnitWatcher {
  public:
   explicit UnitWatcher(Unit unit);
 
-  /// The warnings about the unit from the last poll of systemd. This call never waits for systemd.
-  [[nodiscard]] std::vector<std::string> notes() const;
+  /// The problems of the unit at the last poll of systemd. This call never waits for systemd.
+  [[nodiscard]] runner::UnitProblems problems() const;
 
  private:
   void watch(const std::stop_token& stop);
   [[nodiscard]] bool poll(bool at_dependencies, const std::stop_token& stop);
 
   Unit unit_;
-  mutable std::mutex mutex_;  ///< Protects `on_dependencies_` and `on_main_process_`.
+  mutable std::mutex mutex_;  ///< Protects the three results below.
   /// The polling thread waits on this between two polls, so that a stop request wakes it.
   std::condition_variable_any sleep_;
   /// The latest warnings about the unit's dependencies.
   std::vector<std::string> on_dependencies_;
   /// The latest warning about the unit's main process. Empty: there is none.
   std::string on_main_process_;
+  std::string trouble_;  ///< Why the runner could not use the unit now. Empty: it can.
   std::jthread thread_;
 };
 

@@ -57,7 +57,7 @@ const std::vector<Command> command_table{
          "and DUCK_RUN_ID in its environment, and an empty standard input. The signals HUP,\n"
          "QUIT, USR1, USR2 and WINCH are passed on to it. See docs/services.md.\n\n"
          "With --name this is no node. It uses the node that runs on this machine (--port), and\n"
-         "waits until the machine has that name. One cluster can have many names, each on one\n"
+         "waits until the machine has that service. A cluster can have many, each on one\n"
          "machine at a time. Without CMD it runs what /etc/duckduckgoose/names.d/NAME says.\n\n"
          "With --elector no node is needed: a record in a store that you have already says which\n"
          "machine runs CMD. Two machines are enough.",
@@ -86,8 +86,8 @@ const std::vector<Command> command_table{
          "Processes that CMD leaves in the background are killed. Two runs on the goose may\n"
          "overlap, unless CMD begins with `flock -n FILE`. The shell of a crontab also acts on\n"
          "> and && behind CMD on a duck, so put them inside of `sh -c '...'`.\n\n"
-         "With --name this runs CMD if this machine has that name, and no other machine gets the\n"
-         "name before CMD has ended. `duckduckgoose run --name` must wait for the name on some\n"
+         "With --name this runs CMD if this machine has that service, and no other machine gets\n"
+         "it before CMD has ended. `duckduckgoose run --name` must wait for the service on some\n"
          "machines. CMD also gets DUCK_NAME.",
      .options = {Opt::exit_code, Opt::name, Opt::node, Opt::secret_file, Opt::insecure,
                  Opt::contain},
@@ -97,7 +97,7 @@ const std::vector<Command> command_table{
            "one run at a time, and nothing on a duck"},
           {"duckduckgoose only -E 75 --node localhost:4002 -- sh -c 'date >>log'", ""},
           {"duckduckgoose only --name report -- /usr/local/bin/nightly-report",
-           "on the machine that has the name report"}},
+           "on the machine that has the service report"}},
      .run = run_only},
     {.name = "status",
      .arguments = {asked_node},
@@ -106,8 +106,8 @@ const std::vector<Command> command_table{
          "Prints the cluster as the asked node sees it. `*` marks that node. NODE is the same\n"
          "as --node. The exit code is 75 if the node knows no goose. With --quiet it is 0 if\n"
          "the node is the goose, and 1 if it is a duck.\n\n"
-         "If the cluster has names, a table says on which machine each of them is. With --name\n"
-         "this prints one name. The exit code is 75 if no machine has it, and with --quiet 0 if\n"
+         "A table says where each service of the cluster is, and whether it runs. With --name\n"
+         "this prints one. The exit code is 75 if no machine has it, and with --quiet 0 if\n"
          "the machine of the asked node has it, and 1 if another one has.\n\n"
          "With --all this asks all nodes at the same time, for 3 s or --timeout. It prints who\n"
          "is the goose, then what is wrong and what to type, the worst first, and then the\n"
@@ -133,8 +133,8 @@ const std::vector<Command> command_table{
          "also be free to vote again, which takes up to one promise. With --goose: as soon as\n"
          "the node is the goose itself. If the node does not answer yet, this asks again. Exit\n"
          "code 75: not in time; 69: the node never answered; 1: it was removed.\n\n"
-         "With --name: as soon as a machine has that name. With --goose also: as soon as the\n"
-         "machine of the asked node has it.",
+         "With --name: as soon as a machine has that service. With --goose also: as soon as\n"
+         "the machine of the asked node has it.",
      .options = options_in({std::array{Opt::goose, Opt::any, Opt::name}, client_options}),
      .examples = {{"duckduckgoose wait --timeout 10s", ""},
                   {"duckduckgoose wait --goose --node localhost:4002", ""},
@@ -161,7 +161,7 @@ const std::vector<Command> command_table{
          "before. \"about\", \"up to\" and \"before\" mark guesses. The reasons of\n"
          "`handover --because` are only shown to users who can read the secret. --json prints\n"
          "one line like GET /history, with times in UTC.\n\n"
-         "With --name this prints which machines have had that name, and why it moved.",
+         "With --name this prints which machines have had that service, and why it moved.",
      .options = {Opt::limit, Opt::since, Opt::name, Opt::node, Opt::secret_file, Opt::insecure,
                  Opt::timeout, Opt::json},
      .examples = {{"duckduckgoose history --since 24h", "who was the goose last night at three?"},
@@ -174,8 +174,8 @@ const std::vector<Command> command_table{
      .details =
          "Makes NODE the goose, which is the same as --to NODE. Without it the goose chooses\n"
          "the next one. NODE is a host, an address, an id, or at least its first 4 digits.\n\n"
-         "With --name another machine gets that name, and the goose stays. The command of the\n"
-         "name ends first. A machine gets the name only if it waits for it.\n\n"
+         "With --name another machine gets that service, and the goose stays. Its command\n"
+         "ends first. A machine gets the service only if it waits for it.\n\n"
          "With --elector this asks the store of `run --elector`, and no node. NODE is a machine\n"
          "then, as `status --elector` names it.",
      .options =
@@ -187,15 +187,15 @@ const std::vector<Command> command_table{
      .timeout = change_timeout,
      .run = run_handover},
     {.name = "spread",
-     .summary = "spread the names evenly over the machines",
+     .summary = "spread the services evenly over the machines",
      .details =
-         "Moves names from machines with many to machines with few, one after the other, until\n"
-         "the numbers differ by one at most. It says what it moves. The command of a name ends\n"
+         "Moves services from machines with many to those with few, one after the other, until\n"
+         "the numbers differ by one at most. It says what it moves. The command of each ends\n"
          "on one machine before it starts on the next, so do this when a short pause does no\n"
-         "harm. Names never move by themselves: a machine that comes back gets none, and the\n"
-         "machine that was set up first has all of them. A name stays on a machine with another\n"
-         "`run --priority` than the next one. --timeout counts for each name. Exit code 75: a\n"
-         "name has not moved in time.",
+         "harm. Services never move back: a machine that comes back gets none, and the\n"
+         "machine that was set up first has all of them. One stays on a machine with another\n"
+         "`run --priority` than the next one. --timeout counts for each move. Exit code 75: a\n"
+         "service has not moved in time.",
      .options = {Opt::node, Opt::secret_file, Opt::insecure, Opt::timeout, Opt::quiet},
      .examples = {{"duckduckgoose spread", ""}},
      .timeout = wait_timeout,
@@ -208,8 +208,8 @@ const std::vector<Command> command_table{
          "keeps its vote, and is not the goose again before `duckduckgoose uncordon`, also after\n"
          "a restart. Without NODE this is the asked node. NODE is a host, an address, an id, or\n"
          "at least its first 4 digits. `duckduckgoose status` names the cordoned nodes.\n\n"
-         "Its machine also gives up its names, and gets none. This returns when they have moved,\n"
-         "so you can type `duckduckgoose cordon && reboot`. A name for which no other machine\n"
+         "Its machine also gives up its services, and gets none. This returns once they moved,\n"
+         "so you can type `duckduckgoose cordon && reboot`. A service for which no other machine\n"
          "waits stays, and this says so. Exit code 75: a command has not ended within --timeout.",
      .options = options_in({client_options}),
      .examples = {{"duckduckgoose cordon", "the node of this machine"},
@@ -323,7 +323,7 @@ const std::vector<Command> command_table{
          "Without --data and --port this is the node of the service, if you may change it.\n\n"
          "The node must not run (exit code 73). This command asks the other voters first. It\n"
          "refuses (78) if enough of them answer, or if one of them knows a goose. Then you\n"
-         "have to type the name of the cluster. All this takes 10 s, so that commands of names\n"
+         "have to type the name of the cluster. All this takes 10 s, so that the services\n"
          "on other machines have ended. Other nodes of the old cluster join the new one by\n"
          "themselves, or need `duckduckgoose reset`.",
      .options = {Opt::port, Opt::data, Opt::confirm},

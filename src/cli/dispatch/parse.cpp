@@ -158,7 +158,7 @@ CliError not_expected(const Command& command, const std::string& word,
     return usage(fmt::format(
         "{} as well; type one command for each {}{}", surplus, command.arguments.back().name,
         command.takes(Opt::name)
-            ? fmt::format(", and a name behind its option: `{} --name NAME NODE`", words)
+            ? fmt::format(", and a service behind its option: `{} --name NAME NODE`", words)
             : see_help(command)));
   }
   if (!command.takes(Opt::node)) return usage(surplus + see_help(command));

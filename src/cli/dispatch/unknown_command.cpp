@@ -36,7 +36,7 @@ constexpr auto foreign_commands = std::to_array<ForeignCommand>({
      "`duckduckgoose members` lists the nodes"},
     {"ps info show get describe watch monitor top topology leader goose master primary who whoami "
      "cluster endpoint resource resources service services name names vip crm_mon",
-     "`duckduckgoose status` shows which node is the goose, and on which machine each name is"},
+     "`duckduckgoose status` shows which node is the goose, and on which machine each service is"},
     {"health healthcheck check doctor diagnose debug ping verify test",
      "`duckduckgoose status --all` says what is wrong, and what to type"},
     {"log logs event events audit journal",
@@ -44,13 +44,13 @@ constexpr auto foreign_commands = std::to_array<ForeignCommand>({
     {"move migrate relocate transfer failover switchover takeover promote demote move-leader "
      "step-down stepdown",
      "`duckduckgoose handover` makes another node the goose, and `duckduckgoose handover --name "
-     "NAME` moves a name to another machine"},
+     "NAME` moves a service to another machine"},
     {"drain maintenance maint standby",
-     "`duckduckgoose cordon` keeps a node from being the goose and from having names, until "
+     "`duckduckgoose cordon` keeps a node from being the goose and from having services, until "
      "`duckduckgoose uncordon`"},
     {"undrain unstandby online", "`duckduckgoose uncordon` ends a cordon"},
     {"balance rebalance distribute",
-     "`duckduckgoose spread` spreads the names evenly over the machines"},
+     "`duckduckgoose spread` spreads the services evenly over the machines"},
     {"exec lock cron",
      "`duckduckgoose only -- CMD` runs CMD if the node of this machine is the goose"},
     {"config configure settings property edit-config show-config",

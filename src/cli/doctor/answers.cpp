@@ -50,6 +50,23 @@ std::optional<KnownGoose> goose_in(const Answers& answers) {
   return goose;
 }
 
+std::set<std::string> services_not_running(const Answers& answers) {
+  using enum names::ServiceState;
+  std::set<std::string> wanted;
+  std::set<std::string> may_run;
+  for (const NodeAnswer* const member : members_in(answers)) {
+    const wire::Figures& figures = member->figures;
+    if (figures.runners.empty()) may_run.insert(figures.names.begin(), figures.names.end());
+    for (const wire::RunnerStatus& it : figures.runners) {
+      // A program with the library stands aside without a reason if it does not want the service.
+      if (it.state != aside || !it.why.empty()) wanted.insert(it.name);
+      if (it.state == running || it.state == unknown) may_run.insert(it.name);
+    }
+  }
+  std::erase_if(wanted, [&](const std::string& it) { return may_run.contains(it); });
+  return wanted;
+}
+
 bool is_settled(const Answers& answers) {
   const auto goose = goose_in(answers);
   if (!goose || goose->status == nullptr) return false;

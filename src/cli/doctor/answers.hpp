@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -87,6 +88,10 @@ struct KnownGoose {
 /// True if the goose has answered and all members agree on it. If not, an election may be under
 /// way, and it is worth asking again.
 [[nodiscard]] bool is_settled(const Answers& answers);
+
+/// The services that have a runner at a member, and that no member says to be running. A service is
+/// left out if a runner or a node is of a release that tells no state.
+[[nodiscard]] std::set<std::string> services_not_running(const Answers& answers);
 
 /// What probe_all() requests from each node: its status and history (`all`), or only its status.
 enum class Depth : std::uint8_t { all, status };

@@ -385,10 +385,11 @@ std::vector<wire::Finding> findings_in(const Answers& answers) {
   // failure would make worse, then what is only untidy.
   for (const auto rule :
        {rules::find_two_geese, rules::find_no_goose, rules::find_undone_work,
-        rules::find_lost_names, rules::find_address_trouble, rules::find_outsiders,
-        rules::find_silent, rules::find_other_secrets, rules::find_disagreements,
-        rules::find_cut_links, rules::find_unhealthy, rules::find_unhealthy_names,
-        rules::find_no_successor, rules::find_names_without_failover, rules::find_risks}) {
+        rules::find_lost_names, rules::find_broken_services, rules::find_other_services,
+        rules::find_address_trouble, rules::find_outsiders, rules::find_silent,
+        rules::find_other_secrets, rules::find_disagreements, rules::find_cut_links,
+        rules::find_unhealthy, rules::find_unhealthy_names, rules::find_no_successor,
+        rules::find_names_without_failover, rules::find_risks}) {
     rule(it, found);
   }
   return std::move(found).all();
@@ -402,6 +403,7 @@ std::vector<wire::Finding> notes_in(const Answers& answers) {
                 "says" + (it.name ? " about " + *it.name : "") + ": " + it.what, {});
     }
   }
+  rules::note_services(members_in(answers), found);
   return std::move(found).all();
 }
 

@@ -96,6 +96,12 @@ void find_other_secrets(const Evidence& it, Findings& found);
 
 /// Finds names that no machine has.
 void find_lost_names(const Evidence& it, Findings& found);
+/// Finds services that a machine has, but that do not run there, and runners that have failed.
+void find_broken_services(const Evidence& it, Findings& found);
+/// Finds machines on which a service has other addresses, another kind, or another elector.
+void find_other_services(const Evidence& it, Findings& found);
+/// Adds the notes about services: other words in their settings, and failures that may be over.
+void note_services(const Members& members, Findings& found);
 /// Finds machines that are unhealthy for a name, and so cannot run its service.
 void find_unhealthy_names(const Evidence& it, Findings& found);
 /// Finds names that no other machine could take over.

@@ -37,6 +37,32 @@ bool is_refused_somewhere(const Evidence& it, const std::string& name) {
   });
 }
 
+/// The state of the service on a machine. Null: its node tells none.
+const wire::RunnerStatus* runner_on(const NodeAnswer& node, const std::string& name) {
+  const auto runner = std::ranges::find(node.figures.runners, name, &wire::RunnerStatus::name);
+  return runner == node.figures.runners.end() ? nullptr : &*runner;
+}
+
+bool is_stopped_somewhere(const Evidence& it, const std::string& name) {
+  return std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+    const auto* const runner = runner_on(*member, name);
+    return runner != nullptr && runner->state == names::ServiceState::stopped;
+  });
+}
+
+/// The command that starts spares for these services. A program with the library has no unit.
+Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
+  std::string units;
+  for (const std::string& name : services) {
+    const bool is_library = std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+      const auto* const runner = runner_on(*member, name);
+      return runner != nullptr && runner->job == std::vector<std::string>{"kind=library"};
+    });
+    if (!is_library) units += " duckduckgoose@" + name;
+  }
+  return units.empty() ? Remedy{} : Remedy{"systemctl enable --now" + units};
+}
+
 }  // namespace
 
 void find_lost_names(const Evidence& it, Findings& found) {
@@ -51,8 +77,12 @@ void find_lost_names(const Evidence& it, Findings& found) {
       why = cordon_text(cordoned);
       remedy.command = "duckduckgoose uncordon " + cordoned.front();
     }
+    if (!remedy.command && is_stopped_somewhere(it, name.name)) {
+      why += fmt::format(
+          ". Type `systemctl start duckduckgoose@{}` there, or `disable` it for good", name.name);
+    }
     found.add("name_nowhere", it.goose->name,
-              "has no machine for the name " + name.name + (why.empty() ? "" : ": " + why), remedy);
+              "has no machine for " + name.name + (why.empty() ? "" : ": " + why), remedy);
   }
 }
 
@@ -63,7 +93,12 @@ void find_unhealthy_names(const Evidence& it, Findings& found) {
       const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
       // It is on no machine, and that was said with the reason.
       if (shared != it.answers.names.end() && shared->cause && shared->runners == 0) continue;
-      found.add("name_unhealthy", address, "cannot do the work of the name " + name,
+      const auto* const runner = runner_on(*member, name);
+      const auto state = runner != nullptr ? runner->state : names::ServiceState::unknown;
+      // find_broken_services() has said it.
+      if (state == names::ServiceState::failed || state == names::ServiceState::failing) continue;
+      const std::string why = runner == nullptr || runner->why.empty() ? "" : ": " + runner->why;
+      found.add("name_unhealthy", address, fmt::format("cannot do the work of {}{}", name, why),
                 {fmt::format("duckduckgoose status --name {} {}", name, address)});
     }
   }
@@ -82,14 +117,10 @@ void find_names_without_failover(const Evidence& it, Findings& found) {
   }
   for (const auto& [place, alone] : names) {
     const auto& [machine, cordoned] = place;
-    const bool are_several = alone.size() > 1;
-    const std::string clause = "is the only machine for the " +
-                               std::string{are_several ? "names " : "name "} + few_of(alone);
+    const std::string clause = "is the only machine for " + few_of(alone);
     if (cordoned.empty()) {
-      found.add("name_alone", machine,
-                clause + ": start " + (are_several ? "their runners" : "its runner") +
-                    " on another one with `systemctl enable --now duckduckgoose@NAME`",
-                {});
+      found.add("name_alone", machine, clause + ": start a spare on another one",
+                start_of(it, alone));
     } else {
       found.add("name_alone", machine, clause + ", because " + cordon_text(cordoned),
                 {"duckduckgoose uncordon " + cordoned.front()});

@@ -26,7 +26,8 @@ void find_slow(const Evidence& it, Findings& found) {
   constexpr std::uint64_t timers_part = 10;
   for (const NodeAnswer* const member : it.members) {
     const Duration promise = span_of(member->status->promise_ms.value_or(0));
-    const auto& [saves, timers, round_trips, names, ill_names, notes] = member->figures;
+    const wire::Slowness& saves = member->figures.saves;
+    const wire::Slowness& timers = member->figures.timers;
     // The node keeps its vote, and is not the goose before somebody has looked after its machine.
     const bool is_next = may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
@@ -41,7 +42,7 @@ void find_slow(const Evidence& it, Findings& found) {
           "is on a busy machine: of its timers since its start " + share_text(timers, promise),
           cordon);
     }
-    for (const auto& [voter, took] : round_trips) {
+    for (const auto& [voter, took] : member->figures.round_trips) {
       const auto at = std::ranges::find(it.answers.nodes, voter, &NodeAnswer::id);
       if (at == it.answers.nodes.end() || at->silence || took < promise / 10) continue;
       const auto host = remote_host(at->address);
@@ -50,6 +51,15 @@ void find_slow(const Evidence& it, Findings& found) {
                     " to answer the goose: its machine or the network is slow",
                 host ? Remedy{"ping " + *host} : Remedy{});
     }
+  }
+}
+
+/// A node may fail at its next save, and most services do not start without room for their logs.
+void find_full_disks(const Evidence& it, Findings& found) {
+  for (const NodeAnswer* const member : it.members) {
+    if (!member->figures.disk_full) continue;
+    found.add("disk_full", member->address, "has no room left on the disk with its data",
+              {"df -h; df -i", true});
   }
 }
 
@@ -169,8 +179,8 @@ void find_wrong_clocks(const Evidence& it, Findings& found) {
 }  // namespace
 
 void find_risks(const Evidence& it, Findings& found) {
-  for (const auto rule : {find_slow, find_short_lease, find_fatal_host, find_old_versions,
-                          find_other_jobs, find_wrong_clocks}) {
+  for (const auto rule : {find_full_disks, find_slow, find_short_lease, find_fatal_host,
+                          find_old_versions, find_other_jobs, find_wrong_clocks}) {
     rule(it, found);
   }
 }

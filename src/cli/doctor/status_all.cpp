@@ -212,8 +212,9 @@ void ask_all(const ParsedCommand& call, const TargetNode& own, Answers& answers)
   probe_all(call.values, own.timeout, Depth::all, answers.nodes);
 }
 
-/// Asks all nodes of the cluster at the same time, each within --timeout. If they do not agree,
-/// asks again for a moment, because an election may be under way.
+/// Asks all nodes of the cluster at the same time, each within --timeout. If they do not agree, or
+/// if a service does not run, asks again for a moment, because an election or a move may be under
+/// way.
 ///
 /// If no node was named, the record in the data directory of this machine and DUCK_JOIN also tell
 /// where the others are: the node of this machine may not answer, or may be in a wrong cluster.
@@ -232,8 +233,8 @@ Expected<Answers> collect_answers(const ParsedCommand& call) {
   // know that only now.
   bool is_outdated = std::ranges::any_of(
       answers.nodes, [](const NodeAnswer& it) { return it.silence.has_value(); });
-  for (int round = 1; round < rounds_max && (is_outdated || !is_settled(answers)); ++round) {
-    if (members_in(answers).empty()) break;
+  for (int round = 1; round < rounds_max && !members_in(answers).empty(); ++round) {
+    if (!is_outdated && is_settled(answers) && services_not_running(answers).empty()) break;
     if (!is_outdated) std::this_thread::sleep_for(round_interval);
     probe_all(call.values, discovery_timeout, Depth::status, answers.nodes);
     is_outdated = false;

@@ -173,7 +173,7 @@ Result Cordons::note_own(const AdminRequest& request) {
   if (is_witness || context_.settings.observer) {
     if (!is_cordoned) return in_force(name + " is not cordoned, so its machine may get names.");
     return in_force(name + (is_witness ? " is a witness" : " only watches") +
-                    ", so it is never the goose anyway. Its machine gets no names" + until);
+                    ", so it is never the goose anyway. Its machine gets no services" + until);
   }
   if (is_cordoned)
     return in_force(name +

@@ -1,6 +1,7 @@
 #include "node/admin/name_requests.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "wire/limits.hpp"
 
@@ -35,7 +36,7 @@ void NameRequests::move(const AdminRequest& request, OnResult on_result) {
 /// would say that there are none. So it waits for about two heartbeats.
 void NameRequests::when_names_are_known(std::function<void(OnResult)> action, OnResult on_result) {
   if (early_.size() >= early_max) {
-    return on_result(unavailable("too_many", "Too many ask for names at once; try again."));
+    return on_result(unavailable("too_many", "Too many ask for services at once; try again."));
   }
   const Leader* const leader = node_.engine.raft().leader();
   const Instant known = leader->since + node_.engine.config().promise / 5;
@@ -52,15 +53,20 @@ Result NameRequests::page_after(std::string_view name) const {
   const Instant now = net::Loop::now();
   const auto views = facts_.name_exchange.view(now);
   if (!views) return not_goose();
+  std::map<std::string, const names::NameAllocator::View*> all;  // null: no machine asks for it
+  for (const auto& [it, runners] : facts_.name_exchange.sync().services()) all[it] = nullptr;
+  for (const names::NameAllocator::View& view : *views) all[view.name] = &view;
   wire::NamesPage page;
   std::size_t bytes = 0;
-  for (const names::NameAllocator::View& view : *views) {
-    if (view.name <= name) continue;
+  for (const auto& [it, view] : all) {
+    if (it <= name) continue;
     if (bytes > page_bytes_max) {
       page.next = page.names.back().name;
       break;
     }
-    page.names.push_back(shown_name(facts_, view, now));
+    auto shown = view != nullptr ? shown_name(facts_, *view, now) : untaken_name(facts_, it, now);
+    if (!shown) continue;
+    page.names.push_back(*std::move(shown));
     bytes += wire::to_json(wire::NamesPage{.names = {page.names.back()}}).size();
   }
   return {200, wire::to_json(page)};

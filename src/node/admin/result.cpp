@@ -15,13 +15,14 @@ constexpr std::string_view unknown_request_type = "unknown_request";
 constexpr std::string_view unknown_request_start = "The goose takes no ";
 
 /// The title of a problem is the same for each type (RFC 9457, 3.1.3).
-constexpr std::array<std::pair<std::string_view, std::string_view>, 19> titles{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 20> titles{{
     {"bad_request", "The request cannot be read"},
     {"unknown_node", "No such node"},
-    {"unknown_name", "No such name"},
+    {"unknown_name", "No such service"},
     {"unknown_request", "The goose takes no such request"},
     {"not_goose", "This node is not the goose"},
     {"not_duck", "This node is the goose"},
+    {"not_running", "The service does not run"},
     {"goose_lost", "This node was the goose"},
     {"no_goose", "No goose can be reached"},
     {"older_goose", "The goose is of an older release"},

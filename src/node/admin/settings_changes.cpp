@@ -65,9 +65,8 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
     if (wanted->on_result) std::exchange(wanted->on_result, nullptr)(std::move(result));
   };
   if (wanted->promise > names::promise_max_with_names && name_exchange_.has_names()) {
-    return answer(
-        bad_request("This cluster gives names to machines, and that needs a promise of at most " +
-                    wire::to_text(names::promise_max_with_names) + "."));
+    return answer(bad_request("This cluster has services, and that needs a promise of at most " +
+                              wire::to_text(names::promise_max_with_names) + "."));
   }
   const auto edit = [this, wanted] {
     const Limits limits = limits_of(wanted->request, node_.engine.config().limits);
@@ -95,7 +94,7 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
     if (now >= wanted->until) {
       answer(accepted("The promise is " + wire::to_text(config.promise) + " now. It becomes " +
                       wire::to_text(*wanted->promise) +
-                      " as soon as no machine can have a name for too long."));
+                      " as soon as no machine can have a service for too long."));
     }
     node_.pending.run_at(now + next_step_after, [this, wanted] { set_in_steps(wanted); });
   });

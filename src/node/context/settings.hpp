@@ -73,6 +73,10 @@ struct Settings {
   /// The descriptor through which the node triggers its on-change hook (os::start_change_hook()).
   /// None: there is no such hook.
   std::optional<int> on_change;
+  /// Returns the port of the node that the runner of a service would ask, according to its
+  /// settings. None: the service has a store, or its settings cannot be read. If this function is
+  /// empty, as in the simulator, the node reads no files about the units duckduckgoose@NAME.
+  std::function<std::optional<std::uint16_t>(const std::string& name)> port_of_runner;
   bool leave_on_stop = false;  ///< True if the node leaves its cluster when it stops.
   /// The path of the secret file, which is read again whenever it changes. None: there is no
   /// secret.

@@ -27,6 +27,7 @@ bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, 
     if (token == last.token) {
       if (it.goose) last.heard = now - milliseconds{it.goose->heard_ms.value_or(0)};
       if (token) note_silence(it.name, last, it.free_in_ms.has_value());
+      note_outage(it, last, now);
       continue;
     }
     if (last.token) end(it.name, last, now);
@@ -53,6 +54,30 @@ void NameHistory::note_silence(const std::string& name, Last& last, bool is_sile
   turn->until = is_silent ? std::optional{last.heard} : std::nullopt;
   turn->mark_guess("until", is_silent);
   news_.insert(name);
+}
+
+/// An outage begins when the service fails, and lasts through its restarts until it runs.
+void NameHistory::note_outage(const wire::SharedName& name, const Last& last, wire::WallTime now) {
+  constexpr std::size_t why_bytes_max = 120;
+  wire::PastTenure* const turn = noted(name.name, last);
+  if (turn == nullptr) return;
+  std::vector<wire::Outage>& outages = turn->outages;
+  const bool lasts = !outages.empty() && !outages.back().until;
+  if (name.state != (lasts ? names::ServiceState::running : names::ServiceState::failing)) return;
+  const wire::WallTime since = std::max(turn->from, now - milliseconds{name.state_ms.value_or(0)});
+  if (lasts) {
+    outages.back().until = std::max(since, outages.back().from);
+  } else {
+    if (outages.size() >= outages_max) outages.erase(outages.begin());
+    outages.push_back({.from = since, .why = name.why.value_or("").substr(0, why_bytes_max)});
+  }
+  news_.insert(name.name);
+}
+
+/// Keeps the history so small that its file can be read again.
+void NameHistory::trim(std::vector<wire::PastTenure>& turns) {
+  if (turns.size() > turns_max) turns.resize(turns_max);
+  for (std::size_t i = turns_with_outages; i < turns.size(); ++i) turns[i].outages.clear();
 }
 
 /// The note of the present turn. Null: with too many names it was forgotten.
@@ -107,7 +132,7 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
       .term = term,
       .token = *name.token,
       .from = now - milliseconds{name.since_ms.value_or(0)},
-      .cause = longer ? "an earlier goose gave it the name" : last.why.second,
+      .cause = longer ? "an earlier goose gave it the service" : last.why.second,
       .cause_code = longer ? "earlier" : std::string{last.why.first},
       .because = longer ? std::nullopt : std::exchange(last.because, std::nullopt)};
   if (longer) {
@@ -119,7 +144,7 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
     ++changes_[name.name][last.why.first];
   }
   turns.insert(turns.begin(), std::move(turn));
-  if (turns.size() > turns_max) turns.resize(turns_max);
+  trim(turns);
 }
 
 /// This goose has not seen any machine with the name, but knows the `turn` before. Its machine has
@@ -190,7 +215,7 @@ void NameHistory::learn(std::vector<wire::NamedHistory> news) {
         *at = std::move(turn);
       }
     }
-    if (turns.size() > turns_max) turns.resize(turns_max);
+    trim(turns);
   }
 }
 

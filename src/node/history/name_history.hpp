@@ -72,6 +72,9 @@ class NameHistory {
   /// which no machine has a name.
   static constexpr Duration poll_interval = std::chrono::milliseconds{100};
   static constexpr std::size_t turns_max = 20;  ///< The most turns that are kept for each name.
+  /// The most outages that are kept of a turn, and the number of turns whose outages are kept.
+  static constexpr std::size_t outages_max = 5;
+  static constexpr std::size_t turns_with_outages = 3;
   /// The most names that are kept; the oldest are forgotten. There may be a new name each day, if a
   /// job has its date in its name.
   static constexpr std::size_t names_max = 256;
@@ -94,6 +97,8 @@ class NameHistory {
   void begin(const wire::SharedName& name, Last& last, Term term, wire::WallTime now);
   void recall(const wire::SharedName& name, const wire::PastTenure& turn, Last& last) const;
   void note_silence(const std::string& name, Last& last, bool is_silent);
+  void note_outage(const wire::SharedName& name, const Last& last, wire::WallTime now);
+  static void trim(std::vector<wire::PastTenure>& turns);
   void end(const std::string& name, Last& last, wire::WallTime now);
   [[nodiscard]] wire::PastTenure* noted(const std::string& name, const Last& last);
   [[nodiscard]] std::vector<wire::PastTenure>& turns_of(const std::string& name);

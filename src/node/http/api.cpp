@@ -59,13 +59,20 @@ net::Response get_history(const StatusInputs& facts, const net::Request& request
   if (!limit) return response_of(limit.error());
   const std::string name = name_in(request);
   wire::History history = facts.context.history.of(facts.engine.record().cluster.id, *limit);
-  if (!name.empty()) {
-    history.tenures = facts.context.history.names().of(name);
-    history.tenures.resize(std::min(history.tenures.size(), *limit));
-  }
+  if (!name.empty()) history.tenures = facts.context.history.names().of(name);
   history.now = wall_now();
-  if (!facts.context.keyring.may(request.caller, request.from_loopback, Action::change)) {
-    for (wire::PastTenure& it : history.tenures) it.because.reset();
+  const bool may_change =
+      facts.context.keyring.may(request.caller, request.from_loopback, Action::change);
+  const auto cut = [&](std::vector<wire::PastTenure>& tenures) {
+    tenures.resize(std::min(tenures.size(), *limit));
+    for (wire::PastTenure& it : tenures) {
+      if (!may_change) it.because.reset();
+    }
+  };
+  cut(history.tenures);
+  if (name.empty() && value_of(request.target, "names")) {
+    history.names = facts.context.history.names().all();
+    for (wire::NamedHistory& it : *history.names) cut(it.tenures);
   }
   return {.body = wire::to_json(history)};
 }
@@ -125,6 +132,7 @@ Api::Api(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder, 
       {"/names/NAME/status", Method::get, bind_front(&StatusEndpoints::status, &status_)},
       {"/names/NAME/goose", Method::get, bind_front(&StatusEndpoints::goose, &status_)},
       {"/names/NAME/duck", Method::get, bind_front(&StatusEndpoints::duck, &status_)},
+      {"/names/NAME/running", Method::get, bind_front(&StatusEndpoints::running, &status_)},
       {"/names/NAME/hold", Method::post, bind_front(&StatusEndpoints::hold, &status_), post,
        Action::hold},
       {"/names/NAME/history", Method::get, at_once(get_history, inputs)},

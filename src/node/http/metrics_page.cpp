@@ -121,22 +121,48 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   const names::NameAgent& agent = exchange.agent();
   if (!changes.empty()) {
     out.counter("duckduckgoose_name_changes_total",
-                "How often a machine got the name while this node was the goose, and why.");
+                "How often a machine got the service while this node was the goose, and why.");
   }
   for (const auto& [name, causes] : changes) {
     for (const auto& [cause, count] : causes) out.add(count, {{"name", name}, {"cause", cause}});
   }
-  if (agent.entries().empty()) return;
-  out.gauge("duckduckgoose_name_is_goose", "1: this machine has the name.");
-  for (const auto& [name, entry] : agent.entries()) {
-    if (entry.runners.empty()) continue;
-    out.add(turn_here(agent, name, now) != nullptr, {{"name", name}});
+  const RunnerSync::OfMachine runners = exchange.runners_here();
+  if (runners.empty()) return;
+  using enum names::ServiceState;
+  // `value_of` returns the value for one runner, or none if the runner does not tell it.
+  const auto each = [&](const char* metric, const char* help, auto value_of) {
+    out.gauge(metric, help);
+    for (const auto& [name, runner] : runners) {
+      const std::optional<std::uint64_t> value = value_of(runner.status);
+      if (value) out.add(*value, {{"name", name}});
+    }
+  };
+  const auto is_here = [&](const auto& it) { return turn_here(agent, it.name, now) != nullptr; };
+  each("duckduckgoose_name_is_goose", "1: this machine has the service.", is_here);
+  each("duckduckgoose_name_healthy", "0: this machine may not do the work of the service.",
+       [&](const auto& it) {
+         return it.state != failed && exchange.report_on(it.name).trouble.empty();
+       });
+  each("duckduckgoose_name_running", "1: the service runs here, and its check has succeeded.",
+       [&](const auto& it) {
+         return it.state == unknown ? std::nullopt
+                                    : std::optional{it.state == running && is_here(it)};
+       });
+  each("duckduckgoose_name_spare", "1: this machine would take the service.", [](const auto& it) {
+    return it.state == unknown ? std::nullopt : std::optional{it.state == waiting};
+  });
+  each("duckduckgoose_name_settings", "A hash of the kind and the addresses of the service.",
+       [](const auto& it) {
+         return it.job.empty() ? std::nullopt
+                               : std::optional{wire::hash_of(wire::identity_in(it.job))};
+       });
+  out.gauge("duckduckgoose_name_state", "The state of the service on this machine; always 1.");
+  for (const auto& [name, runner] : runners) {
+    out.add(1, {{"name", name}, {"state", std::string{wire::word_of(runner.status.state)}}});
   }
-  out.gauge("duckduckgoose_name_healthy", "0: this machine may not do the work of the name.");
-  for (const auto& [name, entry] : agent.entries()) {
-    if (entry.runners.empty()) continue;
-    out.add(exchange.report_on(name).trouble.empty(), {{"name", name}});
-  }
+  out.counter("duckduckgoose_name_failures_total",
+              "How often the service has begun to fail here since its runner reached this node.");
+  for (const auto& [name, runner] : runners) out.add(exchange.failures_of(name), {{"name", name}});
 }
 
 void show_process(wire::MetricsWriter& out, const Context& context, const os::Usage& usage) {
@@ -164,6 +190,7 @@ net::Response MetricsPage::render(wire::MetricsFormat format) {
   const Instant now = net::Loop::now();
   if (now >= usage_until_) {
     usage_ = os::usage();
+    facts_.name_exchange.units().refresh();
     usage_until_ = now + usage_kept;
   }
   const wire::Status status = status_of(facts_, now);

@@ -21,7 +21,7 @@ std::expected<wire::NamesPage, Result> page_in(Result result) {
 void NameFinder::list_all(OnNames on_names) {
   ask_goose([this, on_names = std::move(on_names)](Names names) mutable {
     if (!names) return on_names(names);
-    for (const auto& [name, entry] : facts_.name_exchange.agent().entries()) {
+    for (const auto& [name, runner] : facts_.name_exchange.runners_here()) {
       const auto at = std::ranges::lower_bound(*names, name, {}, &wire::SharedName::name);
       if (at != names->end() && at->name == name) continue;
       if (auto here = not_taken_here(facts_, name)) names->insert(at, *std::move(here));
@@ -37,7 +37,7 @@ void NameFinder::ask_goose(OnNames on_names) {
   }
   if (waiting_.size() >= waiting_max) {
     return on_names(
-        std::unexpected{unavailable("too_many", "Too many others ask for names; try again.")});
+        std::unexpected{unavailable("too_many", "Too many others ask for services; try again.")});
   }
   waiting_.push_back(std::move(on_names));
   ask_when_due();

@@ -81,8 +81,9 @@ POST:
 )";
 
 constexpr std::string_view paths_of_names = R"(
-/names           all names, and on which machines they are
-/names/NAME/...  status, goose, duck, hold and handover as above, for one name
+/names           all services, where they are, and in which state
+/names/NAME/...  status, goose, duck, hold and handover as above, for one service;
+                 running is 200 where it runs and its check has succeeded
 )";
 
 }  // namespace

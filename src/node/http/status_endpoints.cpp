@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <utility>
+#include "os/usage.hpp"
 
 namespace duckduckgoose::node {
 
@@ -24,7 +25,7 @@ std::expected<std::optional<std::uint64_t>, Result> hold_in(const net::Request& 
 
 /// Why the request cannot have `confirm` with this value. None: it can.
 std::optional<std::string> why_no_confirm(const net::Request& request, std::string_view value) {
-  if (!name_in(request).empty()) return "a name has no confirm: ask for a hold instead.";
+  if (!name_in(request).empty()) return "a service has no confirm: ask for a hold instead.";
   if (net::value_of(request.target, "hold")) return "ask for confirm or for hold, not both.";
   if (value == "quorum") return std::nullopt;
   return "confirm is \"" + std::string{value} + "\"; it can only be quorum.";
@@ -49,6 +50,14 @@ wire::Figures figures_of(const StatusInputs& facts) {
                         .timers = slowness_in(facts.context.loop.delays())};
   for (const Metrics::RoundTrip& it : facts.metrics.round_trips) {
     if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
+  }
+  facts.name_exchange.units().refresh();
+  figures.foreign_names = facts.name_exchange.units().foreign();
+  figures.disk_full = os::is_disk_full(facts.context.directory.path());
+  for (const auto& [name, runner] : facts.name_exchange.runners_here()) {
+    figures.runners.push_back(runner.at(net::Loop::now()));
+    // An older `status --all` reads only `ill_names`.
+    if (runner.status.state == names::ServiceState::failed) figures.ill_names.push_back(name);
   }
   for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
     if (entry.runners.empty()) continue;
@@ -208,6 +217,22 @@ void StatusEndpoints::goose(const net::Request& request, net::Responder responde
   answer_about(name, std::move(responder), [this, redirect](const wire::NameStatus& status) {
     return status.mode == wire::Mode::goose ? answer_as_holder(status)
                                             : where_goose_is(status, redirect);
+  });
+}
+
+void StatusEndpoints::running(const net::Request& request, net::Responder responder) {
+  const std::string name = name_in(request);
+  if (name.empty()) {
+    return responder.answer(net::problem_answer(
+        404, "not_found", "No such path", "There is no /running; ask for /names/NAME/running."));
+  }
+  answer_about(name, std::move(responder), [this](const wire::NameStatus& status) {
+    if (status.mode != wire::Mode::goose) return where_goose_is(status, false);
+    if (status.state == names::ServiceState::running) return answer_as_holder(status);
+    return response_of(
+        unavailable("not_running", status.name + " is on this machine, but its state is " +
+                                       std::string{wire::word_of(*status.state)} +
+                                       (status.why ? ": " + *status.why : "") + "."));
   });
 }
 

@@ -20,6 +20,8 @@ class StatusEndpoints {
   void hold(const net::Request& request, net::Responder responder);
   void goose(const net::Request& request, net::Responder responder);
   void duck(const net::Request& request, net::Responder responder);
+  /// GET /names/NAME/running: 200 only where the service runs and its check has succeeded.
+  void running(const net::Request& request, net::Responder responder);
 
   /// To be called when this node stops being the goose. Without this call, the cached /status would
   /// still say that it is the goose.

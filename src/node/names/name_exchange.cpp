@@ -34,15 +34,23 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                {.on_attach = [this](names::RunnerId who,
                                     const names::RunnerHello& hello) -> std::optional<std::string> {
                   is_busy_ = true;
+                  sync_.changed();
                   if (agent_.come(net::Loop::now(), who, hello.name, hello.priority)) return {};
-                  return "this node has " + std::to_string(names::names_max) + " names already";
+                  return "this node has " + std::to_string(names::names_max) + " services already";
                 },
                 .on_request = std::bind_front(&NameExchange::answer, this),
                 .on_leave =
                     [this](names::RunnerId who) {
                       agent_.leave(net::Loop::now(), who);
+                      sync_.changed();
+                      units_.poll_soon();
                       update_soon();
-                    }}},
+                    },
+                .on_report = [this] { sync_.changed(); }}},
+      sync_{context, engine, peers, [this] { return runners_here(); }},
+      units_{context,
+             {.is_attached = std::bind_front(&NameExchange::is_attached, this),
+              .on_change = [this] { sync_.changed(); }}},
       name_log_{context.log} {
   runners_.set_cluster(engine.record().cluster.name);
 }
@@ -71,10 +79,49 @@ std::optional<std::vector<names::NameAllocator::View>> NameExchange::view(Instan
   return allocator_->view(now);
 }
 
-names::Report NameExchange::report_on(const std::string& name) const {
+bool NameExchange::is_attached(const std::string& name) const {
   const auto entry = agent_.entries().find(name);
-  const bool has_runner = entry != agent_.entries().end() && !entry->second.runners.empty();
-  return has_runner ? runners_.report_of(entry->second.runners.front().id) : names::Report{};
+  return entry != agent_.entries().end() && !entry->second.runners.empty();
+}
+
+names::Report NameExchange::report_on(const std::string& name) const {
+  if (!is_attached(name)) return {};
+  return runners_.report_of(agent_.entries().at(name).runners.front().id);
+}
+
+std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) const {
+  using enum names::ServiceState;
+  if (!is_attached(name)) {
+    const auto unit = units_.missing().find(name);
+    if (unit == units_.missing().end()) return std::nullopt;
+    return DatedRunner{{.name = name, .state = unit->second.state, .why = unit->second.why},
+                       unit->second.since};
+  }
+  const names::RunnerId id = agent_.entries().at(name).runners.front().id;
+  names::Report report = runners_.report_of(id);
+  DatedRunner runner{{.name = name,
+                      .state = report.state,
+                      .why = report.why.empty() ? report.trouble : report.why,
+                      .job = std::move(report.job)},
+                     runners_.state_since(id)};
+  if (report.state == waiting && context_.directory.is_cordoned()) {
+    runner.status.state = aside;
+    runner.status.why = "its node is cordoned";
+    runner.status.cordoned = true;
+  }
+  return runner;
+}
+
+RunnerSync::OfMachine NameExchange::runners_here() const {
+  RunnerSync::OfMachine all;
+  const auto add = [&](const auto& by_name) {
+    for (const auto& [name, ignored] : by_name) {
+      if (auto runner = runner_here(name)) all[name] = *std::move(runner);
+    }
+  };
+  add(agent_.entries());
+  add(units_.missing());
+  return all;
 }
 
 std::optional<Instant> NameExchange::hold(const std::string& name, Duration wanted) {
@@ -105,6 +152,7 @@ void NameExchange::joined() {
 }
 
 void NameExchange::goose_changed(const Leadership& leadership) {
+  sync_.goose_changed();
   if (!leadership.mine) return allocator_.reset();
   if (allocator_ && tenure_ == leadership.mine) return;
   tenure_ = leadership.mine;
@@ -143,7 +191,8 @@ void NameExchange::update_soon() {
 void NameExchange::update() {
   if (!is_active() || engine_.has_failed()) return;
   constexpr int rounds_max = 8;
-  seen_ = node_state();
+  const bool was_cordoned = std::exchange(seen_, node_state()).is_cordoned;
+  if (was_cordoned != seen_.is_cordoned && !agent_.entries().empty()) sync_.changed();
   agent_.cordon(seen_.is_cordoned);
   std::optional<Instant> wake_at;
   bool is_done = false;
@@ -190,7 +239,7 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
   const Duration promise = engine_.config().promise;
   if (promise > names::promise_max_with_names) {
     context_.log.repeat(LogLevel::warn, "names", "promise of names",
-                        "no machine gets a name, because that needs a promise of at most " +
+                        "no machine gets a service, because that needs a promise of at most " +
                             wire::to_text(names::promise_max_with_names) + ", and it is " +
                             wire::to_text(promise) + ": see `duckduckgoose set promise`",
                         now);
@@ -266,10 +315,9 @@ void NameExchange::not_understood(NodeId who, const std::string& type) {
   const auto leader = engine_.leadership().leader;
   if (type != question_type || !leader || leader->id != who) return;
   old_goose_ = leader;
-  context_.log.warn(
-      "names",
-      "the goose is of an older release that gives no names, so the commands of names "
-      "end here: update it, or hand over to another node");
+  context_.log.warn("names",
+                    "the goose is of an older release that knows no services, so their commands "
+                    "end here: update it, or hand over to another node");
 }
 
 }  // namespace duckduckgoose::node

@@ -11,6 +11,8 @@
 #include "node/engine/engine.hpp"
 #include "node/names/name_log.hpp"
 #include "node/names/runner_server.hpp"
+#include "node/names/runner_sync.hpp"
+#include "node/names/runner_units.hpp"
 #include "node/peers/peers.hpp"
 
 namespace duckduckgoose::node {
@@ -44,6 +46,18 @@ class NameExchange {
   [[nodiscard]] const names::NameAgent& agent() const { return agent_; }
   /// The last report of the runner of a name on this machine. Empty: there is no runner.
   [[nodiscard]] names::Report report_on(const std::string& name) const;
+  /// The state of a service on this machine. None: the machine neither has a runner for the service
+  /// nor should have one.
+  [[nodiscard]] std::optional<DatedRunner> runner_here(const std::string& name) const;
+  /// The result of runner_here() for all services.
+  [[nodiscard]] RunnerSync::OfMachine runners_here() const;
+  /// How often the service has begun to fail here since its runner has connected.
+  [[nodiscard]] std::uint64_t failures_of(const std::string& name) const {
+    return is_attached(name) ? runners_.failures_of(agent_.entries().at(name).runners.front().id)
+                             : 0;
+  }
+  [[nodiscard]] RunnerUnits& units() { return units_; }
+  [[nodiscard]] RunnerSync& sync() { return sync_; }
   /// Gives a hold on a name: until the returned time this machine keeps the name, and no other
   /// machine gets it. None: this machine does not have the name.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
@@ -91,6 +105,7 @@ class NameExchange {
     bool operator==(const NodeState&) const = default;
   };
   [[nodiscard]] NodeState node_state() const;
+  [[nodiscard]] bool is_attached(const std::string& name) const;
   void update();
   void update_soon();
   [[nodiscard]] bool is_active() const { return is_busy_ || has_names(); }
@@ -107,6 +122,8 @@ class NameExchange {
   std::optional<names::NameAllocator> allocator_;  ///< Gives the names out. Only on the goose.
   std::optional<Tenure> tenure_;                   ///< The tenure for which `allocator_` was made.
   RunnerServer runners_;
+  RunnerSync sync_;
+  RunnerUnits units_;
   NameLog name_log_;
   NodeState seen_;                  ///< The state at the last update().
   std::uint64_t changes_seen_ = 0;  ///< The allocator's count of changes at the last update().

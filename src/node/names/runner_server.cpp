@@ -7,15 +7,13 @@
 #include <variant>
 
 #include "node/peers/keyring.hpp"
+#include "os/runner_unit.hpp"
 #include "raft/text.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::node {
 
 namespace {
-
-/// The owner of the file of a name here may take the name on this machine.
-constexpr std::string_view files_of_names = "/etc/duckduckgoose/names.d/";
 
 /// The backoff between two polls of the processes of a dead runner.
 constexpr Duration poll_min = std::chrono::milliseconds{5};
@@ -71,7 +69,7 @@ void RunnerServer::listen() {
   }
   if (path_.empty()) {
     context_.log.repeat(LogLevel::warn, "names", "runners",
-                        "no command of this machine can get a name: " + why);
+                        "this machine can run no service: " + why);
   }
   if (path_ == paths.front()) return;
   listen_timer_ = context_.loop.timer_at(net::Loop::now() + net::LocalServer::poll_interval,
@@ -114,11 +112,29 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
     return end(from);
   }
   if (hello != nullptr) return greet(from, *hello);
-  if (request != nullptr) {
-    connections_.at(from).is_clean = request->is == names::ClaimState::waits;
-    listener_.on_request(from, *request);
-  }
-  if (report != nullptr) connections_.at(from).report = *report;
+  Connection& runner = connections_.at(from);
+  if (report != nullptr) return set_report(runner, *report);
+  if (request == nullptr) return;
+  runner.is_clean = request->is == names::ClaimState::waits;
+  runner.frees_vip = runner.frees_vip || request->frees_vip;
+  listener_.on_request(from, *request);
+}
+
+void RunnerServer::set_report(Connection& runner, names::Report report) {
+  if (report == runner.report) return;
+  const names::ServiceState before = std::exchange(runner.report, std::move(report)).state;
+  const names::ServiceState state = runner.report.state;
+  if (state != before && !(is_down(state) && is_down(before)))
+    runner.state_since = net::Loop::now();
+  if (state != before && state == names::ServiceState::failing) ++runner.failures;
+  listener_.on_report();
+}
+
+void RunnerServer::set_state(Connection& runner, names::ServiceState state, std::string why) {
+  names::Report report = runner.report;
+  report.state = state;
+  report.why = std::move(why);
+  set_report(runner, std::move(report));
 }
 
 names::Report RunnerServer::report_of(names::RunnerId runner) const {
@@ -136,6 +152,10 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     runner.name = hello.name;
     runner.run = run_of(*runner.socket, hello);
     runner.has_hook = hello.hook;
+    runner.frees_vip = hello.has_vip == false;
+    runner.state_since = net::Loop::now();
+    runner.is_library = hello.version == "library";
+    if (runner.is_library) runner.report.job = {"kind=library"};
     if (hello.alone && runner.run.node.id != 0)
       runner.process = os::descriptor_of(runner.run.node.id);
     // The keeper of a dead runner speaks for it, when all its processes are dead.
@@ -176,7 +196,7 @@ std::optional<std::string> RunnerServer::why_not(const net::LocalConnection& soc
   const auto user = socket.user();
   constexpr std::uint32_t root = 0;
   if (is_open || user == root || user == geteuid()) return std::nullopt;
-  const std::string file = std::string{files_of_names} + name;
+  const std::string file = std::string{os::names_folder} + "/" + name;
   // Two users without an id here may be different ones.
   if (user && user == net::owner_of(file)) return std::nullopt;
   if (!user) {
@@ -184,13 +204,20 @@ std::optional<std::string> RunnerServer::why_not(const net::LocalConnection& soc
            " on this machine, and the owner of " + file +
            " if the service of the node has PrivateUsers=no (`systemctl edit duckduckgoose`)";
   }
-  return "user " + std::to_string(*user) + " may not have the name " + name +
+  return "user " + std::to_string(*user) + " may not have the service " + name +
          " on this machine. Only root may, the user of the node, and the owner of " + file;
 }
 
 void RunnerServer::answer(names::RunnerId to, const names::RunnerResponse& response) {
-  if (connections_.contains(to)) connections_.at(to).token = response.token;
+  if (!connections_.contains(to)) return;
+  Connection& runner = connections_.at(to);
+  runner.token = response.token;
+  if (!runner.socket) return;
+  if (response.token) runner.until = std::max(runner.until, net::Loop::now() + response.lasts);
   send(to, response);
+  if (!runner.is_library) return;
+  using enum names::ServiceState;
+  set_state(runner, response.token ? running : runner.is_clean ? waiting : aside);
 }
 
 std::string RunnerServer::name_of(names::RunnerId runner) const {
@@ -209,23 +236,39 @@ void RunnerServer::end(names::RunnerId which) {
   if (!has_died && !is_alone && !(runner.token && runner.has_hook)) return forget(which);
   runner.socket.reset();
   runner.ended = net::Loop::now();
+  set_state(runner, names::ServiceState::stopping, "its runner has died");
   if (has_died) runner.reaper.emplace(runner.run);
   if (is_alone) return poll_process(which, poll_min);
   poll_remaining(which, poll_min);
+}
+
+/// The runner that has connected for the name of a dead one. Null: there is none yet.
+const RunnerServer::Connection* RunnerServer::successor_of(const Connection& dead) const {
+  const auto next = std::ranges::find_if(connections_, [&dead](const auto& it) {
+    return it.second.socket && it.second.is_runner && it.second.name == dead.name;
+  });
+  return next == connections_.end() ? nullptr : &next->second;
 }
 
 /// The on-duck hook of a dead runner still has to run. Its keeper does that, or else the next
 /// runner before it waits for the name.
 bool RunnerServer::owes_hook(const Connection& dead) const {
   const Duration since = net::Loop::now() - dead.ended;
-  const auto next = std::ranges::find_if(connections_, [&dead](const auto& it) {
-    return it.second.socket && it.second.is_runner && it.second.name == dead.name;
-  });
-  if (!dead.has_hook || next == connections_.end()) return dead.has_hook && since < return_time;
-  return !next->second.is_clean && next->second.report.trouble.empty() && since < hook_time;
+  const Connection* const next = successor_of(dead);
+  if (!dead.has_hook || next == nullptr) return dead.has_hook && since < return_time;
+  // An older runner has no other word for a hook that fails than its trouble.
+  const names::Report& report = next->report;
+  const bool hook_fails = report.state == names::ServiceState::unknown
+                              ? !report.trouble.empty()
+                              : report.on_duck_failure.has_value();
+  return !next->is_clean && !hook_fails && since < hook_time;
 }
 
 /// Goes on until all processes of a dead runner are dead, and its on-duck hook has run.
+///
+/// A runner dies at 0 s with a lease until 1.9 s. This node renews the name for it, until the next
+/// runner has run the hook at 1.3 s. That renewal lasts until 3.3 s, but no runner was told of it.
+/// So the name is free at 1.9 s, unless an address of the service may outlast the lease.
 void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
   Connection& runner = connections_.at(which);
   const std::string killed =
@@ -236,7 +279,16 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
     }
     runner.reaper.reset();
   }
-  if (!runner.reaper && !owes_hook(runner)) return forget(which);
+  const Instant now = net::Loop::now();
+  if (!runner.reaper && !owes_hook(runner)) {
+    const Connection* const next = successor_of(runner);
+    const bool is_undone = runner.has_hook && runner.frees_vip && next != nullptr && next->is_clean;
+    if (!is_undone) return forget(which);
+    if (now >= runner.until) {
+      listener_.on_request(which, {.is = names::ClaimState::over, .token = runner.token});
+      return forget(which);
+    }
+  }
   const std::vector<std::string> found =
       runner.reaper ? runner.reaper->found() : std::vector<std::string>{};
   if (!found.empty() && backoff == poll_max) {
@@ -246,7 +298,9 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
       context_.log.repeat(LogLevel::warn, "names", "left by " + runner.name, runner.report.trouble);
     }
   }
-  runner.timer = context_.loop.timer_at(net::Loop::now() + backoff, [this, which, backoff] {
+  const Instant next_poll =
+      now < runner.until ? std::min(now + backoff, runner.until) : now + backoff;
+  runner.timer = context_.loop.timer_at(next_poll, [this, which, backoff] {
     poll_remaining(which, std::min(2 * backoff, poll_max));
   });
   listener_.on_request(which, {.is = names::ClaimState::runs, .token = runner.token});

@@ -35,6 +35,7 @@ class RunnerServer {
     std::function<void(names::RunnerId, const names::RunnerRequest&)> on_request;
     /// A runner that on_attach has accepted is gone.
     std::function<void(names::RunnerId)> on_leave;
+    std::function<void()> on_report;  ///< The result of report_of() has changed for some runner.
   };
 
   /// `me` is the id of this node. If the server cannot listen at any socket path, it logs why, and
@@ -60,6 +61,14 @@ class RunnerServer {
 
   /// The last report of this runner. Empty: the runner has sent none.
   [[nodiscard]] names::Report report_of(names::RunnerId runner) const;
+  /// Since when the runner's service has been in its state: see wire::RunnerStatus::state_ms.
+  [[nodiscard]] Instant state_since(names::RunnerId runner) const {
+    return connections_.at(runner).state_since;
+  }
+  /// How often the runner has reported the state `failing` after another state.
+  [[nodiscard]] std::uint64_t failures_of(names::RunnerId runner) const {
+    return connections_.at(runner).failures;
+  }
 
   /// The most runners, whether they have their names or wait. Further runners are refused.
   static constexpr std::size_t runners_max = 2 * names::names_max;
@@ -83,12 +92,19 @@ class RunnerServer {
     std::unique_ptr<net::LocalConnection> socket;
     bool is_runner = false;  ///< A hello has come, and on_attach has accepted the runner.
     net::Timer timer{};  ///< The deadline for the hello, or the next poll after the runner's end.
-    names::Report report{};  ///< The last report of the runner.
-    std::string name{};      ///< The name that the runner wants.
+    names::Report report{};      ///< The last report of the runner.
+    Instant state_since{};       ///< When the service began to run, to wait, or to be down.
+    std::uint64_t failures = 0;  ///< How often `report.state` has become `failing`.
+    /// The runner is a program with the library. It sends no reports, so this node makes them.
+    bool is_library = false;
+    std::string name{};  ///< The name that the runner wants.
     /// The marker by which the runner's processes are found. The marker has no process ids if this
     /// node cannot see the runner's process.
     os::RunMarker run{};
     std::optional<Token> token{};  ///< The token of the turn that the runner may have begun.
+    Instant until{};               ///< The end of the last lease that the runner was given.
+    /// True if no address of the service outlasts that lease: there is none, or it has a guard.
+    bool frees_vip = false;
     /// Kills what the runner has left behind. Set only after the runner has died in its turn.
     std::optional<os::OrphanReaper> reaper{};
     bool has_hook = false;  ///< The runner has an on-duck hook, which must run after its turn.
@@ -111,6 +127,9 @@ class RunnerServer {
   void end(names::RunnerId which);
   void poll_remaining(names::RunnerId which, Duration backoff);
   void poll_process(names::RunnerId which, Duration backoff);
+  void set_report(Connection& runner, names::Report report);
+  void set_state(Connection& runner, names::ServiceState state, std::string why = {});
+  [[nodiscard]] const Connection* successor_of(const Connection& dead) const;
   [[nodiscard]] bool owes_hook(const Connection& dead) const;
   void forget(names::RunnerId which);
 

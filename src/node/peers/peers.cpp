@@ -413,6 +413,7 @@ std::optional<Peers::CallId> Peers::call(NodeId to, std::string method, std::str
                                          std::string body, OnReply on_reply) {
   const auto known = peers_.find(to);
   if (known == peers_.end() || calls_.size() >= calls_max) return std::nullopt;
+  ++counts_.sent["call"];
   const CallId id = ++last_call_;
   const Connection& connection = known->second.current();
   calls_.emplace(id, PendingCall{to, connection.serial, std::move(on_reply)});

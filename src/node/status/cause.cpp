@@ -209,7 +209,7 @@ std::string why_no_names(const StatusInputs& facts) {
   const Configuration& config = facts.engine.config();
   const bool can_lead = config.has(me) && config.may_lead(me);
   return "the goose " + (goose ? facts.names.name_of(goose->id) + " " : std::string{}) +
-         "is of an older release that gives no names: " +
+         "is of an older release that knows no services: " +
          (can_lead ? "type `duckduckgoose handover --to " + shown_address(facts) + "`"
                    : "hand over to a node that is up to date");
 }

@@ -93,7 +93,7 @@ void HistorySync::update_names() {
 
 void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
                              const std::vector<Member>& voters) {
-  constexpr std::size_t names_in_call = 64;
+  constexpr std::size_t names_in_call = 32;
   for (std::size_t i = 0; i < turns.size(); i += names_in_call) {
     const auto part = std::span{turns}.subspan(i, std::min(names_in_call, turns.size() - i));
     const std::string text =

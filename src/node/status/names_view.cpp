@@ -1,12 +1,17 @@
+#include <algorithm>
 #include <chrono>
 
 #include "node/status/status_view.hpp"
 #include "wire/duration.hpp"
+#include "wire/ids.hpp"
 
 /// The names of the cluster, as a node shows them.
 namespace duckduckgoose::node {
 
 namespace {
+
+/// The longest reason of a machine in a SharedName. With all its machines a name must fit a reply.
+constexpr std::size_t why_bytes_max = 256;
 
 /// All that a status says of this node, whatever the name.
 wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name, Instant now) {
@@ -14,6 +19,11 @@ wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name
   wire::NameStatus status{about_this_node(facts), name};
   status.cluster_id = record.cluster.id;
   status.promise_ms = ms_of(record.config.promise);
+  if (const auto own = facts.name_exchange.runner_here(name);
+      own && own->status.state == names::ServiceState::failed) {
+    status.cause = own->status.why;
+    status.healthy = false;
+  }
   const auto& entries = facts.name_exchange.agent().entries();
   const auto last = entries.find(name);
   if (last == entries.end()) return status;
@@ -33,11 +43,72 @@ void show_since(wire::NameStatus& status, std::uint64_t since_ms, bool longer) {
   if (longer) status.longer = true;
 }
 
+/// The state of the service on a machine that has it. The runner's report travels apart from the
+/// grant, so for a moment the runner may still seem to wait, or to have given the service back.
+names::ServiceState state_of_holder(names::ServiceState reported) {
+  using enum names::ServiceState;
+  if (reported == waiting) return starting;
+  return reported == unknown || reported == running || is_down(reported) ? reported : stopping;
+}
+
+/// Puts the state that the holder has reported into a SharedName or a NameStatus.
+void show_state(auto& shown, const wire::RunnerStatus& holder) {
+  shown.state = state_of_holder(holder.state);
+  if (shown.state == holder.state && !holder.why.empty()) shown.why = holder.why;
+  if (!holder.job.empty()) shown.vips = wire::values_in(holder.job, "vip");
+}
+
+/// Adds what the nodes have told this goose about their runners. `waiting`: the nodes that have
+/// asked for the name lately. If another node has said that it waits, its machine may be dead.
+void add_machines(const StatusInputs& facts, wire::SharedName& shown,
+                  const std::vector<NodeId>& waiting, Instant now) {
+  using names::ServiceState;
+  const bool is_held = shown.goose && !shown.free_in_ms;
+  if (is_held) shown.state = ServiceState::unknown;
+  const auto& services = facts.name_exchange.sync().services();
+  const auto service = services.find(shown.name);
+  if (service == services.end()) return;
+  std::vector<std::string> identity;
+  for (const auto& [id, runner] : service->second) {
+    const wire::RunnerStatus& status = runner.status;
+    wire::MachineState machine{
+        .id = id, .address = shown_address_of(facts, id), .state = status.state};
+    if (!status.why.empty()) machine.why = status.why.substr(0, why_bytes_max);
+    if (const auto own = wire::identity_in(status.job); !own.empty()) {
+      if (identity.empty()) identity = own;
+      if (shown.vips.empty() && !is_held) shown.vips = wire::values_in(own, "vip");
+      shown.differs = shown.differs || own != identity;
+    }
+    const bool is_gone =
+        status.state == ServiceState::failed || status.state == ServiceState::stopped;
+    if (is_held && id == shown.goose->id) {
+      show_state(shown, status);
+      shown.state_ms = shown.state == status.state ? ms_of(now - runner.since) : 0;
+      if (!is_gone) machine.state = *shown.state;
+    } else if (std::ranges::binary_search(waiting, id)) {
+      if (status.state != ServiceState::unknown) machine.state = ServiceState::waiting;
+      if (machine.state != status.state) machine.why.reset();
+    } else if (!is_gone && status.state != ServiceState::aside) {
+      continue;
+    }
+    if (shown.machines.size() < wire::SharedName::waiting_shown_max) {
+      shown.machines.push_back(std::move(machine));
+    }
+  }
+}
+
+/// Why a machine with this runner does not take the service, as the `cause` of a SharedName.
+std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& runner) {
+  if (!runner.cordoned) return machine + ": " + runner.why;
+  return "only " + machine + " waits for it, and is cordoned: type `duckduckgoose uncordon " +
+         machine + "`";
+}
+
 }  // namespace
 
 bool knows_names(const StatusInputs& facts, Instant now) {
   const auto all = facts.name_exchange.view(now);
-  return !facts.name_exchange.agent().entries().empty() || (all && !all->empty());
+  return !facts.name_exchange.runners_here().empty() || (all && !all->empty());
 }
 
 wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocator::View& view,
@@ -51,11 +122,12 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   }
   if (promise > names::promise_max_with_names) {
     const std::string most = wire::to_text(names::promise_max_with_names);
-    shown.cause = "names need a promise of at most " + most + ", and it is " +
+    shown.cause = "services need a promise of at most " + most + ", and it is " +
                   wire::to_text(promise) + ": type `duckduckgoose set promise " + most + "`";
   }
   if (!view.holder) {
     if (left > Duration{0}) shown.free_in_ms = ms_of(left);
+    add_machines(facts, shown, view.waiting, now);
     return shown;
   }
   // Each answer to its node makes a grant whole again, about ten times in a promise. While an
@@ -74,7 +146,22 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   const bool longer = leader != nullptr && view.since < leader->since + names::grant_of(promise);
   if (longer) shown.longer = true;
   if (view.leaves) shown.leaves = true;
+  add_machines(facts, shown, view.waiting, now);
   return shown;
+}
+
+/// A cordon is the easiest reason to mend, so it is named first.
+std::optional<wire::SharedName> untaken_name(const StatusInputs& facts, const std::string& name,
+                                             Instant now) {
+  wire::SharedName shown{.name = name};
+  add_machines(facts, shown, {}, now);
+  for (const wire::MachineState& it : shown.machines) {
+    const wire::RunnerStatus& runner =
+        facts.name_exchange.sync().services().at(name).at(it.id).status;
+    if (!it.why || (shown.cause && !runner.cordoned)) continue;
+    shown.cause = why_not_taken(it.address.value_or(wire::short_text(it.id)), runner);
+  }
+  return shown.cause ? std::optional{std::move(shown)} : std::nullopt;
 }
 
 const names::NameAgent::Entry* turn_here(const names::NameAgent& agent, const std::string& name,
@@ -101,24 +188,20 @@ std::optional<wire::NameStatus> status_here(const StatusInputs& facts, const std
   const bool longer = turn->offered == Instant{};
   show_since(status, ms_of(now - (longer ? turn->runners.front().came : turn->offered)), longer);
   status.goose->since = status.since;
+  show_state(status, facts.name_exchange.runner_here(name).value_or(DatedRunner{}).status);
   return status;
 }
 
 std::optional<wire::SharedName> not_taken_here(const StatusInputs& facts, const std::string& name) {
-  const auto& entries = facts.name_exchange.agent().entries();
-  const auto entry = entries.find(name);
-  if (entry == entries.end() || entry->second.runners.empty()) return std::nullopt;
-  const std::string me = shown_address(facts);
-  wire::SharedName shown{.name = name};
-  if (facts.context.directory.is_cordoned()) {
-    shown.cause =
-        "only " + me + " waits for it, and is cordoned: type `duckduckgoose uncordon " + me + "`";
-    return shown;
+  auto runner = facts.name_exchange.runner_here(name);
+  if (!runner) return std::nullopt;
+  wire::RunnerStatus& status = runner->status;
+  // A runner of an older release does not say that it waits.
+  if (status.state == names::ServiceState::unknown) {
+    status.cordoned = facts.context.directory.is_cordoned();
   }
-  const std::string why = facts.name_exchange.report_on(name).trouble;
-  if (why.empty()) return std::nullopt;
-  shown.cause = me + ": " + why;
-  return shown;
+  if (status.why.empty() && !status.cordoned) return std::nullopt;
+  return wire::SharedName{.name = name, .cause = why_not_taken(shown_address(facts), status)};
 }
 
 std::vector<wire::SharedName> names_here(const StatusInputs& facts, const std::string& cause,
@@ -155,6 +238,9 @@ wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::SharedN
   }
   status.token = entry.token;
   status.goose = entry.goose;
+  status.state = entry.state.value_or(names::ServiceState::unknown);
+  status.why = entry.why;
+  status.vips = entry.vips;
   if (entry.since_ms) {
     show_since(status, *entry.since_ms, entry.longer.value_or(false));
     status.goose->since = status.since;

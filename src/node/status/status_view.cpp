@@ -190,28 +190,14 @@ std::string different_addresses(const StatusInputs& facts) {
   return {};
 }
 
-/// "command=3f2a": a name, and 16 bits of the hash FNV-1a of the words. They show that two nodes
-/// have different commands, and tell a reader next to nothing about a command.
-std::string mark_of(std::string_view name, const std::vector<std::string>& words) {
-  constexpr std::uint32_t basis = 2166136261;
-  constexpr std::uint32_t prime = 16777619;
-  std::uint32_t hash = basis;
-  const auto add = [&hash](char byte) { hash = (hash ^ static_cast<unsigned char>(byte)) * prime; };
-  for (const std::string& word : words) {
-    for (const char byte : word) add(byte);
-    add('\0');
-  }
-  return fmt::format("{}={:04x}", name, (hash >> 16U) ^ (hash & 0xffffU));
-}
-
 /// All that this node does while it is the goose.
 std::optional<std::vector<std::string>> job_of(const Settings& settings) {
   if (!settings.job) return std::nullopt;
   const os::Job& job = settings.job->job;
   std::vector<std::string> marks;
-  if (!job.command.empty()) marks.push_back(mark_of("command", job.command));
+  if (!job.command.empty()) marks.push_back(wire::mark_of("command", job.command));
   const auto hook = [&](std::string_view name, const std::string& command) {
-    if (!command.empty()) marks.push_back(mark_of(name, {command}));
+    if (!command.empty()) marks.push_back(wire::mark_of(name, {command}));
   };
   hook("health", job.health);
   hook("on_duck", job.on_duck);

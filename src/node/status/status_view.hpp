@@ -165,6 +165,11 @@ struct Why {
 [[nodiscard]] wire::SharedName shown_name(const StatusInputs& facts,
                                           const names::NameAllocator::View& view, Instant now);
 
+/// The status entry for a name that no machine has or waits for, made from the states that the
+/// nodes have sent to this goose. None: no machine has a reason to tell.
+[[nodiscard]] std::optional<wire::SharedName> untaken_name(const StatusInputs& facts,
+                                                           const std::string& name, Instant now);
+
 /// The status entry for a name that this machine cannot take although a runner waits for it here,
 /// for example because the machine is cordoned. The `cause` of the entry says why, and its
 /// `runners` is 0. None: no runner waits here, or nothing hinders it.

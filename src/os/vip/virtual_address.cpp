@@ -210,6 +210,14 @@ std::expected<VirtualAddress, std::string> parse_virtual_address(std::string_vie
   return address;
 }
 
+bool is_link_down(const VirtualAddress& address) {
+  const Descriptor any{socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  ifreq request{};
+  address.interface.copy(request.ifr_name, IFNAMSIZ - 1);
+  if (ioctl(any.get(), SIOCGIFFLAGS, &request) != 0) return errno == ENODEV;
+  return (request.ifr_flags & IFF_RUNNING) == 0;
+}
+
 bool has_interface(const VirtualAddress& address) {
   return if_nametoindex(address.interface.c_str()) != 0;
 }

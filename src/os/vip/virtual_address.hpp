@@ -32,6 +32,9 @@ struct VirtualAddress {
     std::string_view text);
 
 [[nodiscard]] bool has_interface(const VirtualAddress& address);
+/// True if the interface of the address is missing or down, or has no carrier. False if the kernel
+/// does not say.
+[[nodiscard]] bool is_link_down(const VirtualAddress& address);
 
 /// Checks that this process may add the address, and that no other program has set the address on
 /// this machine. The call changes nothing. The error is a sentence for the user.

@@ -46,6 +46,7 @@ std::string why_unreachable(const os::VirtualAddress& it) {
 /// The answers of the kernel about the addresses of --vip.
 struct VipMonitor::KernelReport {
   std::string set_by_others{};
+  std::string link_down{};
   std::vector<std::string> unreachable{};
   std::atomic<bool> is_complete = false;
 
@@ -53,6 +54,8 @@ struct VipMonitor::KernelReport {
     for (const os::VirtualAddress& it : addresses) {
       const auto free = os::check_that_none_else_has_set(it);
       if (!free && set_by_others.empty()) set_by_others = free.error();
+      if (os::is_link_down(it))
+        link_down = it.interface + " is down or missing, so nobody reaches " + it.text + " here";
       if (std::string why = why_unreachable(it); !why.empty())
         unreachable.push_back(std::move(why));
     }
@@ -99,6 +102,7 @@ void VipMonitor::apply(const KernelReport& answer) {
   if (is_here && !std::exchange(is_reach_logged_, true)) {
     for (const std::string& why : answer.unreachable) log_.warn("address", why);
   }
+  if (std::exchange(link_down_, answer.link_down) != answer.link_down) listener_.on_change();
   if (set_by_others_ == before) return;
   if (set_by_others_.empty()) {
     log_.info("address",
@@ -129,6 +133,7 @@ void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
 }
 
 const std::string& VipMonitor::trouble() const {
+  if (!link_down_.empty()) return link_down_;
   if (!set_by_others_.empty() || !listener_.has_addresses()) return set_by_others_;
   return elsewhere_.empty() ? unreachable_ : elsewhere_;
 }

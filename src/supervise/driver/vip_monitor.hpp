@@ -56,6 +56,7 @@ class VipMonitor {
   std::string elsewhere_;        ///< Another machine has an address, too.
   std::string set_by_others_;    ///< Another program has set an address on this machine.
   std::string unreachable_;      ///< Other machines have no route to an address.
+  std::string link_down_;        ///< A sentence about an interface that is down. Empty: all are up.
   bool is_reach_logged_ = true;  ///< The unreachable addresses were logged since the last taken().
   /// The report that the thread fills. Null: no request is under way.
   std::shared_ptr<KernelReport> answer_;

@@ -9,6 +9,7 @@ namespace duckduckgoose::supervise {
 void HealthCheck::start(Step& step) {
   if (step.job->job.health.empty()) return;
   state_ = State::waiting;
+  verdict_.reset();
   on_timer(step);
 }
 
@@ -27,6 +28,7 @@ void HealthCheck::on_timer(Step& step) {
   }
   if (std::exchange(state_, State::killed) == State::killed) {
     failed_at_ = step.in.now;
+    set_verdict(step, "it cannot be killed");
     step.warn("health", "the health command failed: it cannot be killed", "health command");
   }
   step.out.kill = keeper::ProgramKind::health;
@@ -42,7 +44,7 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
   if (policy.check_ended(now, exit_code == 0)) step.out.offer = GiveUpCause::unhealthy;
   if (exit_code == 0) {
     step.recovered = GiveUpCause::unhealthy;
-    return;
+    return set_verdict(step, "");
   }
   const std::string how = was_too_slow ? "it was too slow, and was killed after " +
                                              wire::format_duration(step.job->health_timeout) +
@@ -50,6 +52,11 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
                                        : os::how_ended(exit_code);
   step.warn("health", "the health command failed: " + how + ", " + policy.failed_checks_text(now),
             "health command");
+  set_verdict(step, how);
+}
+
+void HealthCheck::set_verdict(Step& step, const std::string& verdict) {
+  if (std::exchange(verdict_, verdict) != verdict) step.out.status_changed = true;
 }
 
 }  // namespace duckduckgoose::supervise

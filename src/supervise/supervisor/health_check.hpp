@@ -36,13 +36,19 @@ class HealthCheck {
 
   /// When the last check has failed. None: the last check has succeeded, or there was none.
   [[nodiscard]] std::optional<Instant> failed_at() const { return failed_at_; }
+  /// The result of the last check since start(). Empty: the check has succeeded. Otherwise how it
+  /// has failed: "exit code 7". None: no check has ended yet.
+  [[nodiscard]] const std::optional<std::string>& verdict() const { return verdict_; }
 
  private:
   enum class State : std::uint8_t { off, waiting, running, killed };
 
+  void set_verdict(Step& step, const std::string& verdict);
+
   State state_ = State::off;
   Instant next_at_;  ///< The next check starts no earlier than this.
   std::optional<Instant> failed_at_;
+  std::optional<std::string> verdict_;
 };
 
 }  // namespace duckduckgoose::supervise

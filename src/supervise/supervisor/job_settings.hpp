@@ -32,6 +32,8 @@ struct JobSettings {
   /// The risks in these settings, each as a sentence that says what to change. They are logged at
   /// the start, and are notes of `status --all`.
   std::vector<std::string> warnings{};
+  /// The unit of systemd that the command starts and follows: "nginx.service". Empty: none.
+  std::string unit{};
 
   [[nodiscard]] bool has_command() const { return !job.command.empty(); }
   [[nodiscard]] bool has_last_hook() const { return !job.on_duck.empty(); }

@@ -22,6 +22,8 @@ class LeaseSource {
     ReleaseReason why{};
     /// No other machine gets the lease before this time, so the command may run until then.
     Instant at{};
+    /// The work fails on this machine, and another machine that has appeared since takes it.
+    bool is_for_failure = false;
   };
   /// The right of this machine to run its programs. A node has this right while it leads, and a
   /// runner while its service is granted to this machine.

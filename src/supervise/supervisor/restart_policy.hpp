@@ -119,10 +119,14 @@ class RestartPolicy {
     if (owes_hook_) came_back();
   }
 
- private:
+  /// True while checks may fail, because no check has succeeded yet and start_time() is not over.
   [[nodiscard]] bool is_starting(Instant now) const {
     return starts_since_ && now - *starts_since_ < start_time_;
   }
+  /// How long ago the command has started last.
+  [[nodiscard]] Duration uptime(Instant now) const { return now - command_since_; }
+
+ private:
   void came_back() {
     failed_checks_ = 0;
     if (starts_since_) start_time_ = std::min(2 * start_time_, longest_);

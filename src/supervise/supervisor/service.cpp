@@ -25,6 +25,8 @@ Service::Service(const JobSettings* job)
 
 void Service::start(Step& step) {
   policy_.turn_begins();
+  if (!is_warm_) bad_exits_ = 0;
+  step.out.status_changed = true;
   has_addresses_ = step.job->job.addresses.empty();
   state_ = step.job->job.on_goose.empty() ? State::start_command : State::start_hook;
   start_next(step);
@@ -39,6 +41,7 @@ void Service::start_next(Step& step) {
     step.out.request = Request::start_hook;
   } else if (!has_command_ || is_warm_) {
     state_ = State::running;
+    step.out.status_changed = true;
     health_.start(step);
   } else if (state_ == State::start_command) {
     step.out.request = Request::start_command;
@@ -53,6 +56,7 @@ void Service::retry(Step& step) {
 
 void Service::stop(Step& step) {
   state_ = command_runs() && !is_warm_ ? State::stopping : State::inactive;
+  step.out.status_changed = true;
   step.cancel(Timer::start);
   step.cancel(Timer::start_timeout);
   health_.stop(step);
@@ -128,13 +132,16 @@ void Service::on_command_start(Step& step) {
   policy_.command_starts(step.in.now);
   ++counts_.starts;
   step.info("command", "the command starts");
+  step.out.status_changed = true;
   warm_command_runs_ = is_warm_;
   if (is_warm_) return;
   state_ = State::running;
   health_.start(step);
 }
 
-void Service::on_command_exit(Step& step, int exit_code) {
+void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
+  const int exit_code = exit.exit_code;
+  if (is_active() || is_warm_) note_exit(step, exit);
   ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
   step.info("command", "the command has ended: " + os::how_ended(exit_code));
   step.out.log.back().exit_code = exit_code;
@@ -142,6 +149,44 @@ void Service::on_command_exit(Step& step, int exit_code) {
   health_.stop(step);
   state_ = is_active() ? State::start_command : State::inactive;
   if (is_active()) restart_or_offer(step, exit_code);
+}
+
+/// A command that ends with 0 may still do no work: a daemon goes to the background and is killed
+/// there, and a command such as `systemctl start` ends at once.
+void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
+  const JobSettings& job = *step.job;
+  const bool should_stay = job.on_exit == OnExit::restart && !job.once;
+  const bool was_brief = policy_.uptime(step.in.now) < RestartPolicy::backoff_min;
+  const bool is_bad = exit.exit_code != 0 || (should_stay && (was_brief || exit.left_others));
+  if (!is_bad || is_stable(step.in.now)) bad_exits_ = 0;
+  step.out.status_changed = true;
+  if (!is_bad) return;
+  bad_exits_ = std::min(bad_exits_ + 1, RestartPolicy::failures_max);
+  if (!job.unit.empty()) {
+    last_exit_ = job.unit + (exit.exit_code == 0 ? " has ended at once" : " has failed");
+  } else if (exit.exit_code != 0) {
+    last_exit_ = "its command has ended: " + os::how_ended(exit.exit_code);
+  } else {
+    last_exit_ =
+        exit.left_others ? "its command goes to the background" : "its command ends at once";
+  }
+}
+
+std::string Service::crash_loop(Instant now) const {
+  return bad_exits_ > 1 && !is_stable(now) ? last_exit_ : std::string{};
+}
+
+Condition Service::condition(Instant now, const JobSettings& job) const {
+  using enum names::ServiceState;
+  const bool waits_for_restart = bad_exits_ > 0 && !command_runs();
+  if (waits_for_restart || !crash_loop(now).empty()) return {failing, last_exit_};
+  if (!has_addresses_) return {starting, "it waits for its address"};
+  if (state_ == State::start_hook) return {starting, "its on-goose hook runs"};
+  if (state_ != State::running) return {starting};
+  const auto& verdict = health_.verdict();
+  if (job.job.health.empty() || verdict == "") return {running};
+  if (!verdict || policy_.is_starting(now)) return {starting, "its check has not succeeded yet"};
+  return {failing, "its check fails: " + *verdict};
 }
 
 /// The command starts again as a standby, when this machine has given its lease back.

@@ -2,13 +2,21 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
+#include "names/runner_protocol.hpp"
 #include "supervise/supervisor/health_check.hpp"
 #include "supervise/supervisor/restart_policy.hpp"
 #include "supervise/supervisor/step.hpp"
 #include "wire/metrics.hpp"
 
 namespace duckduckgoose::supervise {
+
+/// The state of a job as people are told it.
+struct Condition {
+  names::ServiceState state{};
+  std::string why{};  ///< The reason for `state`, as a clause. Empty: none is needed.
+};
 
 /// Starts the parts of a job in their order while this machine has the lease, and starts the
 /// command again when it has ended. The parts are the addresses of --vip, the on-goose hook, the
@@ -75,7 +83,7 @@ class Service {
   void on_addresses(Step& step, bool ok, bool are_in_use);
   void on_hook_timeout(Step& step) const;
   void on_hook_exit(Step& step, int exit_code);
-  void on_command_exit(Step& step, int exit_code);
+  void on_command_exit(Step& step, const keeper::ProgramExited& exit);
   /// The command of --warm is dead.
   void on_warm_command_lost(Step& step, int exit_code);
   void on_health_timer(Step& step) { health_.on_timer(step); }
@@ -90,6 +98,15 @@ class Service {
   }
   /// True if this machine has the addresses of --vip. Without --vip, true while the job is started.
   [[nodiscard]] bool has_addresses() const { return has_addresses_; }
+  /// True if the command has run for so long that its earlier failures are over.
+  [[nodiscard]] bool is_stable(Instant now) const {
+    return command_runs() && policy_.uptime(now) >= RestartPolicy::soon;
+  }
+  /// How the command keeps ending, as a clause. Empty: the command has not ended too early twice in
+  /// a row, or is stable now.
+  [[nodiscard]] std::string crash_loop(Instant now) const;
+  /// Says whether the job starts, runs or fails. Meaningful only while is_active().
+  [[nodiscard]] Condition condition(Instant now, const JobSettings& job) const;
   [[nodiscard]] const HealthCheck& health() const { return health_; }
   [[nodiscard]] RestartPolicy& restart_policy() { return policy_; }
 
@@ -103,6 +120,7 @@ class Service {
  private:
   [[nodiscard]] Duration hook_timeout(const Step& step) const;
   void on_command_start(Step& step);
+  void note_exit(Step& step, const keeper::ProgramExited& exit);
   void restart_or_offer(Step& step, int exit_code);
 
   bool has_command_;
@@ -113,6 +131,10 @@ class Service {
   RestartPolicy policy_;
   HealthCheck health_;
   Counts counts_;
+  /// How many runs of the command in a row have ended although they should have gone on. Unlike the
+  /// counts of `policy_`, this one decides nothing, and is only shown.
+  int bad_exits_ = 0;
+  std::string last_exit_;  ///< How the last of these runs has ended, as a clause.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -32,6 +32,7 @@ void StandAside::on_moved(Step& step, GiveUpCause cause) {
 void StandAside::on_kept(Step& step, GiveUpCause cause) {
   const RecentFailure failure{step.in.now + kept_time, cause};
   if (cause != GiveUpCause::command_ended) kept_ = failure;
+  step.out.status_changed = true;
   step.warn("aside",
             step.words.nobody_else + ", so this one tries again, although " + failure.why(),
             "nobody else");

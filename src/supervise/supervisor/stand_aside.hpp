@@ -28,10 +28,17 @@ class StandAside {
   /// that much time to fail again on this machine.
   static constexpr Duration kept_time = std::chrono::minutes{2};
 
+  /// How long other machines come first after the work has moved away from this one for a failure.
+  static constexpr Duration distrust_time = std::chrono::minutes{10};
+
   void on_moved(Step& step, GiveUpCause cause);
   void on_kept(Step& step, GiveUpCause cause);
   /// Forgets a remembered failure with this cause, because the cause has gone away.
   void forget(GiveUpCause cause);
+  /// To be called when the work begins here again. A failure whose minute is over counts no more.
+  void on_work(Instant now) {
+    if (moved(now) == nullptr) moved_ = {};
+  }
   /// Tells the lease source until when this machine wants no lease, if that time has changed.
   /// `is_blocked`: this machine cannot begin to work now.
   void update(Step& step, bool is_blocked);
@@ -46,6 +53,15 @@ class StandAside {
   [[nodiscard]] const RecentFailure* kept(Instant now) const {
     return now < kept_.until ? &kept_ : nullptr;
   }
+
+  /// The last failure that moved the work away, with the time until which other machines come
+  /// first.
+  [[nodiscard]] RecentFailure distrust() const {
+    return {moved_.until == Instant{} ? Instant{} : moved_.until - aside_time + distrust_time,
+            moved_.cause};
+  }
+  /// True if the lease source was told that this machine wants no lease now.
+  [[nodiscard]] bool refuses_lease(Instant now) const { return now < announced_; }
 
  private:
   RecentFailure moved_;

@@ -43,6 +43,10 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
   std::visit([&](const auto& it) { on(step, it); }, event);
   if (std::holds_alternative<AboutToSave>(event)) return std::move(step.out);
   if (step.recovered) aside_.forget(*step.recovered);
+  if (service_.is_stable(inputs.now) && state_ == State::active) {
+    aside_.forget(GiveUpCause::crash_loop);
+    aside_.forget(GiveUpCause::command_failed);
+  }
   has_exited_ = has_exited_ || step.out.exit;
   const bool cannot_begin = !is_clean() || (job_ != nullptr && inputs.keeper_is_silent);
   const bool is_at_work = inputs.lease && holds_lease_;
@@ -61,6 +65,17 @@ bool Supervisor::is_healthy(Instant now) const {
       failed_at && (state_ != State::idle || now < *failed_at + StandAside::aside_time);
   return !is_ill && !is_unkillable_ && !last_hook_.failure() && !last_hook_.is_interrupted() &&
          aside_.moved(now) == nullptr && aside_.kept(now) == nullptr;
+}
+
+Condition Supervisor::condition(Instant now) const {
+  using enum names::ServiceState;
+  if (state_ == State::stopping || state_ == State::reopening) {
+    return {stopping, is_unkillable_ ? "a process cannot be killed" : ""};
+  }
+  if (state_ != State::active) return {starting};
+  Condition it = service_.condition(now, *job_);
+  const RecentFailure* const kept = aside_.kept(now);
+  return kept == nullptr || it.state == failing ? it : Condition{failing, kept->why()};
 }
 
 void Supervisor::on(Step& step, Timer timer) {
@@ -127,6 +142,9 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
   if (state_ != State::active || !in.lease || !in.lease->end) return;
   const LeaseSource::Revocation& revocation = *in.lease->end;
   if (in.now < revocation.at) return step.wake_at(Timer::hold, revocation.at);
+  if (const RecentFailure* const kept = aside_.kept(in.now); kept && revocation.is_for_failure) {
+    on(step, OfferAnswered{.cause = kept->cause, .is_taken = true});
+  }
   stop(step);
   send_stop(step, {in.now + job_->stop_timeout, revocation.why});
 }
@@ -187,6 +205,7 @@ void Supervisor::on_begun(Step& step) {
     return watch_keeper(step);
   }
   state_ = State::active;
+  aside_.on_work(step.in.now);
   last_hook_.require(step);
   watch_keeper(step);
   if (state_ == State::active) service_.start(step);
@@ -213,7 +232,7 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   if (exit.part == on_duck) last_hook_.on_exit(step, exit, is_warm() && holds_lease_);
   if (exit.part != command || !service_.command_runs()) return;
   if (takeover_.command_may_live()) warn_if_outlived(step, exit.at);
-  service_.on_command_exit(step, exit.exit_code);
+  service_.on_command_exit(step, exit);
   if (is_warm()) last_hook_.require(step);  // the next standby has to hear that it is one
 }
 

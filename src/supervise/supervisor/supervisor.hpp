@@ -105,6 +105,8 @@ class Supervisor {
   /// survives SIGKILL, or if the work has failed on this machine lately (StandAside). On an idle
   /// machine a failed check counts only for StandAside::aside_time.
   [[nodiscard]] bool is_healthy(Instant now) const;
+  /// The state of the job for people. Meaningful only while this machine has the lease.
+  [[nodiscard]] Condition condition(Instant now) const;
   /// A program is still alive, although it got SIGKILL keeper::kill_timeout ago.
   [[nodiscard]] bool is_unkillable() const { return is_unkillable_; }
   /// True while this process kills the programs or runs the on-duck hook in place of the keeper.

@@ -104,7 +104,8 @@ class StrangersTest(secret_fixture.SecretTest):
         stranger = 12345
         closed = self.node().start(DUCK_SECRET_FILE=self.secret)
         self.assert_says(closed, "event=goose")
-        self.assertIn("user 12345 may not have the name mail", hello(closed, stranger)["refused"])
+        self.assertIn("user 12345 may not have the service mail",
+                      hello(closed, stranger)["refused"])
         self.assertNotIn("refused", hello(closed, 0))
         self.assertNotIn("refused", hello(self.first(), stranger))
 

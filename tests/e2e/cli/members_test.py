@@ -103,7 +103,7 @@ class Service(unittest.TestCase):
             with self.subTest(words=words):
                 code, out, err = harness.call(*words.split(), env=own)
                 self.assertEqual((code, out), (1, ""))
-                self.assertIn("mail is no node but a name, which is on localhost:2.", err)
+                self.assertIn("mail is no node but a service, which is on localhost:2.", err)
                 self.assertIn("`duckduckgoose status --name mail`", err)
         code, _, err = harness.call("status", "web", env=own)
         self.assertEqual(code, 1)

@@ -97,6 +97,11 @@ class Docs(harness.ClusterTest):
                          f'{PREFIX}{it}{end}{{name="mail"}} 0\n'
                          for it, kind, end in (("name_is_goose", "gauge", ""),
                                                ("name_healthy", "gauge", ""),
+                                               ("name_running", "gauge", ""),
+                                               ("name_spare", "gauge", ""),
+                                               ("name_state", "gauge", ""),
+                                               ("name_settings", "gauge", ""),
+                                               ("name_failures", "counter", "_total"),
                                                ("name_changes", "counter", "_total")))
 
     def setUp(self):

@@ -105,7 +105,7 @@ class NameStoreTest(RunTest):
         unit = UNIT.read_text().replace("\\\n", " ")
         self.assertNotRegex(unit, r"(?m)^(Wants|Requires)=.*duckduckgoose")
         line, = re.findall(r"(?m)^ExecStartPre=-\+(.*)", unit)
-        self.write_script("systemctl", '#!/bin/sh\necho "$*"\n')
+        self.write_script("systemctl", '#!/bin/sh\n[ "$1" = start ] && echo "$*"\n')
 
         def asks_systemd(text, **variables):
             FILE.write_text(text)

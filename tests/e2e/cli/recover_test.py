@@ -124,7 +124,7 @@ class Recover(harness.ClusterTest):
         began = time.monotonic()
         code, out, err = self.recover(left, "--confirm", "default")
         self.assertEqual(code, 0, err)
-        self.assertRegex(out, r"Waits \d+ s\. If the cluster had names")
+        self.assertRegex(out, r"Waits \d+ s\. If the cluster had services")
         self.assertGreaterEqual(time.monotonic() - began, 10)
 
     def test_without_the_right_name_changes_nothing(self):

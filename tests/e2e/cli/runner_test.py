@@ -201,9 +201,9 @@ class Node(RunnerTest):
         self.assert_ends(self.runner(), harness.PROTOCOL, "9.0")
 
     def test_that_refuses_is_quoted(self):
-        node = self.fake_node(refused="this node has 256 names already")
+        node = self.fake_node(refused="this node has 256 services already")
         runner = self.runner()
-        self.assert_says(runner, "this node has 256 names already")
+        self.assert_says(runner, "this node has 256 services already")
         self.assertEqual(node.asks(), [])
 
 

@@ -39,12 +39,12 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         code, out, err = second.command("status")
         self.assertEqual((code, err), (0, ""))
         self.assertEqual(len(out.splitlines()), len(before.splitlines()) + 2)
-        self.assertRegex(out, rf"(?m)^  NAME  ON +TOKEN +FOR +RUNNERS\n  mail  {first.address}  "
-                              r"\d{16}  \d+ m?s +2$")
+        self.assertRegex(out, rf"(?m)^  SERVICE  ON +STATE +TOKEN +FOR +RUNNERS\n"
+                              rf"  mail     {first.address}  unknown  " r"\d{16}  \d+ m?s +2$")
         code, out, err = second.command("status", "--name", "mail")
         self.assertEqual((code, err), (0, ""))
         self.assertRegex(out, rf"^mail is on {first.address} for \d.*, token \d+\n"
-                              rf"{second.address} waits for it\n$")
+                              rf"its state is unknown.*\n{second.address} waits for it\n$")
         self.assertEqual(first.command("status", "--name", "mail", "--quiet"), (0, "", ""))
         self.assertEqual(second.command("status", "--name", "mail", "--quiet"), (1, "", ""))
         shown = json.loads(first.command("status", "--name", "mail", "--json")[1])
@@ -100,7 +100,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         *moves, last = out.splitlines()
         self.assertEqual(len(moves), 3, out)
         self.assertRegex(moves[0], rf"^\w moves from {self.nodes[0].address} to ")
-        self.assertEqual(sorted(re.findall(r"has (\d) name", last)), ["1", "2", "2"])
+        self.assertEqual(sorted(re.findall(r"has (\d) service", last)), ["1", "2", "2"])
         self.assertEqual(sorted(self.machines().count(it.address) for it in self.nodes), [1, 2, 2])
         self.assertEqual(self.nodes[2].command("spread")[1], last + "\n")
 
@@ -114,8 +114,8 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual(self.machines(), [first.address] * 2)
         code, out, err = second.command("spread")
         self.assertEqual((code, err), (0, ""))
-        self.assertCountEqual(out.strip().split(", "), [f"{first.address} has 2 names",
-                                                        f"{second.address} has 0 names"])
+        self.assertCountEqual(out.strip().split(", "), [f"{first.address} has 2 services",
+                                                        f"{second.address} has 0 services"])
 
     def test_history_says_where_a_name_was_and_why_it_moved(self):
         first, second, third = self.nodes

@@ -40,7 +40,7 @@ class Spread(unittest.TestCase):
         (code, out, err), asked = self.spread(before, after, on_move=lambda: late)
         self.assertEqual((code, err), (0, ""))
         self.assertEqual(out, "x moves from localhost:1 to localhost:2\n"
-                              "localhost:1 has 2 names, localhost:2 has 1 name\n")
+                              "localhost:1 has 2 services, localhost:2 has 1 service\n")
         self.assertEqual(asked.count("/names/x/handover"), 1)
         self.assertEqual(asked.count("/names/x/status"), 5, "it looks until the name has moved")
 

@@ -453,7 +453,7 @@ class WithRunner(WithScript):
     def test_refuses_a_unit_that_it_cannot_guard(self) -> None:
         two = f"/a/zz-duckduckgoose-db.conf {LOADED['DropInPaths']}"
         for lines, more, why in (("", {"DropInPaths": ""}, "would start web.service also without"),
-                                 ("", {"DropInPaths": two}, "belongs to several names"),
+                                 ("", {"DropInPaths": two}, "belongs to several services"),
                                  ("", {"Type": "oneshot"}, "has no process"),
                                  ("DUCK_ELECTOR=script:/bin/true", {}, "needs a node"),
                                  ("DUCK_WARM=yes", {}, "--warm does not go with UNIT=")):

@@ -105,8 +105,8 @@ TEST(Reach, of_names_is_cut_by_machines_that_cannot_do_their_work) {
                    {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
   answers.nodes[2].figures.ill_names = {"mail", "web"};
   EXPECT_THAT(told(answers),
-              ElementsAre("b:4001 has no machine for the name web: c:4001: its on-duck hook fails",
-                          "c:4001 cannot do the work of the name mail $ duckduckgoose status "
+              ElementsAre("b:4001 has no machine for web: c:4001: its on-duck hook fails",
+                          "c:4001 cannot do the work of mail $ duckduckgoose status "
                           "--name mail c:4001"));
 }
 
@@ -115,9 +115,9 @@ TEST(Reach, of_names_is_cut_by_a_forgotten_cordon) {
   answers.nodes[2].status->members[2].cordoned = true;
   answers.names = {on_b("mail"), {.name = "web"}};
   for (wire::SharedName& it : answers.names) it.waiting = {{.id = c, .address = "c:4001"}};
-  EXPECT_THAT(told(answers), ElementsAre("b:4001 has no machine for the name web: c:4001 is "
+  EXPECT_THAT(told(answers), ElementsAre("b:4001 has no machine for web: c:4001 is "
                                          "cordoned $ duckduckgoose uncordon c:4001",
-                                         "b:4001 is the only machine for the name mail, because "
+                                         "b:4001 is the only machine for mail, because "
                                          "c:4001 is cordoned $ duckduckgoose uncordon c:4001"));
   answers.nodes[2].status->members[2].cordoned.reset();
   answers.names.pop_back();

@@ -356,14 +356,15 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
   answers.names[2].goose.reset();
   answers.names[2].free_in_ms = 900;
   answers.names[3].free_in_ms = 700;
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("name_nowhere: b:4001 has no machine for the name report: no machine has "
-                          "claimed it yet; free in 900 ms $ duckduckgoose wait --name report",
-                          "name_nowhere: b:4001 has no machine for the name stock: its machine "
-                          "c:4001 is silent; free in 700 ms $ duckduckgoose wait --name stock",
-                          "name_alone: c:4001 is the only machine for the names mail, web: start "
-                          "their runners on another one with `systemctl enable --now "
-                          "duckduckgoose@NAME`"));
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre(
+          "name_nowhere: b:4001 has no machine for report: no machine has "
+          "claimed it yet; free in 900 ms $ duckduckgoose wait --name report",
+          "name_nowhere: b:4001 has no machine for stock: its machine "
+          "c:4001 is silent; free in 700 ms $ duckduckgoose wait --name stock",
+          "name_alone: c:4001 is the only machine for mail, web: start "
+          "a spare on another one $ systemctl enable --now duckduckgoose@mail duckduckgoose@web"));
   for (wire::SharedName& it : answers.names) it = on_c(it.name);
   for (wire::SharedName& it : answers.names) it.waiting = {{a, "a:4001"}};
   EXPECT_THAT(texts_in(answers), IsEmpty());
@@ -372,9 +373,8 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
 TEST(Findings, name_machines_that_cannot_do_the_work_of_a_name) {
   Answers answers = test::three_nodes();
   answers.nodes[1].figures.ill_names = {"mail"};
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("name_unhealthy: b:4001 cannot do the work of the name mail $ "
-                          "duckduckgoose status --name mail b:4001"));
+  EXPECT_THAT(texts_in(answers), ElementsAre("name_unhealthy: b:4001 cannot do the work of mail $ "
+                                             "duckduckgoose status --name mail b:4001"));
 }
 
 // An operator has typed `recover` on c, although a and b were alive.

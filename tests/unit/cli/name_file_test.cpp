@@ -61,7 +61,7 @@ TEST(NameFile, names_settings_without_effect) {
   ASSERT_EQ(file->warnings.size(), 2U);
   EXPECT_EQ(file->warnings[0],
             "line 2 of names.d/mail: DUCK_JOIN is a setting of the node, and has no effect on a "
-            "name: ignored");
+            "service: ignored");
   EXPECT_TRUE(file->warnings[1].ends_with("did you mean DUCK_VIP?")) << file->warnings[1];
   EXPECT_TRUE(file->settings.empty());
 }

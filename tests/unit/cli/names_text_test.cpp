@@ -28,7 +28,8 @@ wire::SharedName on(const wire::WaitingNode& machine, std::string name,
       .token = Token{1795478400127002},
       .since_ms = 3 * 3600 * 1000,
       .runners = waiting.size() + 1,
-      .waiting = std::move(waiting)};
+      .waiting = std::move(waiting),
+      .state = names::ServiceState::running};
 }
 
 /// The goose has not heard from the machine of this name for 800 ms.
@@ -37,16 +38,31 @@ wire::SharedName silent(const wire::WaitingNode& machine, std::string name) {
   it.goose->heard_ms = 800;
   it.free_in_ms = 1100;
   it.runners = 2;
+  it.state.reset();
   return it;
 }
 
 TEST(NamesText, is_the_table_in_the_docs) {
   EXPECT_THAT(
       names_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
-      ElementsAre("  NAME    ON      TOKEN             FOR     RUNNERS  TROUBLE",
-                  "  mail    c:4001  1795478400127002  3 h     3",
-                  "  report  -       -                 800 ms  2        its machine a:4001 is "
-                  "silent; free in 1.1 s"));
+      ElementsAre(
+          "  SERVICE  ON      STATE    TOKEN             FOR     RUNNERS  TROUBLE",
+          "  mail     c:4001  running  1795478400127002  3 h     3",
+          "  report   -       unknown  -                 800 ms  2        its machine a:4001 is "
+          "silent; free in 1.1 s"));
+}
+
+TEST(NamesText, has_the_addresses_and_the_reason_of_a_failure) {
+  wire::SharedName web = on(c, "web", {});
+  web.state = names::ServiceState::failing;
+  web.why = "nginx.service has failed";
+  web.vips = {"10.0.0.7"};
+  EXPECT_THAT(
+      names_lines({on(c, "mail", {}), web}, plain),
+      ElementsAre(
+          "  SERVICE  ON      STATE    ADDRESS   TOKEN             FOR  RUNNERS  TROUBLE",
+          "  mail     c:4001  running  -         1795478400127002  3 h  1",
+          "  web      c:4001  failing  10.0.0.7  1795478400127002  3 h  1        " + *web.why));
 }
 
 // The command of mail ends soon, and that of web has ended.
@@ -54,10 +70,11 @@ TEST(NamesText, says_why_the_goose_gives_no_names) {
   wire::SharedName mail = on(c, "mail", {});
   mail.cause = "the goose b:4001 is of an older release";
   const wire::SharedName web{.name = "web", .cause = mail.cause, .runners = 1, .waiting = {c}};
-  EXPECT_THAT(names_lines({mail, web}, plain),
-              ElementsAre("  NAME  ON      TOKEN             FOR  RUNNERS  TROUBLE",
-                          "  mail  c:4001  1795478400127002  3 h  1        " + *mail.cause,
-                          "  web   -       -                 -    1        " + *mail.cause));
+  EXPECT_THAT(
+      names_lines({mail, web}, plain),
+      ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR  RUNNERS  TROUBLE",
+                  "  mail     c:4001  running  1795478400127002  3 h  1        " + *mail.cause,
+                  "  web      -       nowhere  -                 -    1        " + *mail.cause));
   EXPECT_THAT(staying_lines({mail}, c.id), IsEmpty());
 }
 
@@ -74,7 +91,7 @@ TEST(NamesText, says_that_a_machine_has_had_a_name_since_before_the_goose) {
 TEST(NamesText, shows_no_control_characters_of_another_program) {
   wire::SharedName mail = on(c, "ma\x1b[31mil", {});
   mail.goose->address = "c\n:4001";
-  EXPECT_THAT(names_lines({mail}, plain).back(), testing::StartsWith("  ma?[31mil  c?:4001"));
+  EXPECT_THAT(names_lines({mail}, plain).back(), testing::StartsWith("  ma?[31mil     c?:4001"));
 }
 
 TEST(NameText, names_the_machine_and_those_that_wait) {
@@ -83,13 +100,15 @@ TEST(NameText, names_the_machine_and_those_that_wait) {
   status.token = Token{1795478400127002};
   status.goose = wire::GooseStatus{.id = c.id, .address = c.address};
   status.since_ms = 48000;
+  status.state = names::ServiceState::running;
+  status.vips = {"10.0.0.7"};
   const wire::SharedName two = on(c, "mail", {a, b});
   EXPECT_THAT(name_lines(status, &two, plain),
               ElementsAre("mail is on c:4001 for 48 s, token 1795478400127002",
-                          "a:4001, b:4001 wait for it"));
+                          "it is running, at 10.0.0.7", "a:4001, b:4001 wait for it"));
   wire::SharedName moving = on(c, "mail", {a});
   moving.leaves = true;
-  EXPECT_EQ(name_lines(status, &moving, plain)[1],
+  EXPECT_EQ(name_lines(status, &moving, plain)[2],
             "it leaves c:4001 as soon as its command there has ended");
   EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as its command there has ended"));
   const wire::SharedName none = on(c, "mail", {});
@@ -97,7 +116,7 @@ TEST(NameText, names_the_machine_and_those_that_wait) {
   wire::SharedName many = on(c, "mail", {a});
   many.runners = 70;
   EXPECT_EQ(name_lines(status, &many, plain).back(), "a:4001 and 68 more wait for it");
-  EXPECT_EQ(name_lines(status, nullptr, plain).size(), 1U) << "the goose cannot be asked";
+  EXPECT_EQ(name_lines(status, nullptr, plain).size(), 2U) << "the goose cannot be asked";
 }
 
 TEST(NameText, says_why_no_machine_has_it) {
@@ -132,7 +151,8 @@ TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
     }
   }
   EXPECT_THAT(steps, ElementsAre("n1 a:4001 b:4001", "n2 a:4001 c:4001", "n3 a:4001 b:4001"));
-  EXPECT_EQ(shares_text(names), "a:4001 has 2 names, b:4001 has 2 names, c:4001 has 1 name");
+  EXPECT_EQ(shares_text(names),
+            "a:4001 has 2 services, b:4001 has 2 services, c:4001 has 1 service");
 }
 
 TEST(Spread, moves_a_name_only_to_a_machine_that_waits_for_it) {

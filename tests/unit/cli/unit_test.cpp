@@ -19,9 +19,10 @@ std::string refusal_of(const UnitProperties& more) {
 
 TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
   EXPECT_EQ(refusal_of({}), "");
-  EXPECT_EQ(refusal_of({{"TriggeredBy", "web.socket"}}),
-            "web.service is started by web.socket, and not by its name: type `systemctl mask --now "
-            "web.socket`, or write CMD= and the program");
+  EXPECT_EQ(
+      refusal_of({{"TriggeredBy", "web.socket"}}),
+      "web.service is started by web.socket, and not by its runner: type `systemctl mask --now "
+      "web.socket`, or write CMD= and the program");
 }
 
 TEST(Unit, is_not_told_to_mask_a_socket_that_it_requires) {

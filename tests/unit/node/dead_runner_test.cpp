@@ -13,9 +13,10 @@ namespace {
 
 class DeadRunner : public ::testing::Test {
  protected:
-  void SetUp() override {
+  void SetUp() override { die(mark(1)); }
+  void die(const names::RunnerHello& hello) {
     cluster.found({"a", "b"}, 1);
-    dead = std::make_unique<NameRunner>(cluster, "a", "web", mark(1));
+    dead = std::make_unique<NameRunner>(cluster, "a", "web", hello);
     ASSERT_TRUE(cluster.until([this] { return dead->has_name(); }));
     other = std::make_unique<NameRunner>(cluster, "b", "web");
     cluster.run_for(1s);
@@ -36,6 +37,29 @@ TEST_F(DeadRunner, keeps_its_name_until_the_next_one_has_run_the_hook) {
   EXPECT_FALSE(other->has_name());
   next.wait();
   EXPECT_TRUE(cluster.until([&] { return other->has_name() || next.has_name(); }));
+}
+
+class DeadRunnerWithoutAddress : public DeadRunner {
+ protected:
+  void SetUp() override { die({.run = {1}, .hook = true, .has_vip = false}); }
+};
+
+// The last lease of the dead runner ends 1.65 to 2 s after its death.
+TEST_F(DeadRunnerWithoutAddress, loses_its_name_when_the_hook_has_run_and_its_lease_is_over) {
+  cluster.run_for(1300ms);
+  const NameRunner next{cluster, "a", "web", mark(2)};
+  cluster.run_for(300ms);
+  EXPECT_FALSE(other->has_name() || next.has_name());
+  cluster.run_for(450ms);
+  EXPECT_TRUE(other->has_name());
+}
+
+// An address without a guard may outlast the lease.
+TEST_F(DeadRunner, keeps_its_name_for_a_whole_grant_if_it_may_have_an_address) {
+  cluster.run_for(1300ms);
+  const NameRunner next{cluster, "a", "web", mark(2)};
+  cluster.run_for(1700ms);
+  EXPECT_FALSE(other->has_name() || next.has_name());
 }
 
 TEST_F(DeadRunner, keeps_its_name_until_its_keeper_has_run_the_hook) {

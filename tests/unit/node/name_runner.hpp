@@ -40,6 +40,7 @@ class NameRunner {
   void report(const std::string& trouble) {
     line_->send(wire::encode_line(names::Report{trouble}));
   }
+  void send(const names::Report& report) { line_->send(wire::encode_line(report)); }
   /// The command has ended, and its work is done.
   void end() {
     runner_.is(names::ClaimState::over);

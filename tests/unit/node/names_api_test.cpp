@@ -1,6 +1,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <deque>
+
 #include "fake/http.hpp"
 #include "name_runner.hpp"
 #include "node/history/name_history.hpp"
@@ -44,6 +47,41 @@ TEST_F(SharedNames, are_an_empty_list_in_a_cluster_without_names) {
     EXPECT_EQ(code(node, "POST", "/names/mail/handover", "{}"), 404U);
   }
   EXPECT_THAT(cluster.ask("a", "GET", "/").body, ::testing::Not(HasSubstr("/names")));
+}
+
+TEST_F(SharedNames, have_no_state_if_their_runner_tells_none) {
+  const NameRunner old{cluster, "b", "mail"};
+  const NameRunner library{cluster, "b", "web", {.version = "library"}};
+  ASSERT_TRUE(cluster.until([&] { return old.has_name() && library.has_name(); }));
+  cluster.run_for(100ms);
+  EXPECT_EQ(names("c").names.at(0).state, names::ServiceState::unknown);
+  EXPECT_EQ(code("b", "GET", "/names/mail/running"), 503U);
+  EXPECT_EQ(names("c").names.at(1).state, names::ServiceState::running);
+  EXPECT_EQ(code("b", "GET", "/names/web/running"), 200U);
+  EXPECT_EQ(code("b", "GET", "/running"), 404U);
+}
+
+// So many reports need several calls, and several pages.
+TEST_F(SharedNames, bring_all_states_to_the_goose_and_then_send_nothing_more) {
+  const std::string duck = cluster.goose() == "b" ? "c" : "b";
+  std::deque<NameRunner> runners;
+  for (std::size_t i = 0; i < names::names_max; ++i) {
+    runners.emplace_back(cluster, duck, "name" + std::to_string(i));
+    cluster.run_for(1ms);
+    runners.back().send({.state = names::ServiceState::failing, .why = std::string(1900, '"')});
+  }
+  const auto calls = [&] {
+    const std::string all = cluster.ask(duck, "GET", "/metrics").body;
+    const auto begin = all.find(R"({type="call",direction="sent"})");
+    return all.substr(begin, all.find('\n', begin) - begin);
+  };
+  cluster.run_for(5s);
+  const std::string before = calls();
+  cluster.run_for(10s);
+  EXPECT_EQ(calls(), before);
+  const auto all = names(duck).names;
+  EXPECT_EQ(std::ranges::count(all, names::ServiceState::failing, &wire::SharedName::state),
+            names::names_max);
 }
 
 TEST_F(SharedNames, are_on_one_machine_for_all_nodes) {

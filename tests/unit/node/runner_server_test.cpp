@@ -93,7 +93,7 @@ TEST_F(RunnerServer, are_for_a_limited_number_of_names) {
     runners.emplace_back(cluster).greet("name" + std::to_string(i));
     cluster.run_for(1ms);
   }
-  EXPECT_THAT(runners.back().heard, HasSubstr("this node has 256 names already"));
+  EXPECT_THAT(runners.back().heard, HasSubstr("this node has 256 services already"));
   EXPECT_TRUE(runners.back().has_ended);
   EXPECT_FALSE(runners.front().has_ended);
 }

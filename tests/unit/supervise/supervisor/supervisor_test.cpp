@@ -80,6 +80,29 @@ TEST_F(Supervised, command_goes_through_its_states) {
   EXPECT_EQ(state(), Service::State::inactive);
 }
 
+TEST_F(Supervised, command_that_keeps_failing_is_running_only_when_it_has_stayed) {
+  using enum names::ServiceState;
+  const auto shown = [this] { return supervisor.condition(in.now).state; };
+  get_lease();
+  in.lease->until += 1h;
+  step(Timer::start);
+  step(ProgramExited{.part = ProgramKind::on_goose});
+  EXPECT_EQ(shown(), starting);
+  for (const auto after_restart : {running, failing, failing}) {
+    const Effects effects = step(ProgramExited{.part = ProgramKind::command, .exit_code = 1});
+    EXPECT_EQ(shown(), failing);
+    if (effects.offer) step(Supervisor::OfferAnswered{.cause = *effects.offer});
+    step(Timer::start);
+    step(ProgramExited{.part = ProgramKind::health});
+    EXPECT_EQ(shown(), after_restart);
+  }
+  EXPECT_FALSE(supervisor.is_healthy(in.now));
+  in.now += RestartPolicy::soon;
+  step(Supervisor::LeaseChanged{});
+  EXPECT_EQ(shown(), running);
+  EXPECT_TRUE(supervisor.is_healthy(in.now));
+}
+
 /// A node saves before it begins, which may take longer than its lease lasts.
 TEST_F(Supervised, starts_nothing_if_the_lease_has_ended_meanwhile) {
   get_lease();

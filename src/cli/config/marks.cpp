@@ -1,0 +1,61 @@
+#include "cli/config/marks.hpp"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+#include <utility>
+
+#include "wire/runner_status.hpp"
+
+namespace duckduckgoose::cli {
+
+namespace {
+
+std::string kind_of(const supervise::JobSettings& settings, bool uses_library) {
+  if (uses_library) return "library";
+  if (!settings.unit.empty()) return "unit";
+  if (settings.job.warm) return "warm";
+  return settings.has_command() ? "command" : "hold";
+}
+
+/// An address of IPv6 has many spellings, and inet_ntop(3) chooses one of them.
+std::string canonical_text(const os::VirtualAddress& address) {
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  inet_ntop(address.family, address.bytes.data(), text.data(), text.size());
+  return text.data();
+}
+
+}  // namespace
+
+std::vector<std::string> marks_of(const supervise::JobSettings& settings,
+                                  const std::string& program, bool uses_library) {
+  const os::Job& job = settings.job;
+  std::vector<std::string> marks{"kind=" + kind_of(settings, uses_library)};
+  const auto add = [&marks](std::string_view key, const std::string& text) {
+    std::vector<std::string> words;
+    std::istringstream blanks_apart{text};
+    for (std::string word; blanks_apart >> word;) words.push_back(word);
+    if (!words.empty()) marks.push_back(wire::mark_of(key, words));
+  };
+  const auto add_number = [&add](std::string_view key, auto number) {
+    add(key, std::to_string(number));
+  };
+  add(settings.unit.empty() ? "command" : "unit", program);
+  add("health", job.health);
+  add("on_goose", uses_library ? "" : job.on_goose);
+  add("on_duck", uses_library ? "" : job.on_duck);
+  add_number("on_exit", std::to_underlying(settings.on_exit));
+  add_number("kill_mode", std::to_underlying(job.kill_mode));
+  add_number("stop_timeout", settings.stop_timeout.count());
+  add_number("start_timeout", settings.start_timeout.count());
+  add_number("health_timeout", settings.health_timeout.count());
+  if (settings.grace) add_number("grace", settings.grace->count());
+  for (const os::VirtualAddress& it : job.addresses) marks.push_back("vip=" + canonical_text(it));
+  std::ranges::sort(marks);
+  marks.erase(std::ranges::unique(marks).begin(), marks.end());
+  return marks;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,105 @@
+#include "cli/config/unit_record.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <climits>
+#include <cstdio>
+#include <fstream>
+#include <utility>
+
+#include "cli/args/terminal.hpp"
+#include "cli/config/name_file.hpp"
+#include "cli/config/systemd.hpp"
+#include "os/descriptor.hpp"
+#include "os/process/cgroup.hpp"
+#include "os/text_file.hpp"
+#include "wire/address.hpp"
+#include "wire/runner_status.hpp"
+
+namespace duckduckgoose::cli {
+
+namespace {
+
+std::optional<wire::UnitRecord> read_unit_record(const std::string& name) {
+  auto record = wire::parse_unit_record(
+      os::text_of_file(os::unit_record_of(name), wire::UnitRecord::bytes_max));
+  return record ? std::optional{*std::move(record)} : std::nullopt;
+}
+
+/// The node has a user of its own, so everybody may read the file, whatever the umask is.
+void write_unit_record(const std::string& name, wire::UnitRecord record) {
+  constexpr mode_t mode = 0644;
+  record.enabled = os::is_runner_enabled(name);
+  const std::string text = wire::to_json(record);
+  const std::string path = os::unit_record_of(name);
+  const std::string draft = path + ".new";
+  unlink(draft.c_str());
+  const Descriptor file{open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)};
+  const bool is_written = file.is_open() && fchmod(file.get(), mode) == 0 &&
+                          std::cmp_equal(write(file.get(), text.data(), text.size()), text.size());
+  // An outdated record would be worse than none.
+  if (!is_written || std::rename(draft.c_str(), path.c_str()) != 0) unlink(path.c_str());
+}
+
+std::string group_file_of(const std::string& name) { return os::run_folder_of(name) + "/group"; }
+
+}  // namespace
+
+void record_group(const std::string& name, const std::string& group) {
+  if (group.empty()) return static_cast<void>(unlink(group_file_of(name).c_str()));
+  std::ofstream{group_file_of(name)} << group;
+}
+
+std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t usual) {
+  const std::string file =
+      os::text_of_file(std::string{names_folder} + "/" + name, os::settings_bytes_max);
+  if (!value_in_name_file(file, "DUCK_ELECTOR").empty()) return std::nullopt;
+  return wire::parse_port(value_in_name_file(file, "DUCK_PORT")).value_or(usual);
+}
+
+void record_runner(const Environment& environment, const std::string& name,
+                   std::optional<std::uint16_t> port, std::optional<int> exit_code) {
+  if (environment.find("RUNTIME_DIRECTORY") != os::run_folder_of(name)) return;
+  wire::UnitRecord record{.port = port,
+                          .invocation = environment.find("INVOCATION_ID").value_or("")};
+  if (exit_code) {
+    record.result = *exit_code == 0 ? "success" : "exit-code";
+    record.exit_status = std::to_string(*exit_code);
+  }
+  write_unit_record(name, std::move(record));
+}
+
+/// A drop-in file may have given the runner a --port, which only its own record tells.
+void record_end_of_unit(const Environment& environment, const std::string& name) {
+  wire::UnitRecord record{.invocation = environment.find("INVOCATION_ID").value_or(""),
+                          .result = environment.find("SERVICE_RESULT").value_or("unknown"),
+                          .exit_status = environment.find("EXIT_STATUS").value_or("")};
+  const auto own = read_unit_record(name);
+  const bool has_begun = own && own->invocation == record.invocation;
+  // Only the next runner would end the unit otherwise, and that one may fail or come late.
+  if (has_begun && !own->result) {
+    const std::string group = os::text_of_file(group_file_of(name), PATH_MAX);
+    if (!group.empty()) static_cast<void>(os::Cgroup::at(group).freeze_and_kill());
+  }
+  const auto usual = wire::parse_port(environment.find("DUCK_PORT").value_or(""));
+  if (has_begun) {
+    record.port = own->port;
+  } else if (environment.find("DUCK_ELECTOR").value_or("").empty()) {
+    record.port = port_in_file(name, usual.value_or(wire::port_default));
+  }
+  write_unit_record(name, std::move(record));
+}
+
+std::string state_of_store_runner(const std::string& name) {
+  const auto record = read_unit_record(name);
+  if (!record || record->port || record->result == "success") return {};
+  const std::string unit = shell_word("duckduckgoose@" + name);
+  if (record->result)
+    return wire::failure_in(*record) + ": type `journalctl -u " + unit + " -n 20`";
+  const std::string text = systemctl("show --value --property=StatusText " + unit).output;
+  return text.substr(0, text.find('\n'));
+}
+
+}  // namespace duckduckgoose::cli

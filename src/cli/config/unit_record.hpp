@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/args/environment.hpp"
+
+/// Writes the wire::UnitRecord of a service. A failure to write is no error of the runner, because
+/// the record is only shown to people.
+namespace duckduckgoose::cli {
+
+/// Notes that the runner of `name` has started, or has ended with `exit_code`. Does nothing unless
+/// the unit duckduckgoose@NAME has started this process. `port`: none if a store gives the lease.
+void record_runner(const Environment& environment, const std::string& name,
+                   std::optional<std::uint16_t> port, std::optional<int> exit_code);
+
+/// Notes the control group of the service's UNIT= for record_end_of_unit(). Empty: it has no UNIT=.
+void record_group(const std::string& name, const std::string& group);
+
+/// The port of the node that the runner of `name` would ask, according to its file in names.d.
+/// `usual` is the port if the file has none. None: the file names a store.
+[[nodiscard]] std::optional<std::uint16_t> port_in_file(const std::string& name,
+                                                        std::uint16_t usual);
+
+/// The ExecStopPost= of duckduckgoose@NAME. It notes how the runner has ended, also if the runner
+/// was killed or could not read its settings. If the keeper was killed, this also kills the UNIT=.
+void record_end_of_unit(const Environment& environment, const std::string& name);
+
+/// The state of a service with a store on this machine, as a sentence. Empty: its unit is stopped,
+/// or has not run here.
+[[nodiscard]] std::string state_of_store_runner(const std::string& name);
+
+}  // namespace duckduckgoose::cli

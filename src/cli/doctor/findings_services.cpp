@@ -1,0 +1,173 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/findings.hpp"
+#include "wire/input.hpp"
+
+/// The rules that read the states and the settings which the runners have reported.
+namespace duckduckgoose::cli::rules {
+
+namespace {
+
+using Marks = std::vector<std::string>;
+/// One runner, and the node that has reported it.
+using Reported = std::pair<const NodeAnswer*, const wire::RunnerStatus*>;
+
+/// The runners that have told their settings, by the names of their services.
+std::map<std::string, std::vector<Reported>> with_settings(const Members& members) {
+  std::map<std::string, std::vector<Reported>> services;
+  for (const NodeAnswer* const member : members) {
+    for (const wire::RunnerStatus& it : member->figures.runners) {
+      if (!it.job.empty()) services[it.name].emplace_back(member, &it);
+    }
+  }
+  return services;
+}
+
+/// The runner with which the others are compared: one whose marks most have, or else the holder.
+/// `part` chooses the marks that count.
+Reported usual_of(const std::vector<Reported>& runners, auto part) {
+  return *std::ranges::max_element(runners, {}, [&](const Reported& it) {
+    const auto is_alike = [&](const Reported& other) {
+      return part(other.second->job) == part(it.second->job);
+    };
+    const names::ServiceState state = it.second->state;
+    return std::pair{std::ranges::count_if(runners, is_alike),
+                     state == names::ServiceState::running || is_down(state)};
+  });
+}
+
+/// "UNIT= with the address 10.0.0.7"
+std::string identity_text(const Marks& job) {
+  const std::map<std::string, std::string> kinds{{"unit", "UNIT="},
+                                                 {"command", "CMD="},
+                                                 {"warm", "DUCK_WARM=yes"},
+                                                 {"hold", "HOLD=yes"},
+                                                 {"library", "the library"}};
+  const std::string kind = joined(wire::values_in(job, "kind"));
+  const Marks addresses = wire::values_in(job, "vip");
+  return (kinds.contains(kind) ? kinds.at(kind) : kind) +
+         (addresses.empty() ? " and no address" : " and " + few_of(addresses));
+}
+
+/// The lines of a file in names.d that have made different marks: "CMD and DUCK_HEALTH".
+std::string differences_of(const Marks& one, const Marks& other) {
+  Marks marks;
+  std::ranges::set_symmetric_difference(std::set(one.begin(), one.end()),
+                                        std::set(other.begin(), other.end()),
+                                        std::back_inserter(marks));
+  std::set<std::string> lines;
+  for (const std::string& mark : marks) {
+    const std::string key = mark.substr(0, mark.find('='));
+    lines.insert(key == "command" ? "CMD" : key == "unit" ? "UNIT" : "DUCK_" + wire::to_upper(key));
+  }
+  return joined(Marks{lines.begin(), lines.end()});
+}
+
+Remedy file_of(const Evidence& it, const NodeAnswer& node, const std::string& name) {
+  if (port_by_hand(it, node.address)) return {};
+  return {fmt::format("editor /etc/duckduckgoose/names.d/{0}; systemctl restart duckduckgoose@{0}",
+                      name),
+          true};
+}
+
+}  // namespace
+
+void find_broken_services(const Evidence& it, Findings& found) {
+  using enum names::ServiceState;
+  std::set<std::string> unexplained = services_not_running(it.answers);
+  for (const NodeAnswer* const member : it.members) {
+    for (const wire::RunnerStatus& runner : member->figures.runners) {
+      const std::string why = runner.why.empty() ? "" : ": " + runner.why;
+      Remedy log{fmt::format("journalctl -u duckduckgoose@{} -n 20", runner.name), true};
+      if (runner.state == failed) {
+        found.add("runner_failed", member->address, "cannot take " + runner.name + why, log);
+      } else if (is_down(runner.state)) {
+        unexplained.erase(runner.name);
+        if (port_by_hand(it, member->address)) log = {"duckduckgoose status --name " + runner.name};
+        found.add(
+            "name_down", member->address,
+            fmt::format("has {}, but it is {}{}{}", runner.name,
+                        runner.state == failing ? "" : "still ", wire::word_of(runner.state), why),
+            log);
+      }
+    }
+  }
+  if (!it.goose) return;
+  // The goose was asked a moment after the runners, and may know of a holder or of no runner.
+  for (const std::string& name : unexplained) {
+    const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
+    const bool is_lost = shared != it.answers.names.end() && (!shared->goose || shared->free_in_ms);
+    if (is_lost) continue;  // find_lost_names() has said it.
+    found.add("name_down", it.goose->name, "knows no machine on which " + name + " runs",
+              {"duckduckgoose status --name " + name});
+  }
+}
+
+void find_other_services(const Evidence& it, Findings& found) {
+  for (const NodeAnswer* const member : it.members) {
+    for (const std::string& name : member->figures.foreign_names) {
+      const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
+      // Several nodes of one machine see the same units.
+      const bool is_ours = std::ranges::any_of(it.members, [&](const NodeAnswer* other) {
+        return remote_host(other->address) == remote_host(member->address) &&
+               std::ranges::count(other->figures.names, name) > 0;
+      });
+      if (shared == it.answers.names.end() || is_ours) continue;
+      found.add("name_differs", member->address,
+                "has another DUCK_PORT or a DUCK_ELECTOR for " + name +
+                    " than this cluster, so it may run twice",
+                file_of(it, *member, name));
+    }
+  }
+  std::map<std::string, std::string> owners;  // the first service of each address
+  for (const auto& [name, runners] : with_settings(it.members)) {
+    const auto [usual_node, usual] = usual_of(runners, wire::identity_in);
+    for (const std::string& address : wire::values_in(usual->job, "vip")) {
+      const auto [owner, is_first] = owners.try_emplace(address, name);
+      if (is_first) continue;
+      found.add("name_differs", usual_node->address,
+                fmt::format("has {} for both {} and {}, so two machines may answer there", address,
+                            owner->second, name),
+                file_of(it, *usual_node, name));
+    }
+    for (const auto& [node, runner] : runners) {
+      if (wire::identity_in(runner->job) == wire::identity_in(usual->job)) continue;
+      found.add("name_differs", node->address,
+                fmt::format("has {} for {}, but {} has {}", identity_text(runner->job), name,
+                            usual_node->address, identity_text(usual->job)),
+                file_of(it, *node, name));
+    }
+  }
+}
+
+void note_services(const Members& members, Findings& found) {
+  for (const auto& [name, runners] : with_settings(members)) {
+    const auto [usual_node, usual] = usual_of(runners, std::identity{});
+    for (const auto& [node, runner] : runners) {
+      const bool is_ill = std::ranges::count(node->figures.ill_names, name) > 0;
+      if (runner->state == names::ServiceState::waiting && !runner->why.empty() && !is_ill) {
+        found.add("settings", node->address, fmt::format("says about {}: {}", name, runner->why),
+                  {});
+      }
+      const bool is_fault = wire::identity_in(runner->job) != wire::identity_in(usual->job);
+      // A program with the library tells only its kind.
+      const bool is_told = runner->job.size() > 1 && usual->job.size() > 1;
+      if (is_fault || !is_told || runner->job == usual->job) continue;
+      found.add("settings", node->address,
+                fmt::format("has other settings for {} than {}: compare {}", name,
+                            usual_node->address, differences_of(runner->job, usual->job)),
+                {});
+    }
+  }
+}
+
+}  // namespace duckduckgoose::cli::rules

@@ -1,0 +1,122 @@
+#include "node/names/runner_sync.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/history/name_history.hpp"
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+constexpr std::string_view runners_target = "/runners";
+
+}  // namespace
+
+wire::RunnerStatus DatedRunner::at(Instant now) const {
+  wire::RunnerStatus dated = status;
+  dated.state_ms = ms_of(now - since);
+  return dated;
+}
+
+void RunnerSync::changed() {
+  had_runners_ = true;
+  if (!timer_.was_set())
+    timer_ = context_.loop.timer_at(net::Loop::now() + delay, [this] { send(); });
+}
+
+void RunnerSync::goose_changed() {
+  const auto goose = engine_.leadership().leader;
+  if (goose && goose->id != engine_.id()) {
+    services_.clear();
+    counts_.clear();
+  }
+  start_over();
+}
+
+void RunnerSync::linked(NodeId who) {
+  const auto goose = engine_.leadership().leader;
+  if (goose && goose->id == who) start_over();
+}
+
+void RunnerSync::start_over() {
+  if (call_) peers_.forget_call(*std::exchange(call_, std::nullopt));
+  told_.reset();
+  if (had_runners_) changed();
+}
+
+/// A goose of an older release refuses the call. It counts as told all the same.
+void RunnerSync::send() {
+  timer_.cancel();
+  const auto goose = engine_.leadership().leader;
+  if (!goose || call_ || (goose->id != engine_.id() && !peers_.has(goose->id))) return;
+  const wire::RunnerNews news = next_news();
+  if (news == wire::RunnerNews{}) return;
+  if (goose->id == engine_.id()) {
+    apply(goose->id, news);
+    return changed();  // There may be more.
+  }
+  call_ = peers_.call(goose->id, "POST", std::string{runners_target}, wire::to_json(news),
+                      [this](const std::optional<wire::Reply>& reply) {
+                        call_.reset();
+                        reply ? changed() : start_over();
+                      });
+  if (!call_) start_over();
+}
+
+/// The differences between the runners of this machine and `told_`, as far as they fit into a call.
+wire::RunnerNews RunnerSync::next_news() {
+  wire::RunnerNews news{.anew = !told_};
+  OfMachine& told = told_ ? *told_ : told_.emplace();
+  const OfMachine own = read_own_();
+  for (const auto& [name, runner] : told) {
+    if (!own.contains(name)) news.gone.push_back(name);
+  }
+  for (const std::string& name : news.gone) told.erase(name);
+  std::size_t bytes = 0;
+  for (const auto& [name, runner] : own) {
+    if (const auto known = told.find(name); known != told.end() && known->second == runner)
+      continue;
+    told[name] = runner;
+    news.runners.push_back(runner.at(net::Loop::now()));
+    bytes += wire::to_json(wire::RunnerNews{.runners = {news.runners.back()}}).size();
+    if (bytes > wire::body_bytes_max / 4) break;
+  }
+  return news;
+}
+
+bool RunnerSync::take(NodeId from, const wire::Call& call) {
+  if (call.method != "POST" || call.target != runners_target) return false;
+  if (const auto news = wire::parse_runner_news(call.body)) apply(from, *news);
+  return true;
+}
+
+void RunnerSync::apply(NodeId from, const wire::RunnerNews& news) {
+  constexpr std::uint64_t age_max_ms = std::uint64_t{1} << 40U;  // Any more would overflow.
+  if (news.anew) forget(from);
+  std::size_t& count = counts_[from];
+  for (const std::string& name : news.gone) {
+    const auto service = services_.find(name);
+    if (service == services_.end()) continue;
+    count -= service->second.erase(from);
+    if (service->second.empty()) services_.erase(service);
+  }
+  for (wire::RunnerStatus status : news.runners) {
+    const auto service = services_.find(status.name);
+    const bool is_new = service == services_.end() || !service->second.contains(from);
+    if (is_new && count == 2 * names::names_max) continue;
+    if (is_new) ++count;
+    const std::chrono::milliseconds age{std::min(std::exchange(status.state_ms, 0), age_max_ms)};
+    DatedRunner& runner = services_[status.name][from];
+    runner = {std::move(status), net::Loop::now() - age};
+  }
+}
+
+void RunnerSync::forget(NodeId who) {
+  if (counts_.erase(who) == 0) return;
+  for (auto& [name, runners] : services_) runners.erase(who);
+  std::erase_if(services_, [](const auto& it) { return it.second.empty(); });
+}
+
+}  // namespace duckduckgoose::node

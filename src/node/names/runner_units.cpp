@@ -1,0 +1,103 @@
+#include "node/names/runner_units.hpp"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <system_error>
+
+#include "os/runner_unit.hpp"
+#include "os/text_file.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+/// The services that have a file `prefix`NAME`suffix` in `folder`.
+std::set<std::string> services_in(std::string_view folder, std::string_view prefix = {},
+                                  std::string_view suffix = {}) {
+  std::set<std::string> all;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it{folder, error};
+       !error && it != end(it) && all.size() < 4 * names::names_max; it.increment(error)) {
+    const std::string file = it->path().filename();
+    if (!file.starts_with(prefix) || !file.ends_with(suffix)) continue;
+    std::string name = file.substr(prefix.size(), file.size() - prefix.size() - suffix.size());
+    if (names::is_name(name)) all.insert(std::move(name));
+  }
+  return all;
+}
+
+/// A record stays when an operator takes a failed service away, because systemd runs nothing then.
+/// So the record counts only while the unit is enabled. A unit that was started without being
+/// enabled counts if it has failed, until its file in names.d is removed.
+bool is_wanted(const std::string& name, const wire::UnitRecord& record) {
+  if (os::is_runner_enabled(name)) return true;
+  const std::string file = std::string{os::names_folder} + "/" + name;
+  return !record.enabled && !wire::failure_in(record).empty() && access(file.c_str(), F_OK) == 0;
+}
+
+}  // namespace
+
+RunnerUnits::RunnerUnits(const Context& context, Listener listener)
+    : context_{context}, listener_{std::move(listener)} {
+  poll_soon();
+}
+
+void RunnerUnits::poll_soon() {
+  if (!context_.settings.port_of_runner) return;
+  timer_ = context_.loop.timer_at(net::Loop::now() + interval_min, [this] { poll(); });
+}
+
+void RunnerUnits::refresh() {
+  if (context_.settings.port_of_runner && net::Loop::now() >= polled_at_ + interval_min) poll();
+}
+
+void RunnerUnits::poll() {
+  using enum names::ServiceState;
+  const Instant now = polled_at_ = net::Loop::now();
+  const auto before = std::exchange(missing_, {});
+  auto detached_before = std::exchange(detached_since_, {});
+  foreign_.clear();
+  const std::set<std::string> started = services_in(os::run_folders);
+  for (const std::string& name : services_in(os::enabled_units, "duckduckgoose@", ".service")) {
+    if (started.contains(name) || listener_.is_attached(name) ||
+        missing_.size() == names::names_max)
+      continue;
+    if (context_.settings.port_of_runner(name) != context_.server.port()) continue;
+    missing_[name] = {stopped, "its runner is enabled, and has not started"};
+  }
+  for (const std::string& name : started) {
+    if (listener_.is_attached(name)) continue;
+    const auto record = wire::parse_unit_record(
+        os::text_of_file(os::unit_record_of(name), wire::UnitRecord::bytes_max));
+    if (!record) continue;
+    if (record->port != context_.server.port()) {
+      // The runner runs, and gets its lease elsewhere. If it has ended, it is not this node's
+      // matter.
+      if (!record->result) foreign_.push_back(name);
+    } else if (missing_.size() == names::names_max || !is_wanted(name, *record)) {
+      continue;
+    } else if (std::string failure = wire::failure_in(*record); !failure.empty()) {
+      missing_[name] = {failed, std::move(failure)};
+    } else if (record->result) {
+      missing_[name] = {stopped, "its runner was stopped"};
+    } else {
+      const Instant since = detached_since_[name] =
+          detached_before.try_emplace(name, now).first->second;
+      missing_[name] = now < since + attach_time
+                           ? Missing{aside, "its runner has not reached the node yet"}
+                           : Missing{failed, "its runner does not reach the node"};
+    }
+  }
+  for (auto& [name, it] : missing_) {
+    const auto old = before.find(name);
+    it.since = old != before.end() && old->second.state == it.state ? old->second.since : now;
+  }
+  timer_ = context_.loop.timer_at(now + (missing_.empty() ? idle_interval : interval),
+                                  [this] { poll(); });
+  if (missing_ != before) listener_.on_change();
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <sys/stat.h>
+
+#include <string>
+#include <string_view>
+
+/// The files of the unit duckduckgoose@NAME, which runs the runner of one service.
+namespace duckduckgoose::os {
+
+/// The folder with one file for each service that this machine may run.
+inline constexpr std::string_view names_folder = "/etc/duckduckgoose/names.d";
+/// The folder with the RuntimeDirectory= of each such unit. It lasts until the next boot.
+inline constexpr std::string_view run_folders = "/run/duckduckgoose-names";
+
+/// The folder with a link for each unit that is enabled.
+inline constexpr std::string_view enabled_units = "/etc/systemd/system/multi-user.target.wants";
+
+/// The folder below /run through which the runner of a service, its hooks and its unit communicate.
+[[nodiscard]] inline std::string run_folder_of(std::string_view name) {
+  return std::string{run_folders} + "/" + std::string{name};
+}
+
+/// The path of the wire::UnitRecord of a service.
+[[nodiscard]] inline std::string unit_record_of(std::string_view name) {
+  return run_folder_of(name) + "/unit.json";
+}
+
+/// True if `systemctl enable` has made the link by which each boot starts the runner of a service.
+[[nodiscard]] inline bool is_runner_enabled(std::string_view name) {
+  const std::string link =
+      std::string{enabled_units} + "/duckduckgoose@" + std::string{name} + ".service";
+  struct stat ignored{};
+  return lstat(link.c_str(), &ignored) == 0;
+}
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,84 @@
+#include "runner/runner_report.hpp"
+
+#include <utility>
+
+namespace duckduckgoose::runner {
+
+namespace {
+
+/// Why the work of the service may not be done here, as a sentence. Empty: no reason is known.
+std::string trouble_of(const RunnerFacts& facts, Instant now) {
+  const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  const std::string stays_away = "this machine does not take " + facts.settings.name;
+  if (facts.lease_source.has_lease()) {
+    if (const auto* const kept = supervisor.aside().kept(now)) return kept->why();
+  } else if (facts.waits_for_library) {
+    return "its command has not called ddg_join() yet. If it does not use the library, give it "
+           "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
+  } else if (const auto& hook = supervisor.last_hook().failure()) {
+    return "the on-duck hook fails (" + *hook + "), so " + stays_away;
+  } else if (const auto* const aside = supervisor.aside().moved(now)) {
+    return stays_away + " for 1 min, because " + aside->why();
+  } else if (supervisor.is_warm() && !supervisor.service().crash_loop(now).empty()) {
+    return supervisor.service().crash_loop(now);
+  }
+  return facts.unit.trouble.empty() ? facts.driver.address_trouble() : facts.unit.trouble;
+}
+
+supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
+  using enum names::ServiceState;
+  if (facts.lease_source.stop_has_failed()) return {stopping, "its on-duck hook has failed"};
+  const auto lease = facts.lease_source.lease();
+  if (lease && lease->end && !facts.driver.supervisor().service().is_active()) return {stopping};
+  supervise::Condition it = facts.driver.supervisor().condition(now);
+  if (it.state != running || !facts.waits_for_unit) return it;
+  return {starting, facts.settings.job->unit + " is not active yet"};
+}
+
+supervise::Condition without_lease(const RunnerFacts& facts, const std::string& trouble,
+                                   Instant now) {
+  using enum names::ServiceState;
+  const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  if (facts.is_stopping) return {aside, "its runner stops"};
+  const bool is_aside = supervisor.aside().refuses_lease(now);
+  if (!trouble.empty()) return {is_aside ? aside : waiting, trouble};
+  if (!supervisor.is_clean()) return {aside, "its runner " + facts.driver.cleanup_text()};
+  if (is_aside) return {aside, "the keeper of its runner does not answer"};
+  const supervise::RecentFailure failure = supervisor.aside().distrust();
+  if (now >= failure.until) return {waiting};
+  return {waiting, "it has failed here within the last 10 min: " + failure.why()};
+}
+
+}  // namespace
+
+names::Report report_of(const RunnerFacts& facts) {
+  const Instant now = net::Loop::now();
+  names::Report report{.trouble = trouble_of(facts, now),
+                       .notes = facts.settings.job->warnings,
+                       .job = facts.settings.marks};
+  if (!facts.settings.uses_library) {
+    report.on_duck_failure = facts.driver.supervisor().last_hook().any_failure();
+  }
+  report.notes.insert(report.notes.end(), facts.unit.risks.begin(), facts.unit.risks.end());
+  auto [state, why] = facts.lease_source.has_lease() ? with_lease(facts, now)
+                                                     : without_lease(facts, report.trouble, now);
+  report.state = state;
+  report.why = std::move(why);
+  return report;
+}
+
+std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
+  std::string source_trouble = facts.lease_source.trouble();
+  if (facts.lease_source.has_lease()) {
+    const std::string& but = source_trouble.empty() ? trouble : source_trouble;
+    return facts.settings.name + " is on this machine" + (but.empty() ? "" : ", but " + but);
+  }
+  if (!source_trouble.empty()) return source_trouble;
+  const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  if (!facts.waits_for_library && !supervisor.is_clean() && !supervisor.last_hook().failure()) {
+    return "this runner " + facts.driver.cleanup_text();
+  }
+  return trouble.empty() ? facts.lease_source.waits_for() : trouble;
+}
+
+}  // namespace duckduckgoose::runner

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <string>
+
+#include "names/runner_protocol.hpp"
+#include "runner/runner_lease_source.hpp"
+#include "runner/settings.hpp"
+#include "supervise/driver/supervisor_driver.hpp"
+
+/// The state of a runner in words: for its node, its log and `systemctl status`.
+namespace duckduckgoose::runner {
+
+/// The parts of a runner that has begun its work, from which its state is read.
+struct RunnerFacts {
+  const Settings& settings;
+  const RunnerLeaseSource& lease_source;
+  const supervise::SupervisorDriver& driver;
+  const UnitProblems& unit;
+  bool waits_for_library = false;  ///< The command of --warm has not called ddg_join() yet.
+  bool waits_for_unit = false;     ///< The service has UNIT=, and that unit is not active yet.
+  bool is_stopping = false;        ///< The runner is about to exit.
+};
+
+[[nodiscard]] names::Report report_of(const RunnerFacts& facts);
+/// One sentence about this machine: "waits for mail". `trouble` is names::Report::trouble.
+[[nodiscard]] std::string sentence_of(const RunnerFacts& facts, const std::string& trouble);
+
+}  // namespace duckduckgoose::runner

@@ -1,0 +1,22 @@
+#pragma once
+
+#include "wire/described_names.hpp"
+#include "wire/runner_status.hpp"
+
+/// How the state of a runner looks as JSON.
+namespace duckduckgoose::wire {
+
+BOOST_DESCRIBE_STRUCT(RunnerStatus, (), (name, state, why, state_ms, job, cordoned))
+
+namespace json {
+
+template <>
+inline constexpr bool mostly_usual<&RunnerStatus::why> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerStatus::job> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerStatus::cordoned> = true;
+
+}  // namespace json
+
+}  // namespace duckduckgoose::wire

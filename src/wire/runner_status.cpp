@@ -1,0 +1,77 @@
+#include "wire/runner_status.hpp"
+
+#include <fmt/format.h>
+
+#include "wire/described_runners.hpp"
+#include "wire/json_reader.hpp"
+#include "wire/json_writer.hpp"
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::wire {
+
+BOOST_DESCRIBE_STRUCT(RunnerNews, (), (anew, runners, gone))
+BOOST_DESCRIBE_STRUCT(UnitRecord, (), (port, invocation, enabled, result, exit_status))
+
+std::optional<std::string> flaw_in(const RunnerStatus& runner) {
+  if (names::is_name(runner.name)) return std::nullopt;
+  return "name: " + wire::quoted(runner.name) + " breaks the rule for names";
+}
+
+std::string_view word_of(names::ServiceState state) { return json::word(state); }
+
+std::uint16_t hash_of(const std::vector<std::string>& words) {
+  constexpr std::uint32_t basis = 2166136261;
+  constexpr std::uint32_t prime = 16777619;
+  std::uint32_t hash = basis;
+  const auto add = [&hash](char byte) { hash = (hash ^ static_cast<unsigned char>(byte)) * prime; };
+  for (const std::string& word : words) {
+    for (const char byte : word) add(byte);
+    add('\0');
+  }
+  return static_cast<std::uint16_t>((hash >> 16U) ^ hash);
+}
+
+std::string mark_of(std::string_view key, const std::vector<std::string>& words) {
+  return fmt::format("{}={:04x}", key, hash_of(words));
+}
+
+std::vector<std::string> values_in(const std::vector<std::string>& job, std::string_view key) {
+  const std::string start = std::string{key} + "=";
+  std::vector<std::string> values;
+  for (const std::string& mark : job) {
+    if (mark.starts_with(start)) values.push_back(mark.substr(start.size()));
+  }
+  return values;
+}
+
+std::vector<std::string> identity_in(const std::vector<std::string>& job) {
+  std::vector<std::string> marks;
+  for (const std::string& mark : job) {
+    if (mark.starts_with("kind=") || mark.starts_with("vip=")) marks.push_back(mark);
+  }
+  return marks;
+}
+
+std::string to_json(const RunnerNews& news) { return json::to_text_of(news); }
+
+std::expected<RunnerNews, WireError> parse_runner_news(std::string_view json) {
+  return json::from_text<RunnerNews>(json, body_bytes_max);
+}
+
+std::string failure_in(const UnitRecord& record) {
+  if (!record.result || record.result == "success") return {};
+  const std::string& status = record.exit_status;
+  if (record.result == "signal") return "its runner was killed (signal " + status + ")";
+  if (record.result != "exit-code") return "its runner has failed (" + *record.result + ")";
+  const bool are_settings_wrong = status == "2" || status == "78";
+  return (are_settings_wrong ? "its runner refuses its settings" : "its runner has failed") +
+         (" (exit code " + status + ")");
+}
+
+std::string to_json(const UnitRecord& record) { return json::to_text_of(record); }
+
+std::expected<UnitRecord, WireError> parse_unit_record(std::string_view json) {
+  return json::from_text<UnitRecord>(json, UnitRecord::bytes_max);
+}
+
+}  // namespace duckduckgoose::wire

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "names/runner_protocol.hpp"
+#include "wire/error.hpp"
+
+/// The state of the runners of a machine, as it travels from their units to their node, and from
+/// there to the goose and to `status --all`. All of it is only shown to people.
+namespace duckduckgoose::wire {
+
+/// The state of one service on one machine.
+struct RunnerStatus {
+  std::string name{};
+  names::ServiceState state = names::ServiceState::unknown;
+  std::string why{};  ///< The reason for `state`, as a clause. Empty: none is needed.
+  /// How long the service has been in `state`. The states of names::is_down() count as one, so that
+  /// a service that starts again and again never seems new.
+  std::uint64_t state_ms = 0;
+  std::vector<std::string> job{};  ///< The marks of names::Report::job. Empty: they are unknown.
+  bool cordoned = false;           ///< The state is `aside` only because the node is cordoned.
+  bool operator==(const RunnerStatus&) const = default;
+};
+
+/// Checks that the name is valid, because it becomes part of commands that people type. Returns the
+/// error, or none.
+[[nodiscard]] std::optional<std::string> flaw_in(const RunnerStatus& runner);
+
+[[nodiscard]] std::string_view word_of(names::ServiceState state);
+
+/// Makes the mark of a setting, such as "command=3f2a": its name `key`, and 16 bits of the hash
+/// FNV-1a of its value `words`. Marks show that two machines differ, and reveal next to nothing.
+[[nodiscard]] std::string mark_of(std::string_view key, const std::vector<std::string>& words);
+/// The 16 bits of mark_of().
+[[nodiscard]] std::uint16_t hash_of(const std::vector<std::string>& words);
+/// The values of the marks with this key: "10.0.0.7" for the key "vip".
+[[nodiscard]] std::vector<std::string> values_in(const std::vector<std::string>& job,
+                                                 std::string_view key);
+/// The marks that must be equal on all machines of a service: its kind, and its addresses.
+[[nodiscard]] std::vector<std::string> identity_in(const std::vector<std::string>& job);
+
+/// The body of the call by which a node tells the goose what has changed about its runners.
+struct RunnerNews {
+  bool anew = false;  ///< The goose must first forget all that this node has told it before.
+  std::vector<RunnerStatus> runners{};  ///< The runners that are new or have changed.
+  std::vector<std::string> gone{};      ///< The services that have no runner there any more.
+  bool operator==(const RunnerNews&) const = default;
+};
+[[nodiscard]] std::string to_json(const RunnerNews& news);
+[[nodiscard]] std::expected<RunnerNews, WireError> parse_runner_news(std::string_view json);
+
+/// The file that says how the unit duckduckgoose@NAME has started or ended last. The node cannot
+/// ask systemd from its sandbox, so it learns of a failed runner in this way.
+struct UnitRecord {
+  /// The port of the node that gives this runner its lease. None: a store gives the lease.
+  std::optional<std::uint16_t> port{};
+  std::string invocation{};  ///< The INVOCATION_ID that systemd has given to this start.
+  bool enabled = false;      ///< The unit was enabled when the file was written.
+  /// How the runner has ended, in the words of SERVICE_RESULT in systemd.exec(5): "success",
+  /// "exit-code", "signal". None: the runner has not ended.
+  std::optional<std::string> result{};
+  std::string exit_status{};  ///< The exit code or the signal: "78", "KILL". Empty: there is none.
+  bool operator==(const UnitRecord&) const = default;
+
+  static constexpr std::size_t bytes_max = 512;
+};
+/// How the runner has failed, as a clause. Empty: it runs, or has ended well.
+[[nodiscard]] std::string failure_in(const UnitRecord& record);
+[[nodiscard]] std::string to_json(const UnitRecord& record);
+[[nodiscard]] std::expected<UnitRecord, WireError> parse_unit_record(std::string_view json);
+
+}  // namespace duckduckgoose::wire

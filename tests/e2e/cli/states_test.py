@@ -1,0 +1,227 @@
+"""`status` knows whether a service runs: its states, its settings on several machines, and runners
+that have failed. Needs root, for an /etc and a /run of its own.
+"""
+
+import json
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import urllib.request
+
+from tests.support import ROOT, harness, sandbox
+from tests.support.runner_fixture import Runner, RunnersTest
+
+NAMES = pathlib.Path("/etc/duckduckgoose/names.d")
+WANTS = pathlib.Path("/etc/systemd/system/multi-user.target.wants")
+UNIT = (ROOT / "packaging/duckduckgoose@.service").read_text(encoding="utf-8")
+
+
+class StatesTest(RunnersTest):
+    def setUp(self):
+        super().setUp()
+        self.a, self.b, self.c = self.cluster(3, DUCK_PROMISE="2s")
+        self.switch = pathlib.Path(self.folder, "switch")
+
+    def entry(self):
+        """The service in the answer of GET /names, from a node that has no runner."""
+        return next((it for it in self.ask(self.c, "/names")["names"] if it["name"] == self.name),
+                    {})
+
+    def until_state(self, state, why=""):
+        harness.until(f"it is {state}: {why}", lambda: (
+            (it := self.entry()).get("state") == state and why in it.get("why", "")))
+
+    def until_machines(self, *states):
+        harness.until(f"its machines are {states}", lambda: sorted(states) == sorted(
+            it["state"] for it in self.entry().get("machines", [])))
+
+    def until_findings(self, *codes):
+        """Waits for these findings about services, and returns the whole answer as text."""
+        def survey():
+            text = self.c.command("status", "--all", "--json")[1]
+            found = {it["code"] for it in json.loads(text)["findings"]}
+            return {it for it in found if it.startswith(("name", "runner"))} == set(codes) and text
+        return harness.until(f"status --all finds {codes}", survey)
+
+    def code_of_running(self, node):
+        return harness.code_of(node, "GET", f"/names/{self.name}/running")
+
+    def metrics(self, node):
+        with urllib.request.urlopen(f"http://{node.address}/metrics") as answer:
+            return answer.read().decode().replace(f'name="{self.name}"', "")
+
+
+class States(StatesTest):
+    def test_runs_only_while_its_check_succeeds(self):
+        self.run_at(self.a.port, "--health", f"test -e {self.switch}", "--start-timeout", "1m")
+        self.until_state("starting", "its check has not succeeded yet")
+        self.assertEqual(harness.code_of(self.a, "GET", f"/names/{self.name}/goose"), 200)
+        self.assertEqual(self.code_of_running(self.a), 503)
+        self.assertIn("it is still starting", self.until_findings("name_down", "name_alone"))
+        self.switch.touch()
+        self.until_state("running")
+        self.assertEqual([self.code_of_running(it) for it in (self.a, self.b)], [200, 503])
+        self.assertIn("duckduckgoose_name_running{} 1\n", self.metrics(self.a))
+        self.assertIn(f"systemctl enable --now duckduckgoose@{self.name}",
+                      self.until_findings("name_alone"))
+        self.switch.unlink()
+        self.until_state("failing", "its check fails: exit code 1")
+        self.assertEqual(self.code_of_running(self.a), 503)
+        self.assertRegex(self.b.command("status")[1], f"{self.name}  {self.a.address}  failing ")
+        self.assertIn("\nit is failing: its check fails: exit code 1\n",
+                      self.b.command("status", "--name", self.name)[1])
+        self.assertIn('duckduckgoose_name_state{,state="failing"} 1\n', self.metrics(self.a))
+        self.switch.touch()
+        outage, = harness.until("the history has the outage", lambda: [
+            it for service in self.ask(self.c, "/history?names")["names"]
+            for it in service["tenures"][0].get("outages", []) if "until" in it])
+        self.assertEqual(outage["why"], "its check fails: exit code 1")
+
+    def test_fails_if_its_command_does_not_stay(self):
+        for command, why in (("exit 3", "its command has ended: exit code 3"),
+                             ("true", "its command ends at once"),
+                             ("sleep 1000 &", "its command goes to the background")):
+            runner = self.run_at(self.a.port, cmd=self.script(command))
+            self.until_state("failing", why)
+            runner.signal(signal.SIGTERM)
+            runner.wait()
+            self.until_findings()
+
+    def test_is_stopping_until_its_command_has_ended(self):
+        runner = self.run_at(self.a.port, "--stop-timeout", "1m", cmd=self.stays(
+            f"trap 'until [ -e {self.switch} ]; do sleep 0.1; done; exit' TERM"))
+        self.started()
+        runner.signal(signal.SIGTERM)
+        self.until_state("stopping")
+        self.switch.touch()
+        self.assertEqual(runner.wait(), 0)
+
+    def test_a_broken_machine_gives_way_to_one_that_comes_later(self):
+        self.run_at(self.a.port, cmd=self.script('echo try >>$BOOK; exit 1'))
+        self.until_state("failing")
+        harness.until("it has found no other machine", lambda: len(self.lines()) >= 4)
+        self.run_at(self.b.port)
+        self.started()
+        self.assertLess(self.lines().count("try"), 6, "it has not waited for three more failures")
+        self.until_machines("running", "aside")
+        self.assertIn("its command fails again and again", self.until_findings("name_unhealthy"))
+
+    def test_other_words_are_a_note_and_another_kind_is_a_fault(self):
+        self.run_at(self.a.port, cmd=["sleep", "1000"])
+        self.until_state("running")
+        for options, command, codes, notes in (
+                (["--priority", "7", "--stop-timeout", "8000ms"], ["sleep", "1000"], [], []),
+                (["--health", "true secret"], ["sleep", "999"], [], ["CMD, DUCK_HEALTH"]),
+                (["--warm", "--on-goose", "true", "--on-duck", "true"], ["sleep", "1000"],
+                 ["name_differs"], [])):
+            runner = self.run_at(self.b.port, *options, cmd=command)
+            self.until_machines("running", "waiting")
+            text = self.until_findings(*codes)
+            self.assertEqual([it["what"].partition("compare ")[2]
+                              for it in json.loads(text)["notes"]], notes)
+            self.assertEqual(self.entry().get("differs", False), bool(codes))
+            self.assertNotIn("true secret", text)
+            runner.signal(signal.SIGTERM)
+            runner.wait()
+            self.until_machines("running")
+
+    def test_a_new_goose_learns_the_states(self):
+        self.run_at(self.a.port)
+        self.until_state("running")
+        self.run_at(self.b.port)
+        for node in self.b, self.c, self.a:
+            self.hand_over_to(node, self.c)
+            self.until_machines("running", "waiting")
+        self.b.command("cordon")
+        self.until_machines("running", "aside")
+        self.b.kill()
+        self.until_machines("running")
+
+
+class Units(StatesTest):
+    """The test plays systemd: it runs the commands of duckduckgoose@.service."""
+
+    def setUp(self):
+        super().setUp()
+        self.file, self.link = NAMES / self.name, WANTS / f"duckduckgoose@{self.name}.service"
+        WANTS.mkdir(parents=True, exist_ok=True)
+        self.link.symlink_to("/lib/systemd/system/duckduckgoose@.service")
+        self.run_folder = pathlib.Path("/run/duckduckgoose-names", self.name)
+        self.starts = 0
+
+    def variables(self):
+        return {"INVOCATION_ID": self.starts, "RUNTIME_DIRECTORY": self.run_folder,
+                "DUCK_PORT": self.a.port}
+
+    def start_unit(self, text):
+        self.file.write_text(text)
+        self.run_folder.mkdir(parents=True, exist_ok=True)
+        self.starts += 1
+        self.nodes.append(Runner(self.folder, harness.free_port()))  # the port names its log
+        return self.nodes[-1].start_as([harness.PROGRAM, "run", "--name", self.name],
+                                       **self.variables())
+
+    def end_unit(self, runner):
+        code = runner.wait()
+        words = re.search("(?m)^ExecStopPost=-/usr/bin/duckduckgoose (.*)", UNIT)[1]
+        result = "success" if code == 0 else "exit-code" if code > 0 else "signal"
+        self.assertEqual(harness.call(*words.replace("%i", self.name).split(), env=(
+            harness.environment(SERVICE_RESULT=result, EXIT_STATUS=code if code >= 0 else "KILL",
+                                **self.variables())))[0], 0)
+
+    def test_a_runner_that_has_failed_is_known_until_it_is_repaired_or_disabled(self):
+        self.end_unit(self.start_unit("CDM=sleep 1000\n"))
+        text = self.until_findings("runner_failed", "name_nowhere")
+        self.assertIn(f"journalctl -u duckduckgoose@{self.name}", text)
+        self.assertIn("its runner refuses its settings (exit code 78)",
+                      self.b.command("status", "--name", self.name)[1])
+        self.assertIn("duckduckgoose_name_running{} 0\n", self.metrics(self.a))
+        runner = self.start_unit("CMD=sleep 1000\n")
+        self.until_findings("name_alone")
+        runner.kill()
+        self.end_unit(runner)
+        self.assertIn("was killed (signal KILL)",
+                      self.until_findings("runner_failed", "name_nowhere"))
+        runner = self.start_unit("CMD=sleep 1000\n")
+        self.until_state("running")
+        runner.signal(signal.SIGTERM)
+        self.end_unit(runner)
+        self.assertIn(f"systemctl start duckduckgoose@{self.name}",
+                      self.until_findings("name_nowhere"))
+        self.link.unlink()
+        self.until_findings()
+
+    def test_a_runner_that_is_enabled_and_has_not_started_is_missed(self):
+        self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\n")
+        self.assertIn("has not started", self.until_findings("name_nowhere"))
+
+    def test_a_runner_of_another_cluster_or_of_a_store_is_no_fault(self):
+        port = harness.free_port()
+        for line in f"DUCK_PORT={port}", "DUCK_ELECTOR=script:/nowhere":
+            self.end_unit(self.start_unit(f"CDM=sleep 1000\n{line}\n"))
+            self.until_findings()
+        self.start_unit(f"CMD=sleep 1000\nDUCK_PORT={port}\n")
+        harness.until("the node sees it", lambda: self.ask(
+            self.a, "/status?figures")["figures"].get("foreign_names"))
+        self.until_findings()
+        self.assertEqual(self.entry(), {})
+
+
+class Disk(harness.ClusterTest):
+    def test_that_is_full_is_a_finding(self):
+        node = self.node()
+        node.data.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "none", node.data], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", node.data], check=True)
+        harness.until("it is the goose", node.start().is_goose)
+        self.assertNotIn("no room", node.command("status", "--all")[1])
+        (node.data / "filling").write_bytes(bytes(shutil.disk_usage(node.data).free))
+        code, out, _ = node.command("status", "--all")
+        self.assertEqual(code, 1)
+        self.assertIn("has no room left on the disk with its data", out)
+
+
+if __name__ == "__main__":
+    sandbox.main()
