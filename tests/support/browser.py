@@ -126,9 +126,9 @@ class Browser:
                   if event.get("method") == "Runtime.exceptionThrown"]
         return logged + thrown
 
-    def look_like(self, width, height, dark=False):
+    def look_like(self, width, height, dark=False, scale=1):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height,
-                  deviceScaleFactor=1, mobile=width < 600)
+                  deviceScaleFactor=scale, mobile=width < 600)
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self.call("Emulation.setEmulatedMedia", features=[scheme])
 

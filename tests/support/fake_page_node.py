@@ -56,6 +56,8 @@ class FakePageNode:
         path = path.removeprefix(self.prefix) or "/" if is_inside else ""
         bodies = {"/status": self.status, "/history": self.history, "/members": self.members,
                   "/names": self.names}
+        if "?names" not in request.path:
+            bodies["/history"] = {key: it for key, it in self.history.items() if key != "names"}
         if path == "/":
             self.send(request, 200, self.page.encode(), self.headers)
         elif path == "/events" and self.has_room:

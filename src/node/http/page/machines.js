@@ -45,7 +45,7 @@ function panelOf(state, member) {
     commandsFor(state, member));
 }
 
-function laneOf(state, name, member, came, trackOf, redraw) {
+function laneOf(state, name, member, came, track) {
   const [look, ...words] = roleOf(state, member, came);
   const isOpen = member && opened === name;
   const label = make("button", { className: "name", type: "button", title: name },
@@ -53,20 +53,13 @@ function laneOf(state, name, member, came, trackOf, redraw) {
   label.disabled = !member;
   label.id = `name-${member?.id ?? name}`;
   if (member) label.ariaExpanded = String(isOpen);
-  label.onclick = () => { opened = isOpen ? null : name; redraw(); };
-  return make("li", {}, make("div", { className: "lane" }, label, trackOf(name)),
+  label.onclick = () => { opened = isOpen ? null : name; draw(); };
+  return make("li", {}, make("div", { className: "lane" }, label, track),
               isOpen && panelOf(state, member));
 }
 
-function drawMachines(state, members, came, spans) {
-  const now = Date.now();
-  const redraw = () => { shown.delete("timeline"); drawMachines(state, members, came, spans); };
-  const known = now - (spans[0]?.from ?? now);
-  const length = range ?? Math.min(ranges.find(([, ms]) => ms >= known)?.[1] ?? Infinity, 3 * day);
-  // Before the first tenure there is nothing to see.
-  const begin = Math.min(now - minute, now - Math.min(length, known));
-  drawRanges(length, known, redraw);
-  const inside = spans.filter((it) => (it.to ?? now) >= begin);
+function drawMachines(state, members, came, spans, view) {
+  const inside = spans.filter(view.has);
   const geese = new Set(inside.filter((it) => !it.gap).map((it) => nameOf(it.goose)));
   // Machines that do not vote, and have nothing wrong, need no lane each if there are many.
   const isPlain = (it) => !it.voter && !isCut(state, it) && !it.cordoned && it.id !== state.id
@@ -77,47 +70,18 @@ function drawMachines(state, members, came, spans) {
   const names = [...new Set([...byAddress.keys(), ...geese])].sort(byName);
   $("machines").hidden = names.length === 0;
   const facts = unfolded.map(({ heard_ms, ...rest }) => rest);
-  // The picture moves on when a pixel's worth of time is over.
-  const pixel = Math.floor(now / (length / 500));
-  show("timeline", [spans, names, facts, state.id, length, pixel], () => {
-    const [plot, trackOf] = drawTime(inside, begin, now);
-    return [plot, make("ul", { className: "lanes" }, ...names.map((name) =>
-      laneOf(state, name, byAddress.get(name), came, trackOf, redraw)))];
-  });
-  drawPicked(inside);
-  $("timeline").onkeydown = (event) => moveByKeys(event, inside);
+  const track = (name) =>
+    trackOf("timeline", inside, view, (it) => !it.gap && nameOf(it.goose) === name);
+  show("timeline", [spans, names, facts, state.id, opened, view.key], () => [
+    plotOf(view, inside.filter((it) => it.gap).map((it) => barOf("timeline", inside, view, it))),
+    make("ul", { className: "lanes" }, ...names.map((name) =>
+      laneOf(state, name, byAddress.get(name), came, track(name))))]);
+  drawPicked("timeline", inside);
   const rest = folded.map((it) => it.address).sort(byName);
   show("others", rest, () => rest.length > 0 && make("details", { id: "folded" },
     make("summary", { id: "folded-title" },
          `${rest.length} more machines do not vote, and are connected`),
     make("ul", { className: "names" }, ...rest.map((it) => make("li", {}, linkTo(it))))));
-}
-
-const changesShown = 8;
-
-/// The same as words, the newest first.
-function drawChanges(spans) {
-  const tenures = spans.filter((it) => !it.gap).reverse();
-  $("past").hidden = tenures.length === 0;
-  show("changes", [tenures.map(({ to, ...rest }) => rest), dayOf(Date.now() - day)], () => {
-    const row = (it, i) => {
-      const gap = it.gap_ms && `${it.about?.includes("gap_ms") ? "up to " : ""}${rough(it.gap_ms)}`;
-      const isOutage = it.gap_ms >= gapShown;
-      const isNewDay = i === 0 || dayOf(it.from) !== dayOf(tenures[i - 1].from);
-      return make("tr", { className: isNewDay ? "day" : "" },
-                  make("td", {}, dayOf(it.from)), make("td", {}, clock.format(it.from)),
-                  make("td", {}, make("b", {}, short(nameOf(it.goose))), " became the goose",
-                       isOutage && make("span", { className: "bad" }, ` after ${gap} without one`),
-                       `, because ${causeOf(it)}.`));
-    };
-    const rows = tenures.map(row);
-    const table = (part) => make("table", {}, make("tbody", {}, ...part));
-    const rest = rows.slice(changesShown);
-    return [rows.length > 0 && table(rows.slice(0, changesShown)),
-            rest.length > 0 && make("details", { id: "earlier" },
-              make("summary", { id: "earlier-title" }, `${rest.length} earlier changes`),
-              table(rest))];
-  });
 }
 
 /// The next machine: on one's own computer all nodes are on localhost, with a port for each.
@@ -129,9 +93,10 @@ function commandToAdd(state) {
   return `${port}DUCK_JOIN=${quoted(state.address)} duckduckgoose`;
 }
 
-function drawCommands(state) {
+function drawCommands(state, hasServices) {
   const node = `--node ${quoted(state.address)}`;
-  show("commands", [commandToAdd(state), state.voters > 1], () => commands([
+  show("commands", [commandToAdd(state), state.voters > 1, hasServices], () => commands([
+    hasServices && ["Ask all machines what is wrong", `duckduckgoose status --all ${node}`],
     state.voters > 1 && ["Make another machine the goose", `duckduckgoose handover ${node}`],
     ["Add a machine: start this on it", commandToAdd(state)],
     ["Ask all machines what happened", `duckduckgoose history --since 24h ${node}`],

@@ -84,6 +84,13 @@ function show(id, facts, draw) {
   if (focus) $(focus)?.focus({ preventScroll: true });
 }
 
+/// The first `most` of `items`, and the others behind a line that says how many `more` there are.
+const firstOf = (id, items, most, more, wrap) => [
+  items.length > 0 && wrap(items.slice(0, most)),
+  items.length > most && make("details", { id },
+    make("summary", { id: `${id}-title` }, `${items.length - most} ${more}`),
+    wrap(items.slice(most)))];
+
 /// What all addresses end with, such as ".example.net:4001". People leave that out when they speak
 /// of their machines, and so does this page.
 let ending = "";
@@ -99,7 +106,7 @@ function commonEnd(addresses) {
 }
 const short = (text) => ending ? text.replaceAll(ending, "") : text;
 const nameOf = (goose) => goose.address ?? goose.id;
-const byName = (a, b) => a.localeCompare(b, "en", { numeric: true });
+const byName = new Intl.Collator("en", { numeric: true }).compare;
 const listed = (names) => names.length < 2 ? names.join("")
   : names.length > 4 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`
   : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;

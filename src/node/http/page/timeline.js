@@ -1,12 +1,11 @@
-// The last days: in the lane of each machine the times when it was the goose, and red where there
-// was none.
+// The last days: who was the goose, and where each service was. Outages are red.
 
 /// A gap that is shorter than this is no outage: a handover takes milliseconds.
 const gapShown = 500;
 const ranges = [["10 min", 10 * minute], ["1 h", hour], ["6 h", 6 * hour], ["1 day", day],
                 ["3 days", 3 * day], ["1 week", 7 * day], ["4 weeks", 28 * day]];
 let range = null;   // Chosen by the reader. null: all that is known, up to 3 days.
-let picked = null;  // The key of the tenure or gap that the reader has chosen.
+const picked = {};  // For each timeline, the key of the tenure or gap that the reader has chosen.
 
 /// The machine may have another address now than in its tenure.
 function atItsPlace({ goose, cause }) {
@@ -39,42 +38,100 @@ function past(history, state) {
   return spans.reverse();
 }
 
+/// The same for one service. A gap with a `goose` is a time in which the service failed there.
+function pastOf(service) {
+  const { name, token, goose, phase } = service;
+  const kept = history.names?.find((it) => it.name === name)?.tenures ?? [];
+  const tenures = kept.map((it) => ({ ...it, ...atItsPlace(it), from: timeOf(it.from) }));
+  // The history comes later than the list, and a node that does not vote may have none.
+  if (service.from && !kept.some((it) => it.token >= token)) {
+    tenures.unshift({ goose, token, from: service.from });
+  }
+  const spans = [];
+  const add = (key, span) => spans.push({ ...span, service: name, key: `${name}-${key}` });
+  let next = null;  // The beginning of the gap after this tenure.
+  for (const [i, { outages = [], ...it }] of tenures.entries()) {
+    // If nobody has seen the end, it came with the end of the last goose, or of the last list.
+    const unseen = phase === "nowhere" || !services ? timeOf(state.since) : listing.came;
+    const to = i === 0 && !["nowhere", "doubted"].includes(phase) ? null
+      : it.until ? timeOf(it.until) : next ?? Math.max(it.from, unseen || 0);
+    if (i === 0 && phase === "nowhere") {
+      add("now", { from: to, to: null, gap: true, cause: service.findings[0][2] });
+    }
+    for (const { from, until, why } of [...outages].reverse()) {
+      add(`o${from}`, { from: timeOf(from), to: until ? timeOf(until) : to, gap: true,
+                        goose: it.goose, cause: why });
+    }
+    const before = tenures[i + 1];
+    add(`t${it.token}`, { ...it, to, isMove: before && before.goose.id !== it.goose.id });
+    next = it.from - (it.gap_ms ?? 0);
+    if (it.gap_ms >= gapShown) {
+      add(`g${it.token}`, { from: next, to: it.from, gap: true, cause: it.cause,
+                            isGuess: it.about?.includes("gap_ms") });
+    }
+  }
+  return spans.reverse();
+}
+
+const becauseOf = (span) => span.cause ? `, because ${causeOf(span)}.` : ".";
+
 function describe(span) {
   const length = span.to === null ? since(span.from) : rough(span.to - span.from);
   const isOneDay = span.to !== null && dayOf(span.from) === dayOf(span.to);
   const times = span.to === null ? `since ${when(span.from)}`
     : `${when(span.from)} to ${isOneDay ? clock.format(span.to) : when(span.to)}`;
-  if (span.gap) {
-    return [make("b", { className: "bad" }, "No goose"), span.isGuess ? " for up to " : " for ",
-            length, `, ${times}, because ${causeOf(span)}.`];
-  }
-  return [make("b", {}, short(nameOf(span.goose))), span.to === null ? " has been" : " was",
-          " the goose for ", length, `, ${times}, because ${causeOf(span)}.`];
+  const { service, gap } = span;
+  const machine = span.goose && short(nameOf(span.goose));
+  const was = span.to === null ? "has been" : "was";
+  const what = !service ? gap ? "" : ` ${was} the goose`
+    : ` ${was} ${gap && machine ? "failing " : ""}on ${machine ?? "no machine"}`;
+  const look = { className: gap ? "bad" : "" };
+  return [make("b", service ? {} : look, service ?? machine ?? "No goose"),
+          make("span", look, what),
+          span.isGuess ? " for up to " : " for ", length, `, ${times}${becauseOf(span)}`];
 }
 
-/// Shows the cause of the tenure or gap that the reader has chosen. In the beginning that is the
-/// last outage.
-function drawPicked(inside) {
-  const span = inside.find((it) => it.key === picked) ?? inside.findLast((it) => it.gap);
+/// Shows the cause of the tenure or gap that the reader has chosen in the timeline `id`. In the
+/// beginning that is the last outage.
+function drawPicked(id, inside) {
+  const span = inside.find((it) => it.key === picked[id])
+    ?? inside.filter((it) => it.gap).sort((a, b) => a.from - b.from).at(-1);
   const reachable = span ?? inside.at(-1);  // by the key Tab
-  for (const it of document.querySelectorAll(".span")) {
+  for (const it of $(id).querySelectorAll(".span")) {
     it.ariaPressed = String(it.dataset.key === span?.key);
     it.tabIndex = it.dataset.key === reachable?.key ? 0 : -1;
   }
+  $(id).onkeydown = (event) => moveByKeys(event, inside);
   // Only a new text is said again by a screen reader.
   const facts = [span?.key, span?.to, span?.cause, span?.because];
-  const hint = "Touch a bar, and read here why that machine was the goose.";
-  show("picked", facts, () => span ? describe(span) : make("span", { className: "dim" }, hint));
+  const hint = "Touch a bar, and read here why that machine " +
+    (id === "timeline" ? "was the goose." : "had the service.");
+  show(`${id}-picked`, facts, () =>
+    span ? describe(span) : make("span", { className: "dim" }, hint));
 }
 
-function drawRanges(length, known, redraw) {
+/// The time that the timelines show. `key` changes when a pixel's worth of time is over.
+function viewOf(spans) {
+  const now = Date.now();
+  const known = now - spans.reduce((first, it) => Math.min(first, it.from), now);
+  const length = range ?? Math.min(ranges.find(([, ms]) => ms >= known)?.[1] ?? Infinity, 3 * day);
+  // Before the first tenure there is nothing to see.
+  const begin = Math.min(now - minute, now - Math.min(length, known));
+  return { now, known, length, begin, key: [length, Math.floor(now / (length / 500))],
+           has: (span) => (span.to ?? now) >= begin,
+           percent: (time) => 100 * Math.min(1, Math.max(0, (time - begin) / (now - begin))) };
+}
+
+/// The buttons stand beside the `title` of the first timeline.
+function drawRanges({ length, known }, title) {
+  if (title.nextElementSibling !== $("ranges")) title.after($("ranges"));
   // Not those in which nearly nothing happened, and none that is longer than necessary.
   const useful = ranges.filter(([, ms], i) => ms === length
     || (100 * ms >= known && (i === 0 || ranges[i - 1][1] < known)));
   show("ranges", [length, useful.length], () => useful.length > 1 && useful.map(([name, ms]) => {
     const button = make("button", { id: `range-${ms}`, type: "button" }, name);
     button.ariaPressed = String(ms === length);
-    button.onclick = () => { range = ms; redraw(); };
+    button.onclick = () => { range = ms; draw(); };
     return button;
   }));
 }
@@ -94,36 +151,36 @@ function ticks(from, to, most) {
   return found;
 }
 
-/// The picture without the names of the machines. Returns the part behind all lanes, and a function
-/// that makes the track of one machine.
-function drawTime(inside, begin, now) {
-  const length = now - begin;
-  const percent = (time) => 100 * Math.min(1, Math.max(0, (time - begin) / length));
-  const place = (element, from, to) => {
-    element.style.left = `${percent(from)}%`;
-    element.style.width = `${percent(to ?? now) - percent(from)}%`;
-    return element;
-  };
-  const buttonOf = (span) => {
-    const look = span.gap ? "gap" : span.to === null ? "tenure now" : "tenure";
-    const button = make("button", { id: `span-${span.key}`, type: "button" });
-    button.className = `span ${look}`;
-    button.dataset.key = span.key;
-    button.ariaLabel = describe(span).map((it) => it.textContent ?? it).join("");
-    button.onclick = button.onfocus = () => { picked = span.key; drawPicked(inside); };
-    return place(button, span.from, span.to);
-  };
+/// One of the spans `inside` the timeline `id`.
+function barOf(id, inside, { now, percent }, span) {
+  const look = span.gap ? "gap" : span.to === null ? "tenure now" : "tenure";
+  const width = percent(span.to ?? now) - percent(span.from);
+  const button = make("button", { id: `span-${span.key}`, type: "button" },
+                      span.service && !span.gap && width > 4 && short(nameOf(span.goose)));
+  button.className = `span ${look}`;
+  button.dataset.key = span.key;
+  button.ariaLabel = describe(span).map((it) => it.textContent ?? it).join("");
+  button.onclick = button.onfocus = () => { picked[id] = span.key; drawPicked(id, inside); };
+  button.style.left = `${percent(span.from)}%`;
+  button.style.width = `${width}%`;
+  return button;
+}
+
+const trackOf = (id, inside, view, belongs) => make("div", { className: "track" },
+  inside.filter(belongs).map((it) => barOf(id, inside, view, it)));
+
+/// The part behind all lanes: the times, and `bars` that concern all lanes.
+function plotOf({ begin, now, percent }, bars = []) {
   const plot = make("div", { className: "plot" });
-  for (const [time, text] of ticks(begin, now, innerWidth < 720 ? 4 : 8)) {
+  const isNarrow = innerWidth < (document.body.matches(".services") ? 1100 : 720);
+  for (const [time, text] of ticks(begin, now, isNarrow ? 4 : 8)) {
     if (percent(time) > 97) continue;  // Its text would have no room.
     const line = make("div", { className: "tick", ariaHidden: "true" }, make("span", {}, text));
     line.style.left = `${percent(time)}%`;
     plot.append(line);
   }
-  plot.append(...inside.filter((it) => it.gap).map(buttonOf));
-  const trackOf = (name) => make("div", { className: "track" },
-    ...inside.filter((it) => !it.gap && nameOf(it.goose) === name).map(buttonOf));
-  return [plot, trackOf];
+  plot.append(...bars);
+  return plot;
 }
 
 /// The arrow keys go from one tenure or gap to the next.

@@ -9,6 +9,8 @@ let came = 0;                   // and when it came.
 let members = [];               // All machines: `state` has at most 64 of those that do not vote.
 let history = { tenures: [] };  // The answer of /history.
 let isPastNew = false;          // Something has happened that `history` does not have.
+let rereads = 0;                // How often the history is still read for a change of a service.
+let historyAsked = 0;
 let stream = null;
 let isChecking = false;
 let isLost = false;             // No node answers.
@@ -65,7 +67,7 @@ function accept(answer) {
   document.body.classList.remove("stale");
   isPastNew ||= !before || before.token !== next.token || !before.goose !== !next.goose;
   if (isPastNew) readHistory();
-  readNames();
+  followServices();
   if (next.voters + next.observers > next.members.length) {
     if (before?.sequence !== next.sequence || members.length === 0) readMembers();
   } else {
@@ -78,10 +80,24 @@ function accept(answer) {
   draw();
 }
 
+/// The goose tells this node of a change a moment after it lists it, so the history is read twice.
+/// The history of 256 services may have a megabyte, so a long one is read less often.
+async function followServices() {
+  const asked = question;
+  if (await readServices()) rereads = 2;
+  if (question === asked) return;
+  const tenures = history.names?.reduce((sum, it) => sum + it.tenures.length, 0) ?? 0;
+  if (rereads > 0 && Date.now() - historyAsked > second + 5 * tenures) {
+    --rereads;
+    readHistory();
+  }
+  draw();
+}
+
 async function readHistory() {
   isPastNew = false;
-  const asked = Date.now();
-  const next = await ask("/history").catch(() => null);
+  const asked = historyAsked = Date.now();
+  const next = await ask("/history?names").catch(() => null);
   const newest = Math.max(state.goose ? state.token : 0, history.tenures[0]?.token ?? 0);
   if (!next || (next.tenures[0]?.token ?? 0) < newest) {
     isPastNew = true;  // It is asked again after the next event.
@@ -107,16 +123,25 @@ async function readMembers() {
 }
 
 function draw() {
-  if (!state) return;
+  // Before the first list the page does not know what it is about.
+  if (!state || (state.goose && isListAwaited)) return;
   ending = commonEnd(state.members.map((it) => it.address));
   const isBehind = former !== null && former.cluster === state.cluster_id
     && state.token < former.token;
-  const spans = past(history, state);
-  drawTop(state, came, { isBehind, isLost }, history.tenures[0]);
-  drawMachines(state, members, came, spans);
-  drawChanges(spans);
-  drawCommands(state);
-  drawNames();
+  const hasGoose = state.goose && !isBehind && !isLost;
+  const all = servicesNow(hasGoose && isListFresh());
+  const verdict = !hasGoose || services?.length === 0 ? null
+    : isListFresh() ? verdictOf(all) : ["warn", "It is not known if the services run"];
+  const spans = past(history, state), serviceSpans = all.flatMap(pastOf);
+  const view = viewOf([...spans, ...serviceSpans]);
+  document.body.classList.toggle("services", all.length > 0);
+  drawTop(state, came, { isBehind, isLost }, history.tenures[0], verdict);
+  drawFindings(all);
+  drawRanges(view, $(all.length > 0 ? "services-title" : "machines-title"));
+  drawServices(all, serviceSpans, view);
+  drawMachines(state, members, came, spans, view);
+  drawChanges([...serviceSpans, ...spans]);
+  drawCommands(state, all.length > 0);
   $("cluster").textContent = `Cluster ${state.cluster}`;
   $("version").textContent = `duckduckgoose ${state.version}`;
   drawAge();
@@ -190,12 +215,15 @@ async function goToAnother() {
 document.addEventListener("visibilitychange", () => {
   if (document.hidden) stream?.close();
   else check();
+  draw();
 });
 setInterval(() => {
   if (document.hidden) return;
   tick();
   drawAge();
-  if (state && Date.now() - came > silence) check();
+  if (!state || Date.now() - came <= silence) return;
+  draw();
+  check();
 }, 500);
 setInterval(() => { if (!document.hidden) draw(); }, 5 * second);
 if (former) {

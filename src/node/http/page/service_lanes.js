@@ -1,0 +1,43 @@
+// A lane for each service: where it runs now, its spares, and where it was.
+
+const servicesShown = 12;
+let showsAll = false;  // The reader wants to see more than `servicesShown`.
+
+/// Two lines of a lane: a fact, and a smaller remark.
+const cell = (look, fact, ...remark) => make("div", { className: "cell" },
+  make("span", { className: look }, fact), " ", make("small", { className: "dim" }, ...remark));
+
+function serviceLane(service, track) {
+  const { name, phase, others, spares, findings, began } = service;
+  const length = phase === "unknown" ? "state unknown"
+    : began && phase !== "doubted" && ["for ", since(began)];
+  // A reason has room only if a single machine stands aside.
+  const remarks = ["failed", "aside", "stopped", "cut off"].map((role) => {
+    const machines = listed(machinesIn(others, role));
+    const why = role === "aside" && others.find((it) => it.machine === machines)?.why;
+    return machines && make("div", { className: role === "failed" ? "bad" : "" },
+                            `${role}: ${machines}`, why && ` (${short(why)})`);
+  });
+  return make("li", { className: "lane" },
+    cell("service", name, listed(service.vips ?? []),
+         service.differs && make("span", { className: "bad" }, " differs")),
+    cell(service.look, service.words.replace(/^is /, ""), length),
+    cell(spares.length === 0 && findings.length > 0 ? "warn" : "dim",
+         `spares: ${phase === "doubted" ? "unknown" : listed(spares) || "none"}`, remarks),
+    track);
+}
+
+function drawServices(all, spans, view) {
+  $("services").hidden = all.length === 0;
+  const some = showsAll ? all : all.slice(0, servicesShown);
+  const names = new Set(some.map((it) => it.name));
+  const inside = spans.filter((it) => names.has(it.service) && view.has(it));
+  show("lanes", [some, inside, view.key], () => [
+    plotOf(view),
+    make("ul", { className: "lanes" }, some.map((it) =>
+      serviceLane(it, trackOf("lanes", inside, view, (span) => span.service === it.name))))]);
+  drawPicked("lanes", inside);
+  $("more").hidden = showsAll || all.length <= servicesShown;
+  show("more", all.length, () => `Show all ${all.length} services`);
+  $("more").onclick = () => { showsAll = true; draw(); };
+}

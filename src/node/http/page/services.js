@@ -1,0 +1,98 @@
+// The services of the cluster: the list that the goose has, and what is wrong with each service.
+
+const servicesEvery = 2 * second;  // A page without services asks ten times less often.
+const startMost = 5 * second;      // A longer start or stop is worth a warning.
+let services = null;               // The entries of /names. null: no list has come yet.
+let listing = { came: 0 };         // When the list came, and the `token` of the goose that made it.
+let question = { at: 0 };          // When the list was asked for, and the node's `sequence` then.
+let isListAwaited = true;          // The first question has neither succeeded nor failed.
+
+/// Asks for the list when it is due, and at once if the goose or a link has changed. Returns true
+/// if a service has changed, so that the history may have more to tell.
+async function readServices() {
+  const every = services?.length === 0 ? 10 * servicesEvery : servicesEvery;
+  const isDue = question.sequence !== state.sequence || Date.now() - question.at >= every;
+  if (!state.goose || question.isOpen || !isDue) return false;
+  const { token, sequence } = state;
+  question = { at: Date.now(), sequence, isOpen: true };
+  const next = await ask("/names").catch(() => null);
+  question.isOpen = isListAwaited = false;
+  if (!next) return false;
+  listing = { came: Date.now(), token };
+  const before = new Map(services?.map((it) => [it.name, it]));
+  // Each answer takes another time on its way. That must not look like a change.
+  const steady = (ms, old) => ms === undefined ? undefined
+    : Math.abs(listing.came - ms - old) < second ? old : listing.came - ms;
+  const marks = () => JSON.stringify(services?.map((it) => [it.token, it.state, it.began]));
+  const old = marks();
+  services = next.names.map(({ since_ms, state_ms, goose, ...it }) => ({
+    ...it, goose: goose && { id: goose.id, address: goose.address },
+    from: steady(since_ms, before.get(it.name)?.from),
+    began: steady(state_ms, before.get(it.name)?.began) }));
+  return services.length > 0 && marks() !== old;
+}
+
+/// An old list, or that of a former goose, does not say what runs now.
+const isListFresh = () => listing.token === state.token
+  && Date.now() - listing.came < 3 * servicesEvery && Date.now() - came <= silence;
+
+/// The other machines that have a runner for the service. An older goose names only those that
+/// wait. The goose still lists a dead machine for a moment.
+function othersFor(service) {
+  const waiting = new Set(service.waiting?.map((it) => it.id));
+  const all = new Map([...service.waiting ?? [], ...service.machines ?? []]
+    .filter((it) => it.id !== service.goose?.id).map((it) => [it.id, it]));
+  return [...all.values()].map((it) => {
+    const role = members.some((member) => member.id === it.id && isCut(state, member)) ? "cut off"
+      : ["waiting", "aside", "failed", "stopped"].includes(it.state) ? it.state
+        : waiting.has(it.id) ? "waiting" : "unknown";
+    return { machine: short(nameOf(it)), role, why: it.why };
+  }).sort((a, b) => byName(a.machine, b.machine));
+}
+
+const machinesIn = (others, role) =>
+  others.filter((it) => it.role === role).map((it) => it.machine);
+
+/// A service as the page shows it. `phase` is its state, or "nowhere". Each of its `findings` is
+/// [look, words, why], where the words follow the name of the service.
+function judged(service) {
+  const { goose, cause, why } = service;
+  const machine = goose && short(nameOf(goose));
+  const phase = !goose || cause || service.free_in_ms !== undefined ? "nowhere"
+    : ["starting", "running", "failing", "stopping"].includes(service.state) ? service.state
+      : service.leaves ? "stopping" : "unknown";
+  const others = othersFor(service);
+  // Only a goose moves a service. If the vote of this machine is needed, its death leaves no goose.
+  const isNeeded = phase !== "nowhere" && state.tolerates === 0
+    && members.some((it) => it.id === goose.id && it.voter);
+  const [waiting, failed] = ["waiting", "failed"].map((role) => machinesIn(others, role));
+  const spares = cause || isNeeded ? [] : waiting;
+  const isSlow = ["starting", "stopping"].includes(phase) && Date.now() - service.began > startMost;
+  const words = phase === "nowhere" ? "is on no machine" : phase === "unknown" ? `is on ${machine}`
+    : `${phase === "running" ? "runs" : `is ${phase}`} on ${machine}`;
+  const look = ["nowhere", "failing"].includes(phase) ? "bad" : isSlow ? "warn" : "";
+  const silent = goose ? `${machine} is silent` : "no machine has taken it yet";
+  const findings = [
+    look && [look, words, phase === "nowhere" ? cause ?? silent : why],
+    failed.length > 0 && ["bad", `has a failed runner on ${listed(failed)}`,
+                          others.find((it) => it.role === "failed").why],
+    service.differs && ["bad", "has another address or kind of service on some machines"],
+    phase !== "nowhere" && spares.length === 0 && members.length > 1 && ["warn", "has no spare",
+      waiting.length > 0 ? "one more failure ends the majority"
+        : "no other machine waits for it"],
+  ].filter(Boolean);
+  return { ...service, machine, phase, words, look, others, spares, findings };
+}
+
+/// The services, the worst first. Without a fresh list the page only says where they were. A page
+/// that has never had a list takes that from the history.
+function servicesNow(isKnown) {
+  const running = history.names?.filter((it) => it.tenures[0] && !it.tenures[0].until);
+  const all = services ?? running?.map((it) => ({ name: it.name, goose: it.tenures[0].goose }));
+  const doubted = (it) => ({
+    ...it, phase: "doubted", look: "dim", others: [], spares: [], findings: [],
+    words: `was on ${it.goose ? short(nameOf(it.goose)) : "no machine"}` });
+  const rank = (it) => it.look === "bad" ? 0 : it.look === "warn" ? 1 : it.findings[0] ? 2 : 3;
+  return (all ?? []).map(isKnown ? judged : doubted)
+    .sort((a, b) => rank(a) - rank(b) || byName(a.name, b.name));
+}
