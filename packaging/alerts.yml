@@ -52,15 +52,52 @@ groups:
           summary: "Nobody does the work of {{ $labels.job }}"
           description: "The goose was started without it: `duckduckgoose status` says what it lacks."
 
-      # Nodes are scraped one after the other, so after a move each of them may say 0 once.
+      # Nodes are scraped one after the other, so after a move each of them may say 0 once. A runner
+      # of an older release does not say whether its service runs, so there it counts to have it.
       - alert: DuckDuckGooseNobodyHasName
-        expr: max by (job, name) (duckduckgoose_name_is_goose) == 0
+        expr: max by (job, name) (duckduckgoose_name_running or duckduckgoose_name_is_goose) == 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "Nobody has {{ $labels.name }} in {{ $labels.job }}"
+          summary: "{{ $labels.name }} runs nowhere in {{ $labels.job }}"
           description: "`duckduckgoose status --name {{ $labels.name }}` says why, on any of its nodes."
+
+      # A service that fails at once each time counts only one failure, and stays `failing`.
+      - alert: DuckDuckGooseServiceKeepsFailing
+        expr: >-
+          sum by (job, name) (increase(duckduckgoose_name_failures_total[10m])) > 3.5
+          or max by (job, name) (duckduckgoose_name_state{state="failing"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.name }} keeps failing in {{ $labels.job }}"
+          description: "`journalctl -u duckduckgoose@{{ $labels.name }}` says how, where it runs."
+
+      # A cluster of one node has no other machine.
+      - alert: DuckDuckGooseServiceHasNoSpare
+        expr: >-
+          max by (job, name) (duckduckgoose_name_spare or 1 - duckduckgoose_name_is_goose) == 0
+          and on (job, name) duckduckgoose_name_is_goose == 1
+          and on (job) duckduckgoose_voters + duckduckgoose_observers > 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No other machine of {{ $labels.job }} would take {{ $labels.name }}"
+          description: "`duckduckgoose status --all` says why."
+
+      - alert: DuckDuckGooseServiceDiffers
+        expr: >-
+          max by (job, name) (duckduckgoose_name_settings)
+          != min by (job, name) (duckduckgoose_name_settings)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The machines of {{ $labels.job }} differ in the addresses or the kind of {{ $labels.name }}"
+          description: "`duckduckgoose status --all` says how."
 
       - alert: DuckDuckGooseNameTrouble
         expr: max by (job, instance, name) (duckduckgoose_name_healthy) == 0

@@ -3,7 +3,8 @@
 usage: prometheus.py PROGRAM
 
 The goose and a duck are killed, so the last node cannot become the goose. The alert must fire, and
-must end when the nodes are back. Needs Debian's package prometheus.
+must end when the nodes are back. Then a service has each of the troubles for which there is an
+alert. Needs Debian's package prometheus.
 """
 
 import json
@@ -13,12 +14,13 @@ import subprocess
 import urllib.request
 
 from tests.support import ROOT, harness
+from tests.support.runner_fixture import RunnersTest
 
 ALERTS = ROOT / "packaging/alerts.yml"
 NO_GOOSE = "DuckDuckGooseNoGoose"
 
 
-class Watched(harness.ClusterTest):
+class Watched(RunnersTest):
     def setUp(self):
         super().setUp()
         self.ducks = self.cluster(3, DUCK_PROMISE="1s")
@@ -61,9 +63,38 @@ class Watched(harness.ClusterTest):
         return {rule["health"] for group in self.told("rules").get("groups", [])
                 for rule in group["rules"]}
 
+    def firing(self):
+        return {it["labels"]["alertname"] for it in self.told("alerts").get("alerts", [])
+                if it["state"] == "firing"}
+
     def fires(self):
-        return any(it["labels"]["alertname"] == NO_GOOSE and it["state"] == "firing"
-                   for it in self.told("alerts").get("alerts", []))
+        return NO_GOOSE in self.firing()
+
+    def until_firing(self, *alerts):
+        """Waits until exactly these alerts about services fire."""
+        wanted = {f"DuckDuckGoose{it}" for it in alerts}
+        harness.until(f"{wanted} fire", lambda: wanted == {
+            it for it in self.firing() if "Service" in it or "Name" in it})
+
+    def test_fires_the_alerts_about_a_service(self):
+        self.watch()
+        broken = pathlib.Path(self.folder, "broken")
+        command = self.script(f"while [ ! -e {broken} ]; do sleep 0.1; done; exit 1")
+        first, second, _ = self.ducks
+        self.run_at(first.port, cmd=command)
+        self.until_firing("ServiceHasNoSpare")
+        broken.touch()
+        self.until_firing("ServiceHasNoSpare", "ServiceKeepsFailing", "NobodyHasName",
+                          "NameTrouble")
+        broken.unlink()
+        self.until_firing("ServiceHasNoSpare")
+        other = self.run_at(second.port, "--warm", "--on-goose", "true", "--on-duck", "true")
+        self.until_firing("ServiceDiffers")
+        other.process.terminate()
+        other.wait()
+        self.run_at(second.port, cmd=command)
+        self.until_firing()
+        self.test_finds_nothing_wrong_with_the_metrics()
 
     def test_fires_the_alert_until_there_is_a_goose(self):
         self.watch()

@@ -68,9 +68,105 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, name: mail, severity: critical}
             exp_annotations:
-              summary: Nobody has mail in pond
+              summary: mail runs nowhere in pond
               description: "`duckduckgoose status --name mail` says why, on any of its nodes."
       - {eval_time: 90s, alertname: DuckDuckGooseNobodyHasName}
+
+  - name: A machine has a service that does not run, and that fails all the time.
+    interval: 30s
+    input_series:
+      - series: duckduckgoose_name_is_goose{job="pond", instance="a", name="mail"}
+        values: 1x6
+      - series: duckduckgoose_name_running{job="pond", instance="a", name="mail"}
+        values: 1 0 0 0 0 1 1
+      - series: duckduckgoose_name_state{job="pond", instance="a", name="mail", state="failing"}
+        values: _ 1 1 1 1 stale
+    alert_rule_test:
+      - {eval_time: 60s, alertname: DuckDuckGooseNobodyHasName}
+      - eval_time: 90s
+        alertname: DuckDuckGooseNobodyHasName
+        exp_alerts:
+          - exp_labels: {job: pond, name: mail, severity: critical}
+            exp_annotations:
+              summary: mail runs nowhere in pond
+              description: "`duckduckgoose status --name mail` says why, on any of its nodes."
+      - eval_time: 90s
+        alertname: DuckDuckGooseServiceKeepsFailing
+        exp_alerts:
+          - exp_labels: {job: pond, name: mail, severity: warning}
+            exp_annotations:
+              summary: mail keeps failing in pond
+              description: "`journalctl -u duckduckgoose@mail` says how, where it runs."
+      - {eval_time: 150s, alertname: DuckDuckGooseNobodyHasName}
+      - {eval_time: 150s, alertname: DuckDuckGooseServiceKeepsFailing}
+
+  - name: One service crashes each minute, and another one has crashed once.
+    interval: 1m
+    input_series:
+      - series: duckduckgoose_name_failures_total{job="pond", instance="a", name="mail"}
+        values: 0+1x10
+      - series: duckduckgoose_name_failures_total{job="pond", instance="a", name="web"}
+        values: 0 0 1x8
+    alert_rule_test:
+      - {eval_time: 3m, alertname: DuckDuckGooseServiceKeepsFailing}
+      - eval_time: 6m
+        alertname: DuckDuckGooseServiceKeepsFailing
+        exp_alerts:
+          - exp_labels: {job: pond, name: mail, severity: warning}
+            exp_annotations:
+              summary: mail keeps failing in pond
+              description: "`journalctl -u duckduckgoose@mail` says how, where it runs."
+
+  - name: One service has no spare. The spare of the other one is of an older release.
+    interval: 1m
+    input_series:
+      - series: duckduckgoose_voters{job="pond", instance="a"}
+        values: 3x6
+      - series: duckduckgoose_observers{job="pond", instance="a"}
+        values: 0x6
+      - series: duckduckgoose_name_is_goose{job="pond", instance="a", name="mail"}
+        values: 1x6
+      - series: duckduckgoose_name_spare{job="pond", instance="a", name="mail"}
+        values: 0x6
+      - series: duckduckgoose_name_is_goose{job="pond", instance="b", name="mail"}
+        values: 0x6
+      - series: duckduckgoose_name_is_goose{job="pond", instance="a", name="web"}
+        values: 1x6
+      - series: duckduckgoose_name_spare{job="pond", instance="a", name="web"}
+        values: 0x6
+      - series: duckduckgoose_name_is_goose{job="pond", instance="b", name="web"}
+        values: 0x6
+      - series: duckduckgoose_name_spare{job="pond", instance="b", name="mail"}
+        values: 1 0x5
+    alert_rule_test:
+      - {eval_time: 5m, alertname: DuckDuckGooseServiceHasNoSpare}
+      - eval_time: 6m
+        alertname: DuckDuckGooseServiceHasNoSpare
+        exp_alerts:
+          - exp_labels: {job: pond, name: mail, severity: warning}
+            exp_annotations:
+              summary: No other machine of pond would take mail
+              description: "`duckduckgoose status --all` says why."
+
+  - name: Two machines have different addresses for one service.
+    interval: 1m
+    input_series:
+      - series: duckduckgoose_name_settings{job="pond", instance="a", name="mail"}
+        values: 7x7
+      - series: duckduckgoose_name_settings{job="pond", instance="b", name="mail"}
+        values: 7 9x5 7
+      - series: duckduckgoose_name_settings{job="pond", instance="a", name="web"}
+        values: 3x7
+    alert_rule_test:
+      - {eval_time: 5m, alertname: DuckDuckGooseServiceDiffers}
+      - eval_time: 6m
+        alertname: DuckDuckGooseServiceDiffers
+        exp_alerts:
+          - exp_labels: {job: pond, name: mail, severity: warning}
+            exp_annotations:
+              summary: The machines of pond differ in the addresses or the kind of mail
+              description: "`duckduckgoose status --all` says how."
+      - {eval_time: 7m, alertname: DuckDuckGooseServiceDiffers}
 
   - name: Two nodes are the goose for 5 min. For a minute that may be a handover.
     interval: 1m
