@@ -109,18 +109,19 @@ void RunnerProcess::begin() {
   }
   // The driver replaces the run marker when it starts, so the marker is read first.
   const std::string last_run = os::last_run_in(directory_->run_marker().value_or(""));
-  driver_.emplace(supervise::DriverContext{.loop = loop_,
-                                           .log = log_,
-                                           .keeper = keeper_,
-                                           .job = settings_.job,
-                                           .directory = *directory_,
-                                           .began = began_,
-                                           .words = words()},
-                  *lease_source_,
-                  supervise::SupervisorDriver::Listener{
-                      .environment = [this] { return environment(); },
-                      .on_done = [this](int code, ReleaseReason why) { stop(why, {code, {}}); },
-                      .on_change = [this] { publish_soon(); }});
+  driver_.emplace(
+      supervise::DriverContext{.loop = loop_,
+                               .log = log_,
+                               .keeper = keeper_,
+                               .job = settings_.job,
+                               .directory = *directory_,
+                               .began = began_,
+                               .words = words()},
+      *lease_source_,
+      supervise::SupervisorDriver::Listener{
+          .environment = [this] { return environment(); },
+          .on_done = [this](int code, ReleaseReason why) { stop(why, {code, {}}); },
+          .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); }});
   driver_->start();
   keeper_.beat();
   lease_source_->start(last_run);
