@@ -433,8 +433,8 @@ class Services(NamesTest):
                          (f"echo DUCK_GRACE=3 >>{file}", f"{file}: DUCK_GRACE"):
             machine = self.moves(name, f"{text}; ! systemctl restart {unit}")
             self.assertIn(why, machine.run(f"journalctl --unit={unit} --output=cat"))
-            self.assertNotIn(f"{machine.name}:4001",
-                             machine.run(f"duckduckgoose status --name {name}"))
+            machine.until_printed([f"{machine.name}:4001: its runner refuses its settings ..."],
+                                  f"duckduckgoose status --name {name}")
             machine.run(f"echo CMD=/usr/local/bin/{name} >{file}; systemctl start {unit}")
 
     def survive_the_death_of_a_machine(self):
