@@ -232,7 +232,7 @@ class Port(AccessTest):
 
 class ManInTheMiddle:
     """Leads connections to the given ports instead: the first to the first port, and so on; all
-    later ones to the last.
+    later ones to the last. Nodes may dial at any moment, so they always reach the last port.
     """
 
     def __init__(self, test, *ports):
@@ -245,12 +245,19 @@ class ManInTheMiddle:
     def serve(self):
         with contextlib.suppress(OSError):
             while True:
-                caller, _ = self.listener.accept()
-                port = self.to.pop(0) if len(self.to) > 1 else self.to[0]
+                caller, (_, its_port) = self.listener.accept()
+                is_first = len(self.to) > 1 and self.is_of_a_command(its_port)
+                port = self.to.pop(0) if is_first else self.to[-1]
                 node = socket.create_connection((ELSEWHERE, port))
                 for pair in ((caller, node), (node, caller)):
                     self.test.addCleanup(pair[0].close)
                     threading.Thread(target=self.pass_on, args=pair, daemon=True).start()
+
+    @staticmethod
+    def is_of_a_command(port):
+        owner = subprocess.run(["ss", "-Htnp", f"sport = :{port}"], capture_output=True, text=True,
+                               check=True).stdout
+        return '"duckduckgoose"' in owner  # A node has the name ddg-node.
 
     @staticmethod
     def pass_on(source, sink):
@@ -285,7 +292,7 @@ class Misled(AccessTest):
         duck.start("--listen", "0.0.0.0", "--advertise", trap.address, "--secret-file", self.secret,
                    DUCK_JOIN=f"{ELSEWHERE}:{self.goose.port}")
         harness.until("it has joined", lambda: (duck.status() or {}).get("goose"))
-        trap.to = [self.goose.port, duck.port]  # not earlier: the goose may dial the duck, too
+        trap.to = [self.goose.port, duck.port]
         leave = ["leave", "--node", trap.address, "--secret-file", self.secret]
         self.assert_refused(harness.call(*leave), harness.CONFIGURATION, trap.address)
         self.assertEqual(len(self.goose.status()["members"]), 2)

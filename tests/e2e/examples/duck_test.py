@@ -131,8 +131,11 @@ class Duck(harness.ClusterTest):
         second = self.joined(first, DUCK_SECRET_FILE=secret)
         self.python([first], "--voter", "--certificate", certificate)
         self.until_voters([first, second], 3)
+        dead = first.status()["id"]
         os.kill(first.pid(), signal.SIGKILL)
-        harness.until("the one in Python has voted", second.is_goose)
+        # Either of the two may win. Both need the one in Python to know of the death.
+        harness.until("there is a new goose",
+                      lambda: (second.status()["goose"] or {"id": dead})["id"] != dead)
 
     def test_is_bound_by_a_longer_promise_for_no_longer_than_that(self):
         first, _, duck = nodes = self.whole()
