@@ -120,7 +120,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   listener_.on_request(from, *request);
 }
 
-void RunnerServer::set_report(Connection& runner, names::Report report) {
+void RunnerServer::set_report(Connection& runner, names::Report report) const {
   if (report == runner.report) return;
   const names::ServiceState before = std::exchange(runner.report, std::move(report)).state;
   const names::ServiceState state = runner.report.state;
@@ -130,7 +130,7 @@ void RunnerServer::set_report(Connection& runner, names::Report report) {
   listener_.on_report();
 }
 
-void RunnerServer::set_state(Connection& runner, names::ServiceState state, std::string why) {
+void RunnerServer::set_state(Connection& runner, names::ServiceState state, std::string why) const {
   names::Report report = runner.report;
   report.state = state;
   report.why = std::move(why);

@@ -127,8 +127,8 @@ class RunnerServer {
   void end(names::RunnerId which);
   void poll_remaining(names::RunnerId which, Duration backoff);
   void poll_process(names::RunnerId which, Duration backoff);
-  void set_report(Connection& runner, names::Report report);
-  void set_state(Connection& runner, names::ServiceState state, std::string why = {});
+  void set_report(Connection& runner, names::Report report) const;
+  void set_state(Connection& runner, names::ServiceState state, std::string why = {}) const;
   [[nodiscard]] const Connection* successor_of(const Connection& dead) const;
   [[nodiscard]] bool owes_hook(const Connection& dead) const;
   void forget(names::RunnerId which);
