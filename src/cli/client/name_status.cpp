@@ -29,7 +29,7 @@ std::string waiting_text(const wire::SharedName& name) {
   return text + (waiting == 1 ? " waits for it" : " wait for it");
 }
 
-/// "b:4001 has failed: its runner was killed", for a machine that does not wait for the service.
+/// "b:4001: its runner was killed", for a machine that does not wait for the service.
 std::string text_of_absent(const wire::MachineState& machine) {
   const bool is_aside = machine.state == names::ServiceState::aside;
   return place_of(machine) + (is_aside ? " stands aside" : "") +
@@ -48,7 +48,7 @@ std::string leaves_text(const wire::SharedName& name) {
   return "leaves " + place_of(*name.goose) + " as soon as its command there has ended";
 }
 
-/// What an operator should know about the service, the worst first. Empty: nothing.
+/// The worst trouble of the service, for an operator. Empty: there is none.
 std::string remark_on(const wire::SharedName& name) {
   if (std::string trouble = wire::trouble_with(name); !trouble.empty()) return trouble;
   if (name.goose && name.leaves.value_or(false)) return leaves_text(name);

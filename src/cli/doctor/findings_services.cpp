@@ -45,7 +45,7 @@ Reported usual_of(const std::vector<Reported>& runners, auto part) {
   });
 }
 
-/// "UNIT= with the address 10.0.0.7"
+/// "UNIT= and 10.0.0.7"
 std::string identity_text(const Marks& job) {
   const std::map<std::string, std::string> kinds{{"unit", "UNIT="},
                                                  {"command", "CMD="},
@@ -58,7 +58,7 @@ std::string identity_text(const Marks& job) {
          (addresses.empty() ? " and no address" : " and " + few_of(addresses));
 }
 
-/// The lines of a file in names.d that have made different marks: "CMD and DUCK_HEALTH".
+/// The lines of a file in names.d that have made different marks: "CMD, DUCK_HEALTH".
 std::string differences_of(const Marks& one, const Marks& other) {
   Marks marks;
   std::ranges::set_symmetric_difference(std::set(one.begin(), one.end()),

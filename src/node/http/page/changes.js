@@ -3,7 +3,7 @@
 const changesShown = 8, changesMost = 100;
 const together = 10 * second;  // Services that do the same within this time share a line.
 
-/// What a span of a service tells, as [verb and machine, cause]. Nothing: the next tenure tells it.
+/// The news in a span of a service: [verb and machine, cause]. Nothing: the next tenure tells it.
 function deedOf(span) {
   if (span.gap && !span.goose) return span.to === null && ["stopped running", span.cause];
   const machine = short(nameOf(span.goose));
