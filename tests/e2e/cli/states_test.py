@@ -90,8 +90,11 @@ class States(StatesTest):
             self.until_findings()
 
     def test_is_stopping_until_its_command_has_ended(self):
-        runner = self.run_at(self.a.port, "--stop-timeout", "1m", cmd=self.stays(
-            f"trap 'until [ -e {self.switch} ]; do sleep 0.1; done; exit' TERM"))
+        # A `sleep` that the shell forks just now may miss the SIGTERM. With `mixed` it is killed
+        # when the shell has ended, and otherwise it would have the whole minute.
+        command = self.stays(f"trap 'until [ -e {self.switch} ]; do sleep 0.1; done; exit' TERM")
+        runner = self.run_at(self.a.port, "--stop-timeout", "1m", "--kill-mode", "mixed",
+                             cmd=command)
         self.started()
         runner.signal(signal.SIGTERM)
         self.until_state("stopping")
