@@ -83,6 +83,9 @@ inline constexpr std::uint8_t priority_default = 100;
 /// has lost its majority, relies on that limit to wait until all old grants have expired.
 inline constexpr Duration promise_max_with_names = std::chrono::seconds{5};
 
+/// The longest takeover delay of a name (docs/protocol.md, rule N10).
+inline constexpr Duration delay_max = std::chrono::minutes{5};
+
 /// How a RenewRequest and its response travel: with a heartbeat and its acknowledgement, or in
 /// frames of their own.
 enum class Transport { heartbeat, own_frame };

@@ -117,6 +117,7 @@ struct Report {
   /// The settings of the service, sorted, so that machines can be compared: "kind=unit",
   /// "unit=3f2a", "vip=10.0.0.7". "3f2a" is a hash, because a command line may have a password.
   std::vector<std::string> job{};
+  bool unready = false;  ///< The state is `aside`, and the check of --ready has not succeeded.
   bool operator==(const Report&) const = default;
 };
 

@@ -96,7 +96,7 @@ void NameLeaseSource::ask() {
 /// Tells the node whether this machine wants the name. This machine has no turn, and all processes
 /// of the last turn are dead.
 void NameLeaseSource::request_or_decline() {
-  const bool is_aside = is_stopping_ || net::Loop::now() < aside_until_;
+  const bool is_aside = is_stopping_ || net::Loop::now() < aside_until();
   runner_.is(is_aside ? names::ClaimState::over : names::ClaimState::waits);
   ask();
 }
@@ -136,8 +136,7 @@ void NameLeaseSource::end_lease() {
   listener_.on_change();
 }
 
-void NameLeaseSource::stand_aside(Instant until) {
-  aside_until_ = until;
+void NameLeaseSource::on_aside_changed() {
   if (!has_lease()) request_or_decline();
 }
 
@@ -210,8 +209,8 @@ void NameLeaseSource::arm() {
     const bool may_ask = node_.is_here() && now < *until && !stop_has_failed_;
     if (may_ask && ask_at) at = std::min(*ask_at, *until);
     if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
-  } else if (!is_stopping_ && now < aside_until_ && aside_until_ != Instant::max()) {
-    at = aside_until_;
+  } else if (!is_stopping_ && now < aside_until() && aside_until() != Instant::max()) {
+    at = aside_until();
   } else if (now < failed_until_) {
     at = failed_until_;
   }

@@ -50,7 +50,6 @@ class NameLeaseSource final : public RunnerLeaseSource {
   // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return runner_.promise(); }
-  void stand_aside(Instant until) override;
   void give_back(ReleaseReason why, OnAnswer on_answer) override;
   [[nodiscard]] std::string why_it_ends(ReleaseReason why) const override;
 
@@ -58,6 +57,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::optional<Instant> until() const override { return runner_.until(); }
   [[nodiscard]] bool has_successor() const override { return runner_.must_end(); }
   void end_lease() override;
+  void on_aside_changed() override;
   void arm() override;
 
   void on_node_hello(const names::NodeHello& hello);

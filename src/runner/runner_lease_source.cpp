@@ -19,6 +19,15 @@ void RunnerLeaseSource::work_ended(bool ok) {
   end_timer_ = loop_.timer_at(net::Loop::now(), [this] { end_lease_if_over(); });
 }
 
+void RunnerLeaseSource::stand_aside(Instant until) {
+  aside_until_ = until;
+  on_aside_changed();
+}
+
+void RunnerLeaseSource::set_ready(bool is_ready) {
+  if (std::exchange(is_ready_, is_ready) != is_ready) on_aside_changed();
+}
+
 void RunnerLeaseSource::end_lease_if_over() {
   if (!has_lease() || works_) return;
   const bool is_over = ends_ || has_successor() || net::Loop::now() >= *until();

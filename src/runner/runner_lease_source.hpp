@@ -59,6 +59,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// and no other machine has taken it. Then the lease goes to the next machine that appears.
   /// Until `failed_until` other machines should get a free lease first.
   virtual void set_failures(bool is_failing, Instant failed_until) = 0;
+  /// Tells this source the result of --ready. A machine that is not ready wants no lease.
+  void set_ready(bool is_ready);
   /// The variables that tell the command about this lease: "DUCK_TOKEN=7".
   [[nodiscard]] virtual std::vector<std::string> variables() const = 0;
 
@@ -66,6 +68,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] keeper::TakeAddresses addresses_free() const final { return addresses_free_; }
   [[nodiscard]] bool work_begins() final { return works_ = has_lease(); }
   void work_ended(bool ok) final;
+  void stand_aside(Instant until) final;
 
  protected:
   /// The end of the lease. None: this runner has no lease.
@@ -76,6 +79,10 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   virtual void end_lease() = 0;
   /// Stops the renewals, so that the lease ends with its time.
   virtual void stop_renewing() {}
+  /// Asks for a lease, or declines it, because aside_until() may have changed.
+  virtual void on_aside_changed() = 0;
+  /// This machine wants no new lease before this time.
+  [[nodiscard]] Instant aside_until() const { return is_ready_ ? aside_until_ : Instant::max(); }
   /// Sets the timer of the derived class to its next deadline.
   virtual void arm() = 0;
   /// Computes when this machine may take the addresses of --vip. To be called when a lease begins.
@@ -100,7 +107,6 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   bool stop_has_failed_ = false;       ///< The last hook of the present lease has failed.
   bool is_failing_ = false;            ///< The first argument of the last set_failures().
   bool is_stopping_ = false;           ///< stop() was called.
-  Instant aside_until_;                ///< This machine wants no lease before this time.
   std::optional<ReleaseReason> ends_;  ///< Why this runner gives the lease back. None: it keeps it.
   /// The callback of give_back(). It is set while this runner offers the lease to other machines.
   OnAnswer on_answer_;
@@ -110,6 +116,9 @@ class RunnerLeaseSource : public supervise::LeaseSource {
  private:
   void end_lease_if_over();
 
+  Instant aside_until_;  ///< The argument of the last stand_aside().
+  bool is_ready_ =
+      !settings_.ready;   ///< The last check of --ready has succeeded, or there is none.
   net::Timer end_timer_;  ///< Ends the lease after an offer was taken.
 };
 

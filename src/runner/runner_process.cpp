@@ -107,6 +107,15 @@ void RunnerProcess::begin() {
     active_socket_.emplace(loop_, settings_.active_socket, [this] { report_state(); });
     if (!active_socket_->listen().empty()) active_socket_.reset();  // Then the command counts.
   }
+  if (settings_.ready) {
+    const auto on_dead = [this] {
+      stop(ReleaseReason::stopped,
+           {exit_code::try_again, "the process that runs DUCK_READY is dead"});
+    };
+    ready_check_.emplace(loop_, *settings_.ready,
+                         ReadyCheck::Listener{[this] { on_lease_changed(); }, on_dead});
+    ready_check_->start();
+  }
   // The driver replaces the run marker when it starts, so the marker is read first.
   const std::string last_run = os::last_run_in(directory_->run_marker().value_or(""));
   driver_.emplace(
@@ -167,7 +176,15 @@ std::vector<std::string> RunnerProcess::environment() const {
   return variables;
 }
 
+/// The check of --ready runs only while this machine does not have the service.
+void RunnerProcess::follow_readiness() {
+  if (!ready_check_) return;
+  lease_source_->has_lease() || is_stopping_ ? ready_check_->stop() : ready_check_->start();
+  lease_source_->set_ready(ready_check_->is_ready());
+}
+
 void RunnerProcess::on_lease_changed() {
+  follow_readiness();
   if (driver_) driver_->reconcile();
   publish_soon();
   if (is_stopping_) resume_stopping();
@@ -198,6 +215,7 @@ void RunnerProcess::report_state() {
                           .lease_source = *lease_source_,
                           .driver = *driver_,
                           .unit = unit_problems_,
+                          .ready_check = ready_check_,
                           .waits_for_library = library_ && !library_->has_program(),
                           .waits_for_unit = active_socket_ && !active_socket_->is_active(),
                           .is_stopping = is_stopping_};

@@ -11,6 +11,7 @@
 #include "net/loop.hpp"
 #include "runner/active_socket.hpp"
 #include "runner/library_channel.hpp"
+#include "runner/ready_check.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/settings.hpp"
 #include "runner/start_socket.hpp"
@@ -42,6 +43,7 @@ class RunnerProcess {
   void begin();
   [[nodiscard]] bool may_start_unit() const;
   void poll_unit();
+  void follow_readiness();
   void on_lease_changed();
   void publish_soon();
   void publish_state();
@@ -70,6 +72,7 @@ class RunnerProcess {
   std::optional<supervise::SupervisorDriver> driver_;  ///< None until `directory_` is locked.
   std::optional<StartSocket> start_socket_;            ///< Set if the command is a unit of systemd.
   std::optional<ActiveSocket> active_socket_;          ///< Set if the command is a unit of systemd.
+  std::optional<ReadyCheck> ready_check_;              ///< Set if the service has --ready.
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string logged_state_;    ///< The last sentence about the state in the log.
   std::string shown_state_;     ///< The last sentence about the state for `systemctl status`.

@@ -25,6 +25,13 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
   return facts.unit.trouble.empty() ? facts.driver.address_trouble() : facts.unit.trouble;
 }
 
+/// Why the check of --ready keeps the service from this machine, as a clause. Empty: it does not.
+std::string why_not_ready(const RunnerFacts& facts) {
+  if (!facts.ready_check || facts.ready_check->is_ready()) return {};
+  const auto& verdict = facts.ready_check->verdict();
+  return verdict ? "its DUCK_READY fails: " + *verdict : "its DUCK_READY has not ended yet";
+}
+
 supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   using enum names::ServiceState;
   if (facts.lease_source.stop_has_failed()) return {stopping, "its on-duck hook has failed"};
@@ -41,9 +48,11 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   if (facts.is_stopping) return {aside, "its runner stops"};
   const bool is_aside = supervisor.aside().refuses_lease(now);
-  if (!trouble.empty()) return {is_aside ? aside : waiting, trouble};
+  const std::string not_ready = why_not_ready(facts);
+  if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
   if (!supervisor.is_clean()) return {aside, "its runner " + facts.driver.cleanup_text()};
   if (is_aside) return {aside, "the keeper of its runner does not answer"};
+  if (!not_ready.empty()) return {aside, not_ready};
   const supervise::RecentFailure failure = supervisor.aside().distrust();
   if (now >= failure.until) return {waiting};
   return {waiting, "it has failed here within the last 10 min: " + failure.why()};
@@ -64,6 +73,7 @@ names::Report report_of(const RunnerFacts& facts) {
                                                      : without_lease(facts, report.trouble, now);
   report.state = state;
   report.why = std::move(why);
+  report.unready = state == names::ServiceState::aside && !why_not_ready(facts).empty();
   return report;
 }
 
@@ -78,7 +88,10 @@ std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   if (!facts.waits_for_library && !supervisor.is_clean() && !supervisor.last_hook().failure()) {
     return "this runner " + facts.driver.cleanup_text();
   }
-  return trouble.empty() ? facts.lease_source.waits_for() : trouble;
+  if (!trouble.empty()) return trouble;
+  const std::string not_ready = why_not_ready(facts);
+  if (not_ready.empty()) return facts.lease_source.waits_for();
+  return "this machine does not take " + facts.settings.name + ", because " + not_ready;
 }
 
 }  // namespace duckduckgoose::runner

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "names/runner_protocol.hpp"
+#include "runner/ready_check.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/settings.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
@@ -16,6 +18,7 @@ struct RunnerFacts {
   const RunnerLeaseSource& lease_source;
   const supervise::SupervisorDriver& driver;
   const UnitProblems& unit;
+  const std::optional<ReadyCheck>& ready_check;  ///< None: the service has no --ready.
   bool waits_for_library = false;  ///< The command of --warm has not called ddg_join() yet.
   bool waits_for_unit = false;     ///< The service has UNIT=, and that unit is not active yet.
   bool is_stopping = false;        ///< The runner is about to exit.

@@ -33,6 +33,13 @@ struct StoreSettings {
   std::string mailbox;
 };
 
+/// The check of --ready, which says whether this machine is fit to take the service.
+struct ReadySettings {
+  std::string command;  ///< The shell command of the check.
+  int channel = -1;     ///< The socket to the os::SideProcess that runs the command.
+  Duration timeout{};   ///< The side process kills a check that takes longer.
+};
+
 /// The problems of a unit of systemd that may come and go while its runner runs.
 struct UnitProblems {
   /// Why this machine could not run the unit, or not safely, as a sentence. Empty: it can.
@@ -58,6 +65,7 @@ struct Settings {
   /// still has that lock. Empty: no such lock is needed, because this runner can see and kill all
   /// processes of an earlier run.
   std::function<bool()> take_lock;
+  std::optional<ReadySettings> ready{};  ///< None: this machine is always ready.
   std::string start_socket{};   ///< The path of the StartSocket, for a unit. Empty: there is none.
   std::string active_socket{};  ///< The path of the ActiveSocket, for a unit. Empty: there is none.
   /// Returns the present problems of the unit. The call must not block. Empty: there is no unit.

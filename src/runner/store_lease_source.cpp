@@ -68,12 +68,12 @@ void StoreLeaseSource::start(std::string_view last_run) {
 /// Tells the elector whether this machine wants the lease, and reads the store at once.
 void StoreLeaseSource::reconcile() {
   if (!elector_) return;
-  const bool is_ready = aside_until_ != Instant::max();
+  const bool is_ready = aside_until() != Instant::max();
   if (!poller_ && is_ready && !is_stopping_) {
     poller_.emplace(loop_, *elector_, *store_,
                     [this](bool has_answered) { on_read(has_answered); });
   }
-  elector_->wants(!is_stopping_ && net::Loop::now() >= aside_until_);
+  elector_->wants(!is_stopping_ && net::Loop::now() >= aside_until());
   if (poller_ && !stop_has_failed_) poller_->poll_now();
   arm();
 }
@@ -141,10 +141,7 @@ void StoreLeaseSource::end_lease() {
   listener_.on_change();
 }
 
-void StoreLeaseSource::stand_aside(Instant until) {
-  aside_until_ = until;
-  reconcile();
-}
+void StoreLeaseSource::on_aside_changed() { reconcile(); }
 
 /// If another machine should try, this one looks for an heir, and the turn goes on until there is
 /// one. In all other cases this machine cannot go on, and the record is free when all is dead.
@@ -184,10 +181,10 @@ keeper::Proof StoreLeaseSource::death_proof() const {
 
 void StoreLeaseSource::arm() {
   timer_.cancel();
-  const bool is_aside = !is_stopping_ && net::Loop::now() < aside_until_;
-  const bool needs_timer = has_lease() ? !works_ : is_aside && aside_until_ != Instant::max();
+  const bool is_aside = !is_stopping_ && net::Loop::now() < aside_until();
+  const bool needs_timer = has_lease() ? !works_ : is_aside && aside_until() != Instant::max();
   if (!needs_timer) return;
-  timer_ = loop_.timer_at(until().value_or(aside_until_),
+  timer_ = loop_.timer_at(until().value_or(aside_until()),
                           [this] { has_lease() ? end_lease() : reconcile(); });
 }
 

@@ -38,7 +38,6 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return store_settings_.wait; }
-  void stand_aside(Instant until) override;
   void give_back(ReleaseReason why, OnAnswer on_answer) override;
   [[nodiscard]] std::string why_it_ends(ReleaseReason why) const override;
 
@@ -49,6 +48,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] bool has_successor() const override { return elector_->has_heir(); }
   void end_lease() override;
   void stop_renewing() override;
+  void on_aside_changed() override;
   void arm() override;
 
   void reconcile();

@@ -6,7 +6,7 @@
 /// How the state of a runner looks as JSON.
 namespace duckduckgoose::wire {
 
-BOOST_DESCRIBE_STRUCT(RunnerStatus, (), (name, state, why, state_ms, job, cordoned))
+BOOST_DESCRIBE_STRUCT(RunnerStatus, (), (name, state, why, state_ms, job, cordoned, unready))
 
 namespace json {
 
@@ -16,6 +16,8 @@ template <>
 inline constexpr bool mostly_usual<&RunnerStatus::job> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerStatus::cordoned> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerStatus::unready> = true;
 
 }  // namespace json
 

@@ -12,7 +12,7 @@ namespace names {
 BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip))
 BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused))
-BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes, state, why, job))
+BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes, state, why, job, unready))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 
 }  // namespace names
@@ -91,6 +91,8 @@ template <>
 inline constexpr bool mostly_usual<&names::Report::why> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Report::job> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Report::unready> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::failed> = true;
 template <>

@@ -24,6 +24,7 @@ struct RunnerStatus {
   std::uint64_t state_ms = 0;
   std::vector<std::string> job{};  ///< The marks of names::Report::job. Empty: they are unknown.
   bool cordoned = false;           ///< The state is `aside` only because the node is cordoned.
+  bool unready = false;            ///< The machine's check of --ready has not succeeded.
   bool operator==(const RunnerStatus&) const = default;
 };
 

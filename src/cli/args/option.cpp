@@ -67,7 +67,7 @@ constexpr auto table = std::to_array<OptionSpec>({
     {Opt::health, "--health", "DUCK_HEALTH", "CMD",
      "a shell command to run every 2 s on the goose; after three failures it hands over"},
     {Opt::health_timeout, "--health-timeout", "DUCK_HEALTH_TIMEOUT", "TIME",
-     "time for each run of --health; then it is killed, and has failed", "2s"},
+     "time for each run of --health or --ready; then it is killed, and has failed", "2s"},
     {Opt::on_change, "--on-change", "DUCK_ON_CHANGE", "CMD",
      "a shell command to run on every node when there is a new goose, or none for a while; "
      "DUCK_GOOSE names the goose"},
@@ -103,6 +103,16 @@ constexpr auto table = std::to_array<OptionSpec>({
      "how long the others wait for a silent machine with --elector, 5s to 10m; the same on all "
      "machines",
      "60s"},
+    {Opt::unit, "--unit", "", "UNIT,...",
+     "services of systemd to run in place of CMD; they start in this order, and stop in the "
+     "reverse order"},
+    {Opt::takeover_delay, "--takeover-delay", "DUCK_TAKEOVER_DELAY", "TIME",
+     "more time for a service to stop when its machine is cut off, up to 5m; the next machine "
+     "waits so long; the same on all machines",
+     "0s"},
+    {Opt::ready, "--ready", "DUCK_READY", "CMD",
+     "a shell command to run every 2 s on each machine that waits; a machine gets the service "
+     "only while it succeeds"},
     {Opt::exit_code, "--exit-code", "", "N", "the exit code on a duck, 0 to 255", "0", "", "-E"},
     {Opt::node, "--node", "DUCK_NODE", "HOST:PORT", "the node to ask", "localhost:$DUCK_PORT"},
     {Opt::name, "--name", "", "NAME", "a service such as mail, which is on one machine at a time"},
@@ -135,11 +145,12 @@ constexpr auto of_work = std::to_array<Opt>(
      Opt::grace, Opt::stop_timeout, Opt::start_timeout, Opt::kill_mode, Opt::contain});
 constexpr auto of_run =
     std::to_array<Opt>({Opt::on_exit, Opt::once, Opt::warm, Opt::elector, Opt::lease});
+constexpr auto of_service = std::to_array<Opt>({Opt::unit, Opt::takeover_delay, Opt::ready});
 constexpr auto hooks =
-    std::to_array<Opt>({Opt::on_goose, Opt::on_duck, Opt::on_change, Opt::health});
-constexpr auto verbatim =
-    std::to_array<Opt>({Opt::cluster, Opt::data, Opt::secret_file, Opt::on_goose, Opt::on_duck,
-                        Opt::health, Opt::on_change, Opt::elector, Opt::because, Opt::confirm});
+    std::to_array<Opt>({Opt::on_goose, Opt::on_duck, Opt::on_change, Opt::health, Opt::ready});
+constexpr auto verbatim = std::to_array<Opt>(
+    {Opt::cluster, Opt::data, Opt::secret_file, Opt::on_goose, Opt::on_duck, Opt::health,
+     Opt::ready, Opt::on_change, Opt::elector, Opt::because, Opt::confirm});
 
 }  // namespace
 
@@ -156,6 +167,7 @@ std::span<const Opt> node_options() { return of_the_node; }
 std::span<const Opt> work_options() { return of_work; }
 
 std::span<const Opt> run_options() { return of_run; }
+std::span<const Opt> service_options() { return of_service; }
 std::span<const Opt> hook_options() { return hooks; }
 
 bool is_verbatim(Opt opt) { return std::ranges::find(verbatim, opt) != verbatim.end(); }

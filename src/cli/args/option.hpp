@@ -46,6 +46,9 @@ enum class Opt : std::uint8_t {
   warm,
   elector,
   lease,
+  unit,
+  takeover_delay,
+  ready,
   exit_code,
   node,
   name,
@@ -94,7 +97,9 @@ struct OptionSpec {
 [[nodiscard]] std::span<const Opt> work_options();
 /// The options that only `duckduckgoose run` has, such as --once and --elector.
 [[nodiscard]] std::span<const Opt> run_options();
-/// The options of work_options() whose value is a shell command, such as --on-goose.
+/// The options that only a service has (`run --name`), such as --ready.
+[[nodiscard]] std::span<const Opt> service_options();
+/// The options whose value is a shell command, such as --on-goose.
 [[nodiscard]] std::span<const Opt> hook_options();
 
 /// True for options whose value is used as it was written: commands, paths, reasons and names of

@@ -21,6 +21,7 @@
 #include "cli/config/marks.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
+#include "cli/config/ready.hpp"
 #include "cli/config/unit.hpp"
 #include "cli/config/unit_notes.hpp"
 #include "cli/config/unit_record.hpp"
@@ -71,7 +72,7 @@ Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
 Environment environment_for(const ParsedCommand& call, const Environment::Variables& own) {
   if (call.values.find(Opt::elector)) return call.values.environment().changed({}, own);
   std::vector<std::string_view> without{spec_of(Opt::priority).variable};
-  for (const auto options : {work_options(), run_options()}) {
+  for (const auto options : {work_options(), run_options(), service_options()}) {
     for (const Opt opt : options) without.push_back(spec_of(opt).variable);
   }
   return call.values.environment().changed(without, own);
@@ -131,6 +132,8 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   if (!priority) return std::unexpected(priority.error());
   auto log = log_settings_in(call.values);
   if (!log) return std::unexpected(log.error());
+  const auto ready = start_ready_check(call, name);
+  if (!ready) return std::unexpected(ready.error());
   auto job = job_in(call);
   if (!job) return std::unexpected(job.error());
   if (!*job) {
@@ -161,6 +164,7 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
                                : "`duckduckgoose" + (is_usual ? "" : " --port " + number) + "`",
       .notes = folders_for_notes(call.values, name, key, folder),
       .take_lock = {},
+      .ready = *ready,
       .uses_library = (*job)->job.warm && !call.values.find(Opt::on_goose),
       .job = *std::move(job),
       .keeper = {},
@@ -267,7 +271,7 @@ void mark_settings(runner::Settings& settings, const ParsedCommand& call, const 
     settings.job->unit = unit->name;
     program = std::filesystem::path{unit->group}.filename();  // the same for each alias
   }
-  settings.marks = marks_of(*settings.job, program, settings.uses_library);
+  settings.marks = marks_of(settings, program);
 }
 
 /// A command of --warm may give its name to the library, which takes capital letters.

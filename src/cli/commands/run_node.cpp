@@ -49,12 +49,30 @@ Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const 
   return hook->release();
 }
 
+/// Refuses the options of a service. If they were ignored, the user would rely on a delay or a
+/// check that the goose's own command does not have.
+Expected<void> check_no_service_options(const ParsedCommand& call) {
+  for (const Opt opt : service_options()) {
+    const auto given = call.values.find(opt);
+    if (!given) continue;
+    const bool is_flag = call.values.has_flag(opt);
+    return refuse(is_flag ? exit_code::usage : exit_code::configuration,
+                  "{} is for a service, and the goose's own work has no name: {}", given->source,
+                  is_flag ? "start the node alone, and beside it `duckduckgoose run --name NAME` "
+                            "with this option"
+                          : "move this line, and the command or the address, into a file such as "
+                            "/etc/duckduckgoose/names.d/web");
+  }
+  return {};
+}
+
 }  // namespace
 
 Expected<int> run_node(const ParsedCommand& call) {
   warn_of_ignored_settings(call);
   const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
   if (has_elector || call.values.has_flag(Opt::name)) return run_name(call);
+  if (auto can = check_no_service_options(call); !can) return std::unexpected(can.error());
   auto settings = node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
   const auto has_no_keeper = call.values.is_on(Opt::no_keeper);

@@ -6,6 +6,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/unit.hpp"
+#include "names/messages.hpp"
 #include "os/vip/address_guard.hpp"
 #include "store/fresh.hpp"
 #include "wire/address.hpp"
@@ -112,6 +113,18 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
   return {};
 }
 
+Expected<Duration> takeover_delay_in(const Values& values) {
+  const auto delay = values.duration(Opt::takeover_delay);
+  if (!delay) return std::unexpected(delay.error());
+  if (delay->value_or(Duration{0}) == Duration{0}) return Duration{0};
+  const SettingValue given = *values.find(Opt::takeover_delay);
+  if (**delay > names::delay_max) return refuse_value(given, "is longer than 5 min");
+  if (!values.find(Opt::elector)) return **delay;
+  return bad_value(given,
+                   "a service with a store has no takeover delay: write DUCK_GRACE (--grace) with "
+                   "the time that it needs to stop, and a DUCK_LEASE of at least twice that time");
+}
+
 }  // namespace
 
 Expected<void> check_program(const std::string& word) {
@@ -137,7 +150,7 @@ Expected<os::Containment> containment_in(const Values& values) {
 bool wants_job(const ParsedCommand& call) {
   const auto is_given = [&call](Opt opt) { return !text_of(call.values, opt).empty(); };
   return !call.program.empty() || is_given(Opt::vip) || is_given(Opt::on_goose) ||
-         is_given(Opt::on_duck) || is_given(Opt::health);
+         is_given(Opt::on_duck) || is_given(Opt::health) || is_given(Opt::takeover_delay);
 }
 
 Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call) {
@@ -158,6 +171,8 @@ Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call
   if (health_timeout == Duration{0}) {
     return refuse_value(*values.find(Opt::health_timeout), "is no time in which a check can end");
   }
+  const auto delay = takeover_delay_in(values);
+  if (!delay) return std::unexpected(delay.error());
   if (!wants_job(call)) return std::nullopt;
   if (!call.program.empty()) {
     if (auto can = check_program(call.program.front()); !can) return std::unexpected(can.error());
@@ -174,7 +189,8 @@ Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call
                                           .containment = *containment},
                                   .on_exit = on_exit_of(on_exit.value_or("")),
                                   .once = once && !call.program.empty(),
-                                  .grace = grace};
+                                  .grace = grace,
+                                  .takeover_delay = *delay};
   if (stop_timeout) settings.stop_timeout = *stop_timeout;
   if (start_timeout) settings.start_timeout = *start_timeout;
   if (health_timeout) settings.health_timeout = *health_timeout;

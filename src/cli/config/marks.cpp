@@ -29,8 +29,9 @@ std::string canonical_text(const os::VirtualAddress& address) {
 
 }  // namespace
 
-std::vector<std::string> marks_of(const supervise::JobSettings& settings,
-                                  const std::string& program, bool uses_library) {
+std::vector<std::string> marks_of(const runner::Settings& runner, const std::string& program) {
+  const supervise::JobSettings& settings = *runner.job;
+  const bool uses_library = runner.uses_library;
   const os::Job& job = settings.job;
   std::vector<std::string> marks{"kind=" + kind_of(settings, uses_library)};
   const auto add = [&marks](std::string_view key, const std::string& text) {
@@ -44,6 +45,7 @@ std::vector<std::string> marks_of(const supervise::JobSettings& settings,
   };
   add(settings.unit.empty() ? "command" : "unit", program);
   add("health", job.health);
+  add("ready", runner.ready ? runner.ready->command : "");
   add("on_goose", uses_library ? "" : job.on_goose);
   add("on_duck", uses_library ? "" : job.on_duck);
   add_number("on_exit", std::to_underlying(settings.on_exit));
@@ -52,6 +54,9 @@ std::vector<std::string> marks_of(const supervise::JobSettings& settings,
   add_number("start_timeout", settings.start_timeout.count());
   add_number("health_timeout", settings.health_timeout.count());
   if (settings.grace) add_number("grace", settings.grace->count());
+  if (settings.takeover_delay > Duration{0}) {
+    marks.push_back("delay=" + duckduckgoose::to_text(settings.takeover_delay));
+  }
   for (const os::VirtualAddress& it : job.addresses) marks.push_back("vip=" + canonical_text(it));
   std::ranges::sort(marks);
   marks.erase(std::ranges::unique(marks).begin(), marks.end());

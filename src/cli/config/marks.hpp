@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "supervise/supervisor/job_settings.hpp"
+#include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -11,9 +11,8 @@ namespace duckduckgoose::cli {
 /// that may differ between machines, such as the priority and the interface, have none. Two
 /// spellings of a setting have the same mark.
 ///
-/// `program` is the command as the user has written it, or the unit's id if `settings.unit` is set.
-/// `uses_library`: the command of --warm uses the library, so this program has supplied the hooks.
-[[nodiscard]] std::vector<std::string> marks_of(const supervise::JobSettings& settings,
-                                                const std::string& program, bool uses_library);
+/// `program` is the command as the user has written it, or the unit's id if the job has a unit.
+[[nodiscard]] std::vector<std::string> marks_of(const runner::Settings& runner,
+                                                const std::string& program);
 
 }  // namespace duckduckgoose::cli

@@ -94,7 +94,7 @@ bool is_for_names(std::string_view variable) {
   };
   constexpr std::array others{Opt::port, Opt::priority, Opt::log_level, Opt::log_format};
   return variable != spec_of(Opt::on_change).variable &&
-         (has(others) || has(work_options()) || has(run_options()));
+         (has(others) || has(work_options()) || has(run_options()) || has(service_options()));
 }
 
 constexpr std::string_view duck_prefix = "DUCK_";

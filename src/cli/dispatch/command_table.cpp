@@ -61,7 +61,8 @@ const std::vector<Command> command_table{
          "machine at a time. Without CMD it runs what /etc/duckduckgoose/names.d/NAME says.\n\n"
          "With --elector no node is needed: a record in a store that you have already says which\n"
          "machine runs CMD. Two machines are enough.",
-     .options = options_in({node_options(), work_options(), run_options(), name_option}),
+     .options = options_in(
+         {node_options(), work_options(), run_options(), name_option, service_options()}),
      .examples = {{"duckduckgoose run --port 4001 -- worker --queue mail", "one worker for all"},
                   {"duckduckgoose run --once --port 4002 --join localhost:4001 -- ./migrate",
                    "once"},

@@ -50,6 +50,21 @@ bool is_stopped_somewhere(const Evidence& it, const std::string& name) {
   });
 }
 
+/// Adds a finding for each machine whose check of --ready keeps it from the service. False: there
+/// is no such machine.
+bool find_unready_spares(const Evidence& it, const std::string& name, Findings& found) {
+  bool has_found = false;
+  for (const NodeAnswer* const member : it.members) {
+    const auto* const runner = runner_on(*member, name);
+    if (runner == nullptr || !runner->unready) continue;
+    found.add("name_unready", member->address,
+              fmt::format("is not ready for {}, and no other spare is: {}", name, runner->why),
+              {"duckduckgoose status --name " + name});
+    has_found = true;
+  }
+  return has_found;
+}
+
 /// The command that starts spares for these services. A program with the library has no unit.
 Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
   std::string units;
@@ -111,7 +126,7 @@ void find_names_without_failover(const Evidence& it, Findings& found) {
   for (const wire::SharedName& name : it.answers.names) {
     const auto cordoned = cordoned_runners(it, name);
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
-    if (is_refused_somewhere(it, name.name)) continue;
+    if (is_refused_somewhere(it, name.name) || find_unready_spares(it, name.name, found)) continue;
     const std::string machine = place_of(*name.goose);
     names[{machine, cordoned}].push_back(name.name);
   }

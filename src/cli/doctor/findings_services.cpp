@@ -154,7 +154,8 @@ void note_services(const Members& members, Findings& found) {
     const auto [usual_node, usual] = usual_of(runners, std::identity{});
     for (const auto& [node, runner] : runners) {
       const bool is_ill = std::ranges::count(node->figures.ill_names, name) > 0;
-      if (runner->state == names::ServiceState::waiting && !runner->why.empty() && !is_ill) {
+      const bool is_spare = runner->state == names::ServiceState::waiting || runner->unready;
+      if (is_spare && !runner->why.empty() && !is_ill) {
         found.add("settings", node->address, fmt::format("says about {}: {}", name, runner->why),
                   {});
       }

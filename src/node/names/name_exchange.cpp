@@ -102,7 +102,8 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
   DatedRunner runner{{.name = name,
                       .state = report.state,
                       .why = report.why.empty() ? report.trouble : report.why,
-                      .job = std::move(report.job)},
+                      .job = std::move(report.job),
+                      .unready = report.unready},
                      runners_.state_since(id)};
   if (report.state == waiting && context_.directory.is_cordoned()) {
     runner.status.state = aside;

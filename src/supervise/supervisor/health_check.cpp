@@ -6,6 +6,11 @@
 
 namespace duckduckgoose::supervise {
 
+std::string too_slow_text(Duration timeout) {
+  return "it was too slow, and was killed after " + wire::format_duration(timeout) +
+         " (DUCK_HEALTH_TIMEOUT)";
+}
+
 void HealthCheck::start(Step& step) {
   if (step.job->job.health.empty()) return;
   state_ = State::waiting;
@@ -46,10 +51,8 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
     step.recovered = GiveUpCause::unhealthy;
     return set_verdict(step, "");
   }
-  const std::string how = was_too_slow ? "it was too slow, and was killed after " +
-                                             wire::format_duration(step.job->health_timeout) +
-                                             " (DUCK_HEALTH_TIMEOUT)"
-                                       : os::how_ended(exit_code);
+  const std::string how =
+      was_too_slow ? too_slow_text(step.job->health_timeout) : os::how_ended(exit_code);
   step.warn("health", "the health command failed: " + how + ", " + policy.failed_checks_text(now),
             "health command");
   set_verdict(step, how);

@@ -3,11 +3,15 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "supervise/supervisor/restart_policy.hpp"
 #include "supervise/supervisor/step.hpp"
 
 namespace duckduckgoose::supervise {
+
+/// Says how a check has failed that was killed at its `timeout`.
+[[nodiscard]] std::string too_slow_text(Duration timeout);
 
 /// Runs the health command again and again while the command runs.
 ///

@@ -28,7 +28,11 @@ struct JobSettings {
   Duration stop_timeout = std::chrono::seconds{8};
   /// How long health checks may fail after the first start: see RestartPolicy.
   Duration start_timeout = std::chrono::seconds{10};
-  Duration health_timeout = std::chrono::seconds{2};  ///< A check that takes longer is killed.
+  static constexpr Duration health_timeout_default = std::chrono::seconds{2};
+  Duration health_timeout = health_timeout_default;  ///< A check that takes longer is killed.
+  /// The time for which the next machine waits after the end of a lease whose holder has not
+  /// confirmed its stop (docs/protocol.md, rule N10). The programs have so much longer to end.
+  Duration takeover_delay{0};
   /// The risks in these settings, each as a sentence that says what to change. They are logged at
   /// the start, and are notes of `status --all`.
   std::vector<std::string> warnings{};

@@ -17,7 +17,8 @@ from tests.support.processes import output_of
 PROGRAM = sys.argv.pop(1)
 PAGE = ROOT / "docs/commands.md"
 COMMON = {"-h, --help"}
-NOT_OF_A_NODE = {"--name NAME"}  # `run --name` is no node
+# `run --name` is no node.
+NOT_OF_A_NODE = {"--name NAME", "--unit UNIT,...", "--takeover-delay TIME", "--ready CMD"}
 
 
 def help_of(*command):
