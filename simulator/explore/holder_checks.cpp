@@ -10,7 +10,7 @@ namespace duckduckgoose::sim {
 namespace {
 
 /// If the faults stop, each name has a holder after 3.5 promises, and after 5.5 if the promise was
-/// just made shorter.
+/// just made shorter. A takeover delay comes on top.
 constexpr std::size_t steps_to_holders = 7;
 constexpr std::size_t steps_to_holders_after_change = 11;
 
@@ -62,7 +62,8 @@ void HolderSearch::check_that_names_get_holders(State state) {
       }
     }
   }
-  const std::size_t steps = world_.was_longer ? steps_to_holders_after_change : steps_to_holders;
+  const std::size_t steps =
+      (world_.was_longer ? steps_to_holders_after_change : steps_to_holders) + world_.delay;
   for (std::size_t step = 0; !violation_; ++step) {
     if (state.allocator == none && state.are_free) lead(state, step % world_.machines);
     constexpr int rounds = 3;

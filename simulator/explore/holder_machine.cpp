@@ -1,5 +1,6 @@
 #include "explore/holder_machine.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "explore/holder_prints.hpp"
@@ -15,9 +16,10 @@ names::RunnerId line_of(const HolderMachine& machine, std::size_t name) {
   return {machine.starts * holder_names_max + name + 1};
 }
 
-void link(HolderMachine& machine, Instant now, std::size_t name) {
-  machine.is_linked.at(name) =
-      machine.agent->come(now, line_of(machine, name), holder_name(name), names::priority_default);
+/// All processes of the command are dead, and its runner has seen that.
+void stop(names::RunnerLease& runner) {
+  runner.set_owes_stop(false);
+  runner.is(names::ClaimState::waits);
 }
 
 }  // namespace
@@ -59,7 +61,7 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
   } else if (event.kind == Kind::link) {
     link(machine, now, event.detail);
   } else if (event.kind == Kind::end) {
-    machine.runners.at(event.detail).is(names::ClaimState::waits);
+    stop(machine.runners.at(event.detail));
   }
   talk(machine, now);
   const Step result{keep(std::move(machine)), question};
@@ -80,17 +82,25 @@ void HolderMachines::start(HolderMachine& machine, Instant now) const {
   }
 }
 
+void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t name) const {
+  machine.is_linked.at(name) =
+      machine.agent->come(now, line_of(machine, name), holder_name(name), names::priority_default,
+                          world_.delay * fast_step);
+}
+
 void HolderMachines::talk(HolderMachine& machine, Instant now) const {
+  const Duration overtime = std::max(Duration{0}, minus_clock_drift(world_.delay * fast_step));
   for (std::size_t name = 0; name < world_.names; ++name) {
     names::RunnerLease& runner = machine.runners.at(name);
-    // When its time is over, the processes of the command are dead.
-    if (runner.until() && now >= *runner.until()) runner.is(names::ClaimState::waits);
+    // When its time and the overtime are over, the processes of the command are dead.
+    if (runner.until() && now >= *runner.until() + overtime) stop(runner);
     if (!machine.is_linked.at(name)) {
       // Its node has ended, so the runner looks for the next one.
       if (machine.agent && !runner.until()) link(machine, now, name);
       if (!machine.is_linked.at(name)) continue;
     }
     runner.read(machine.agent->ask(now, line_of(machine, name), runner.ask(now)));
+    runner.set_owes_stop(world_.delay > 0 && runner.until());
   }
   // Its calls are for runners that have just asked.
   if (machine.agent) static_cast<void>(machine.agent->effects(now, {}));

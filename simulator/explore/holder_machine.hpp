@@ -59,6 +59,7 @@ struct HolderMachine {
   std::array<names::RunnerLease, holder_names_max> runners{};
   std::array<bool, holder_names_max> is_linked{};
 
+  /// True if the command lives, also while it stops after its lease.
   [[nodiscard]] bool runs(std::size_t name) const { return runners.at(name).until().has_value(); }
 };
 
@@ -91,6 +92,7 @@ class HolderMachines {
 
  private:
   void start(HolderMachine& machine, Instant now) const;
+  void link(HolderMachine& machine, Instant now, std::size_t name) const;
   void talk(HolderMachine& machine, Instant now) const;
   [[nodiscard]] Index keep(HolderMachine machine);
 

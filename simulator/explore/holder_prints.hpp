@@ -22,7 +22,7 @@ namespace duckduckgoose::sim {
 inline auto parts(const Incarnation& it) { return std::tie(it.id, it.starts); }
 inline auto parts(const Tenure& it) { return std::tie(it.term, it.token); }
 inline auto parts(const names::Claim& it) {
-  return std::tie(it.name, it.is, it.token, it.priority);
+  return std::tie(it.name, it.is, it.token, it.priority, it.delay, it.stopped, it.blocks);
 }
 inline auto parts(const names::RenewRequest& it) {
   return std::tie(it.number, it.term, it.as, it.list);
@@ -32,18 +32,20 @@ inline auto parts(const names::RenewResponse& it) {
   return std::tie(it.number, it.lasts, it.yours, it.end);
 }
 inline auto parts(const names::NameAllocator::Entry& it) {
-  return std::tie(it.holder, it.token, it.until, it.late, it.left, it.moves, it.heir);
+  return std::tie(it.holder, it.token, it.until, it.late, it.left, it.moves, it.heir, it.stopping,
+                  it.delay, it.is_granted);
 }
 inline auto parts(const names::NameAllocator::Node& it) {
   return std::tie(it.who, it.number, it.list_number, it.list, it.heard, it.way, it.has_asked,
-                  it.hurries);
+                  it.hurries, it.blocks);
 }
 inline auto parts(const names::NameAgent::Entry::AttachedRunner& it) {
   return std::tie(it.id, it.priority, it.came);
 }
 inline auto parts(const names::NameAgent::Entry& it) {
   return std::tie(it.runners, it.is, it.heard, it.turn, it.token, it.until, it.offered, it.late,
-                  it.must_end, it.is_over, it.ended, it.held_until, it.end_waits);
+                  it.must_end, it.is_over, it.ended, it.held_until, it.end_waits, it.delay,
+                  it.blocks, it.is_stopped, it.is_inherited);
 }
 inline auto parts(const names::NameAgent::SentRequest& it) { return std::tie(it.number, it.at); }
 inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.content); }

@@ -26,7 +26,7 @@ HolderSearch::HolderSearch(const HolderWorld& world) : world_(world), machines_(
       first.machines.at(place) = machines_.begin(place, (clocks >> place & 1U) != 0);
     }
     lead(first, 0);
-    const std::size_t wait = 2 * steps_of_promise * (world.was_longer ? 2 : 1) + 1;
+    const std::size_t wait = 2 * steps_of_promise * (world.was_longer ? 2 : 1) + 1 + world.delay;
     while (first.step < wait) pass(first, true);
     first.mail.fill(none);
     for (std::size_t place = world.machines; place-- > 0;) {

@@ -17,7 +17,7 @@ struct HolderTally {
   std::uint8_t elections = 0;
   std::uint8_t crashes = 0;   ///< A node crashes, and its commands go on.
   std::uint8_t machines = 0;  ///< A machine dies, with its commands.
-  std::uint8_t ends = 0;      ///< A command ends by itself.
+  std::uint8_t ends = 0;      ///< A command ends by itself, or stops before its delay is over.
   std::uint8_t handovers = 0;
   bool operator==(const HolderTally&) const = default;
 };
@@ -32,6 +32,9 @@ struct HolderWorld {
   HolderTally limits{};
   bool was_longer = false;     ///< The promise gets shorter by half.
   bool hears_the_old = false;  ///< A goose whose lease is over may still read questions.
+  /// The takeover delay in steps of time. A command then outlives its lease for so long, unless it
+  /// ends before.
+  std::uint8_t delay = 0;
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
 

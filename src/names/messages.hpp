@@ -10,7 +10,7 @@
 #include "base/types.hpp"
 
 /// Many names in one cluster. Each name (`mail`, `web`) has one machine at a time, and the goose
-/// says which one. The comments refer to the rules N1 to N9 of docs/protocol.md.
+/// says which one. The comments refer to the rules N1 to N12 of docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It knows which node has which name, and grants free names.
 /// - NameAgent: the node's side. It speaks to the goose for all runners of its machine.
@@ -110,8 +110,7 @@ struct Claim {
   ClaimState is = ClaimState::waits;
   /// With `runs` and `leaves`: the token under which the node has the name. With `waits` and
   /// `over`: the token under which this node process last had the name. By sending that token the
-  /// node confirms that all processes which ran under it are dead (docs/protocol.md, rule N5).
-  /// None: the node has nothing to confirm.
+  /// node says that this turn is over (docs/protocol.md, rule N5). None: no turn is over.
   std::optional<Token> token{};
   std::uint8_t priority = priority_default;
   /// True: the machine has virtual IP addresses for the name, and stops answering at them when the
@@ -123,6 +122,14 @@ struct Claim {
   /// With `runs`: the service fails here now, so the machine gives way to one that has not failed
   /// (docs/protocol.md, rule N9).
   bool failed = false;
+  /// The takeover delay of the name on this machine (docs/protocol.md, rule N10).
+  Duration delay{0};
+  /// True: a runner or its keeper has seen the end of the turn `token`. False: perhaps only the
+  /// time of that turn is over (docs/protocol.md, rule N11). Set only with `waits` and `over`.
+  bool stopped = false;
+  /// True: the service may still run on this machine without the name, so no machine may get the
+  /// name (docs/protocol.md, rule N12). Set only with `over`.
+  bool blocks = false;
   bool operator==(const Claim&) const = default;
 };
 

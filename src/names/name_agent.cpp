@@ -25,10 +25,11 @@ NameAgent::NameAgent(const Options& options, Instant now)
       sent_at_(now),
       frames_since_(now) {}
 
-bool NameAgent::come(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority) {
+bool NameAgent::come(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority,
+                     Duration delay) {
   expire(now);
   if (!entries_.contains(name) && entries_.size() == names_max) return false;
-  entries_[name].runners.push_back({runner, priority, now});
+  entries_[name].runners.push_back({runner, priority, now, std::min(delay, delay_max)});
   return true;
 }
 
@@ -51,7 +52,7 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   if (entry->runners.front().id != runner) {
     // The keeper of a dead runner says that the command is dead, and another runner waits already.
     const bool has_ended = !has_name(request.is) && request.token == entry->token;
-    if (entry->turn == TurnState::alone && has_ended) end_turn(now, *entry);
+    if (entry->turn == TurnState::alone && has_ended) confirm_stop(now, *entry);
     return response;
   }
   entry->heard = now;
@@ -59,18 +60,24 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   entry->frees_vip = request.frees_vip;
   entry->stop = request.stop;
   entry->failed = request.failed;
+  entry->delay = entry->runners.front().delay;
+  entry->blocks = request.blocks;
+  if (request.blocks) {
+    if (entry->turn == TurnState::runs) end_turn(now, *entry);
+    return response;
+  }
   if (has_name(request.is)) {
     if (entry->turn == TurnState::alone && request.token == entry->token)
       entry->turn = TurnState::runs;
     if (entry->turn == TurnState::none) rejoin(*entry, request);
     if (entry->turn != TurnState::runs || request.token != entry->token) return response;
   } else {
-    // The runner has killed all processes of that turn. A turn of an earlier start is not named:
-    // its goose may have given the name to this node again, and the answer may be lost (N5).
-    if (request.token == entry->token && !entry->is_over) end_turn(now, *entry);
+    // The runner has killed all processes of that turn.
+    if (request.token == entry->token) confirm_stop(now, *entry);
+    inherit_stop(now, *entry, request);
     // This runner was told of a turn, and has given up the name before it has read that.
     const bool never_began = entry->turn == TurnState::offered || entry->turn == TurnState::runs;
-    if (request.is == ClaimState::over && never_began) end_turn(now, *entry);
+    if (request.is == ClaimState::over && never_began) confirm_stop(now, *entry);
     if (request.is == ClaimState::over || entry->turn == TurnState::none ||
         entry->turn == TurnState::alone)
       return response;
@@ -103,7 +110,7 @@ void NameAgent::rejoin(Entry& entry, const RunnerRequest& request) {
   entry.turn = TurnState::runs;
   entry.token = *request.token;
   entry.until = until;
-  entry.is_over = false;
+  entry.is_over = entry.is_stopped = entry.is_inherited = false;
   entry.held_until = started_ + grant_of(promise_);
 }
 
@@ -114,6 +121,24 @@ void NameAgent::end_turn(Instant now, Entry& entry) {
   entry.must_end = false;
 }
 
+/// Nothing of the turn runs any more, or nothing of it has ever begun (N11).
+void NameAgent::confirm_stop(Instant now, Entry& entry) {
+  if (!entry.is_over) end_turn(now, entry);
+  entry.is_stopped = true;
+}
+
+/// The runner has ended a turn that an earlier start of this node had. Without a delay the goose
+/// frees that name within a grant anyway. With a delay a slow restart of the node would cost the
+/// whole delay, so this start passes the confirmation on, when all earlier holds are surely over.
+void NameAgent::inherit_stop(Instant now, Entry& entry, const RunnerRequest& request) const {
+  const bool is_news = request.cluster_id == cluster_ && request.token > entry.token;
+  if (entry.delay == Duration{0} || entry.turn != TurnState::none || !is_news) return;
+  entry.token = *request.token;
+  entry.is_inherited = true;
+  entry.held_until = std::max(entry.held_until, started_ + grant_of(promise_));
+  confirm_stop(now, entry);
+}
+
 void NameAgent::leave(Instant now, RunnerId runner) {
   expire(now);
   std::erase(to_wake_, runner);
@@ -122,9 +147,10 @@ void NameAgent::leave(Instant now, RunnerId runner) {
   const bool was_first = entry->runners.front().id == runner;
   std::erase_if(entry->runners, [runner](const auto& it) { return it.id == runner; });
   if (!was_first) return;
-  if (entry->turn == TurnState::offered) end_turn(now, *entry);  // its runner never knew
+  if (entry->turn == TurnState::offered) confirm_stop(now, *entry);  // its runner never knew
   if (entry->turn == TurnState::runs) entry->turn = TurnState::alone;
   entry->is = ClaimState::over;
+  entry->blocks = false;
   if (!entry->runners.empty()) to_wake_.push_back(entry->runners.front().id);
 }
 
@@ -142,8 +168,9 @@ void NameAgent::expire(Instant now) {
     // A runner that does not take what it has waited for hangs. It may ask again later.
     const bool hangs = entry.turn == TurnState::offered && now >= entry.offered + promise_;
     if (hangs) entry.is = ClaimState::over;
-    // When its time is over, the runner has killed the command.
-    if (entry.turn != TurnState::none && (hangs || now >= entry.until)) end_turn(now, entry);
+    if (entry.turn == TurnState::offered && (hangs || now >= entry.until)) confirm_stop(now, entry);
+    // When its time is over, the runner has killed the command, unless the name has a delay.
+    if (entry.turn != TurnState::none && now >= entry.until) end_turn(now, entry);
     if (entry.end_waits && now >= entry.held_until) {
       entry.end_waits = false;
       if (entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
@@ -158,7 +185,15 @@ void NameAgent::expire(Instant now) {
 std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
                                          const Entry& entry) const {
   const auto priority = entry.runners.empty() ? priority_default : entry.runners.front().priority;
-  Claim claim{.name = name, .priority = priority};
+  if (entry.blocks) {
+    // A goose refuses the whole frame if `over` has no token. No turn has the token 0.
+    return Claim{.name = name,
+                 .is = ClaimState::over,
+                 .token = Token{0},
+                 .delay = entry.delay,
+                 .blocks = true};
+  }
+  Claim claim{.name = name, .priority = priority, .delay = entry.delay};
   if (entry.turn == TurnState::runs) {
     // A runner that hangs has to lose the name, so nobody asks for it any more.
     if (now >= entry.heard + grant_of(promise_)) return {};
@@ -170,13 +205,17 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
     claim.failed = entry.failed && has_name(entry.is);  // An earlier failure does not count now.
     return claim;
   }
-  if (entry.turn == TurnState::alone || now < entry.held_until) return {};
-  if (entry.is_over) claim.token = entry.token;
+  const bool is_held = now < entry.held_until;
+  if (entry.turn == TurnState::alone || (is_held && !entry.is_inherited)) return {};
+  if (entry.is_over && !is_held) {
+    claim.token = entry.token;
+    claim.stopped = entry.is_stopped;
+  }
   if (entry.turn == TurnState::offered || (entry.is == ClaimState::waits && !is_cordoned_)) {
     claim.failed = entry.failed;
     return claim;
   }
-  if (!entry.is_over) return {};
+  if (!claim.token) return {};
   claim.is = ClaimState::over;
   return claim;
 }
@@ -242,13 +281,17 @@ void NameAgent::read(Instant now, const RenewResponse& answer) {
     if (known == entries_.end()) continue;
     Entry& entry = known->second;
     if (entry.turn == TurnState::none && grant.token > entry.token) {
-      entry = {.runners = entry.runners, .is = entry.is, .heard = entry.heard};
+      entry = {.runners = entry.runners,
+               .is = entry.is,
+               .heard = entry.heard,
+               .delay = entry.delay,
+               .blocks = entry.blocks};
       entry.turn = TurnState::offered;
       entry.token = grant.token;
       entry.offered = now;
       entry.late = grant.late;
       if (entry.is == ClaimState::waits) to_wake_.push_back(entry.runners.front().id);
-      if (entry.is != ClaimState::waits) end_turn(now, entry);  // it has changed its mind meanwhile
+      if (entry.is != ClaimState::waits) confirm_stop(now, entry);  // it has changed its mind
     }
     if (entry.turn == TurnState::none || grant.token != entry.token) continue;
     // The first answer of a new goose comes late. The runner would end its command if it heard of

@@ -39,7 +39,7 @@ class NameAgent {
   /// several runners want one name, only the oldest can get it, and the others wait until the
   /// oldest disconnects.
   [[nodiscard]] bool come(Instant now, RunnerId runner, const std::string& name,
-                          std::uint8_t priority);
+                          std::uint8_t priority, Duration delay = {});
   /// Handles a runner's request, and returns the response, which the caller sends at once.
   [[nodiscard]] RunnerResponse ask(Instant now, RunnerId runner, const RunnerRequest& request);
   /// Removes a runner whose connection has ended. Its command may still run.
@@ -90,7 +90,8 @@ class NameAgent {
     struct AttachedRunner {
       RunnerId id{};
       std::uint8_t priority = priority_default;
-      Instant came{};  ///< When the runner connected.
+      Instant came{};     ///< When the runner connected.
+      Duration delay{0};  ///< The takeover delay in the runner's hello.
       bool operator==(const AttachedRunner&) const = default;
     };
     /// The runners that want the name, the oldest first. Only the first one can get it.
@@ -114,11 +115,16 @@ class NameAgent {
     Duration stop{0};        ///< Claim::stop, from the runner's last request.
     bool failed = false;     ///< Claim::failed, from the runner's last request.
     bool must_end = false;   ///< The goose wants the name for another node.
-    /// True: all processes that ran under `token` are dead, so the node may tell the goose that the
-    /// name is free (docs/protocol.md, rule N5).
+    Duration delay{0};       ///< Claim::delay, of the last runner that has asked.
+    bool blocks = false;     ///< Claim::blocks, from the runner's last request.
+    /// True: the turn `token` is over, and the node may tell that to the goose (docs/protocol.md,
+    /// rule N5).
     bool is_over = false;
-    /// When the node learned that all processes that ran under `token` are dead.
-    Instant ended{};
+    bool is_stopped = false;  ///< The end of the turn `token` was seen: see Claim::stopped.
+    /// True: an earlier start of this node had the turn `token`, and this start has only heard of
+    /// its end.
+    bool is_inherited = false;
+    Instant ended{};  ///< When the node learned that the turn `token` is over.
     /// The time until which hold() has reserved the name for this node. Before this time the node
     /// does not tell the goose that the name is free.
     Instant held_until{};
@@ -159,6 +165,8 @@ class NameAgent {
   void expire(Instant now);
   [[nodiscard]] bool is_done(Instant now, const Entry& entry) const;
   static void end_turn(Instant now, Entry& entry);
+  static void confirm_stop(Instant now, Entry& entry);
+  void inherit_stop(Instant now, Entry& entry, const RunnerRequest& request) const;
   [[nodiscard]] Entry* entry_of(RunnerId runner);
   void rejoin(Entry& entry, const RunnerRequest& request);
   [[nodiscard]] std::optional<Claim> claim_of(Instant now, const std::string& name,

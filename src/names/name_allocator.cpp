@@ -18,6 +18,17 @@ std::uint64_t lot(const std::string& name, NodeId id) {
   return sum;
 }
 
+/// The claim of the node for this name, or null.
+const Claim* claim_in(const NameAllocator::Node& node, const std::string& name) {
+  const auto claim = std::ranges::lower_bound(node.list, name, {}, &Claim::name);
+  return claim != node.list.end() && claim->name == name ? &*claim : nullptr;
+}
+
+/// The holder loses the name, but its service may still run.
+void begin_delay(NameAllocator::Entry& entry) {
+  if (entry.holder) entry.stopping = std::exchange(entry.holder, std::nullopt)->id;
+}
+
 }  // namespace
 
 NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now, bool is_first)
@@ -32,7 +43,9 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   if (nodes_.size() == nodes_max) {
     // Replaced nodes come back under new ids. One that was silent for so long has no name.
     const Instant oldest = now - 2 * grant_of(promise_max_with_names);
-    std::erase_if(nodes_, [oldest](const auto& it) { return it.second.heard < oldest; });
+    std::erase_if(nodes_, [oldest](const auto& it) {
+      return it.second.heard < (it.second.blocks.empty() ? oldest : oldest - delay_max);
+    });
   }
   const auto known = nodes_.find(from.id);
   if (known == nodes_.end() && nodes_.size() == nodes_max) return;
@@ -45,6 +58,7 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   const bool was_away = !is_known || !is_awake(now, node);
   if (!question.as) {
     node.list = question.list;
+    for (Claim& claim : node.list) claim.delay = std::min(claim.delay, delay_max);
     node.list_number = question.number;
   }
   node.who = from;
@@ -59,7 +73,9 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
 
 /// Compares what a node says with what this goose knows.
 void NameAllocator::read(Instant now, Node& node) {
+  std::erase_if(node.blocks, [now](const auto& it) { return it.second <= now; });
   for (const Claim& claim : node.list) {
+    read_block(now, node, claim);
     const auto known = entries_.find(claim.name);
     if (known == entries_.end()) {
       // The holder of an earlier tenure goes on (N4). After the wait its grant is over, and another
@@ -70,31 +86,84 @@ void NameAllocator::read(Instant now, Node& node) {
                                 .token = *claim.token,
                                 .until = now,
                                 .since = now,
-                                .frees_vip = claim.frees_vip};
+                                .frees_vip = claim.frees_vip,
+                                .delay = claim.delay};
         node.hurries = true;  // its grant may end before the next heartbeat
         ++changes_;
       }
       continue;
     }
     Entry& entry = known->second;
-    const bool is_its = entry.holder && entry.holder->id == node.who.id;
+    const bool is_its = (entry.holder ? entry.holder->id : entry.stopping) == node.who.id;
     if (!is_its || claim.token != entry.token) continue;
-    if (has_name(claim.is)) {
+    entry.delay = std::max(entry.delay, claim.delay);
+    if (!has_name(claim.is)) {
+      read_end(now, node.who.id, claim, entry);
+    } else if (entry.holder) {
       entry.holder = node.who;  // the node has started again, and its command has gone on
       entry.frees_vip = claim.frees_vip;
-    } else {
-      // The node says that this very turn is over. No other word frees a name at once (N5).
-      // A runner that died with its keeper says nothing, and its node says that the turn is over
-      // when its time is over. What the turn has set up may still be there.
-      const bool ran_out = entry.until - now < grant() / 2;
-      entry = {.until = now + grant_of(promise_),
-               .late = ran_out && !entry.frees_vip,
-               .left = node.who.id,
-               .heir = entry.heir};
-      may_give_ = true;
-      ++changes_;
     }
   }
+}
+
+/// A block lasts like a grant and its delay, so the delay counts when the node falls silent or its
+/// runner is stopped. A node that waits or has stopped has nothing left that runs (N12).
+void NameAllocator::read_block(Instant now, Node& node, const Claim& claim) const {
+  if (!claim.blocks) {
+    if (claim.is == ClaimState::waits || claim.stopped) node.blocks.erase(claim.name);
+  } else if (node.blocks.size() < 2 * names_max || node.blocks.contains(claim.name)) {
+    node.blocks[claim.name] = now + grant_of(promise_) + claim.delay;
+  }
+}
+
+/// The node says that this very turn is over. No other word frees a name at once (N5). With a delay
+/// the service outlives its time, so somebody must have seen its end (N11).
+void NameAllocator::read_end(Instant now, NodeId from, const Claim& claim, Entry& entry) {
+  const bool is_confirmed = claim.stopped && entry.is_granted;
+  if (!is_confirmed && delay_of(now, claim.name) > Duration{0}) return begin_delay(entry);
+  // A runner that died with its keeper says nothing, and its node says that the turn is over when
+  // its time is over. What the turn has set up may still be there.
+  const bool ran_out = entry.until - now < grant() / 2;
+  entry = {.until = now + grant_of(promise_),
+           .late = ran_out && !entry.frees_vip,
+           .left = from,
+           .heir = entry.heir,
+           .delay = entry.delay};
+  may_give_ = true;
+  ++changes_;
+}
+
+/// The longest delay that the last holder or a living node has named (N10).
+Duration NameAllocator::delay_of(Instant now, const std::string& name) const {
+  const auto known = entries_.find(name);
+  Duration delay = known == entries_.end() ? Duration{0} : known->second.delay;
+  for (const Node& node : nodes_ | std::views::values) {
+    const Claim* const claim = is_awake(now, node) ? claim_in(node, name) : nullptr;
+    if (claim != nullptr) delay = std::max(delay, claim->delay);
+  }
+  return delay;
+}
+
+/// When nothing of the entry's turn can run any more, if its node stays silent.
+Instant NameAllocator::end_of(Instant now, const std::string& name, const Entry& entry) const {
+  return std::max(entry.until, wait_until_) + delay_of(now, name);
+}
+
+Instant NameAllocator::blocked_until(const std::string& name) const {
+  Instant until;
+  for (const Node& node : nodes_ | std::views::values) {
+    const auto block = node.blocks.find(name);
+    if (block != node.blocks.end()) until = std::max(until, block->second);
+  }
+  return until;
+}
+
+/// When a name without a holder is free, if no node says anything new.
+Instant NameAllocator::free_at(Instant now, const std::string& name) const {
+  const Instant blocked = blocked_until(name);
+  const auto known = entries_.find(name);
+  if (known == entries_.end()) return std::max(blocked, wait_until_ + delay_of(now, name));
+  return known->second.stopping ? std::max(blocked, end_of(now, name, known->second)) : blocked;
 }
 
 /// Drops the entries whose time is over. Such a name is free, or becomes free with the wait. If
@@ -102,12 +171,17 @@ void NameAllocator::read(Instant now, Node& node) {
 void NameAllocator::forget(Instant now) {
   if (now < wait_until_) return;
   if (std::exchange(is_waiting_, false)) may_give_ = true;
-  for (Entry& entry : entries_ | std::views::values) {
-    if (entry.until > now || !entry.holder || !entry.frees_vip) continue;
+  const auto has_ended = [&](const auto& it) {
+    return it.second.until <= now && end_of(now, it.first, it.second) <= now;
+  };
+  for (auto& it : entries_) {
+    Entry& entry = it.second;
+    if (entry.until <= now) begin_delay(entry);
+    if (!entry.frees_vip || !has_ended(it)) continue;
     entry = {.until = now + grant_of(promise_), .heir = entry.heir};
     may_give_ = true;
   }
-  const auto gone = std::erase_if(entries_, [&](const auto& it) { return it.second.until <= now; });
+  const auto gone = std::erase_if(entries_, has_ended);
   if (gone > 0) may_give_ = true;
 }
 
@@ -144,6 +218,7 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     // gets it only if it says itself that the command runs (N7).
     if (entry.holder != node.who || (has_name(claim.is) && claim.token != entry.token)) continue;
     entry.until = std::max(entry.until, now + answer.lasts);
+    entry.is_granted = true;
     answer.yours.push_back({claim.name, entry.token, entry.late});
     if (entry.moves || gives_way(now, claim, node.who.id)) answer.end.push_back(claim.name);
   }
@@ -160,23 +235,20 @@ NameAllocator::Effects NameAllocator::effects(Instant now,
     return effects;
   }
   forget(now);
-  if (may_give_) effects.renew_version = !give_away(now);
+  if (may_give_ || (give_at_ && now >= *give_at_)) effects.renew_version = !give_away(now);
+  effects.wake_at = give_at_;
   for (auto& [id, node] : nodes_) {
     // An answer to a dead node would only make its grant longer.
     node.hurries = node.hurries && is_awake(now, node);
     if (node.hurries) effects.answers.push_back({node.who, answer(now, node)});
   }
   for (const auto& [name, entry] : entries_) {
-    const Instant ends = std::max(entry.until, wait_until_);
+    const Instant ends =
+        entry.holder ? std::max(entry.until, wait_until_) : end_of(now, name, entry);
     effects.wake_at = std::min(ends, effects.wake_at.value_or(ends));
   }
   if (has_names() && now < wait_until_) effects.wake_at = wait_until_;
   return effects;
-}
-
-bool NameAllocator::is_free(Instant now, const std::string& name) const {
-  const auto known = entries_.find(name);
-  return known == entries_.end() ? now >= wait_until_ : !known->second.holder;
 }
 
 /// True if the node was heard so lately that it surely lives. With heartbeats it asks ten times in
@@ -189,10 +261,9 @@ bool NameAllocator::is_awake(Instant now, const Node& node) const {
 /// The claim of a node that waits for this name, or null.
 const Claim* NameAllocator::waiting_claim(Instant now, const Node& node,
                                           const std::string& name) const {
-  const auto claim = std::ranges::lower_bound(node.list, name, {}, &Claim::name);
-  const bool waits =
-      claim != node.list.end() && claim->name == name && claim->is == ClaimState::waits;
-  return waits && is_awake(now, node) ? &*claim : nullptr;
+  const Claim* const claim = claim_in(node, name);
+  const bool waits = claim != nullptr && claim->is == ClaimState::waits;
+  return waits && is_awake(now, node) ? claim : nullptr;
 }
 
 bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but) const {
@@ -202,10 +273,13 @@ bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId b
 }
 
 /// True if the holder has to give its name to a node that waits: because the holder offers the
-/// name, or because the service fails on the holder and has not failed on the other node.
+/// name, or because the service fails on the holder and has not failed on the other node. A name
+/// that is blocked stays, because no other node could get it.
 bool NameAllocator::gives_way(Instant now, const Claim& claim, NodeId holder) const {
-  if (claim.is == ClaimState::leaves) return another_waits(now, claim.name, holder);
-  if (claim.is != ClaimState::runs || !claim.failed) return false;
+  const bool offers = claim.is == ClaimState::leaves;
+  const bool fails = claim.is == ClaimState::runs && claim.failed;
+  if ((!offers && !fails) || now < blocked_until(claim.name)) return false;
+  if (offers) return another_waits(now, claim.name, holder);
   return std::ranges::any_of(nodes_, [&](const auto& it) {
     const Claim* const other = waiting_claim(now, it.second, claim.name);
     return other != nullptr && !other->failed;
@@ -243,10 +317,17 @@ bool NameAllocator::give_away(Instant now) {
   std::set<std::string> wanted;
   for (const auto& [id, node] : nodes_) {
     for (const Claim& claim : node.list) {
-      if (claim.is == ClaimState::waits && is_free(now, claim.name)) wanted.insert(claim.name);
+      const auto known = entries_.find(claim.name);
+      const bool is_held = known != entries_.end() && known->second.holder;
+      if (claim.is == ClaimState::waits && !is_held) wanted.insert(claim.name);
     }
   }
+  give_at_.reset();
   for (const std::string& name : wanted) {
+    if (const Instant at = free_at(now, name); now < at) {
+      if (at > wait_until_) give_at_ = std::min(at, give_at_.value_or(at));
+      continue;
+    }
     Node* const node = choose(now, name);
     if (node == nullptr) continue;
     if (tokens_made_ == turns_max) return false;
@@ -255,8 +336,13 @@ bool NameAllocator::give_away(Instant now) {
     const Token token{(tenure_.token.value + version_) * places + tokens_made_};
     const auto known = entries_.find(name);
     const bool late = known == entries_.end() || known->second.late;
-    entries_[name] = {
-        .holder = node->who, .token = token, .until = now, .since = now, .late = late};
+    entries_[name] = {.holder = node->who,
+                      .token = token,
+                      .until = now,
+                      .since = now,
+                      .late = late,
+                      .delay = claim_in(*node, name)->delay,
+                      .is_granted = true};
     node->hurries = true;
     ++changes_;
   }
@@ -275,6 +361,7 @@ NameAllocator::Moved NameAllocator::move(Instant now, const std::string& name,
     return Moved::heir_does_not_wait;
   }
   if (!another_waits(now, name, holder)) return Moved::no_other_waits;
+  if (now < blocked_until(name)) return Moved::blocked;
   entry.moves = true;
   entry.heir = heir;
   if (const auto at = nodes_.find(holder); at != nodes_.end()) at->second.hurries = true;
@@ -298,9 +385,9 @@ std::optional<Duration> NameAllocator::next_promise(Instant now, Duration wanted
 std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
   std::map<std::string, View> views;
   for (const auto& [name, entry] : entries_) {
+    if (entry.stopping) views[name].stopping = entry.stopping;
     if (!entry.holder) continue;
-    views[name] = {.name = name,
-                   .holder = entry.holder->id,
+    views[name] = {.holder = entry.holder->id,
                    .token = entry.token,
                    .since = entry.since,
                    .free_at = std::max(entry.until, wait_until_),
@@ -313,18 +400,16 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
         held->second.leaves = held->second.leaves || gives_way(now, claim, id);
         held->second.stop = claim.stop;
       }
-      if (waiting_claim(now, node, claim.name) == nullptr) continue;
-      View& view = views[claim.name];
-      if (view.name.empty()) {
-        view.name = claim.name;
-        view.free_at = wait_until_;
-      }
-      view.waiting.push_back(id);
+      if (claim.blocks && is_awake(now, node)) views[claim.name].blocker = id;
+      if (waiting_claim(now, node, claim.name) != nullptr) views[claim.name].waiting.push_back(id);
     }
   }
   std::vector<View> all;
   all.reserve(views.size());
   for (auto& [name, view] : views) {
+    view.name = name;
+    view.delay = delay_of(now, name);
+    if (!view.holder) view.free_at = free_at(now, name);
     view.leaves = view.leaves && !view.waiting.empty();
     all.push_back(std::move(view));
   }

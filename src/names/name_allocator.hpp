@@ -62,7 +62,8 @@ class NameAllocator {
     begun,
     not_held,
     no_other_waits,
-    heir_does_not_wait
+    heir_does_not_wait,
+    blocked  ///< Another machine keeps the name from all (docs/protocol.md, rule N12).
   };
   /// Begins to move a name to the node `heir`. Without `heir` the goose chooses among the other
   /// nodes that wait for the name, by priority (docs/protocol.md, rule N9).
@@ -91,10 +92,17 @@ class NameAllocator {
     std::optional<NodeId> holder{};  ///< The node that has the name. None: nodes only wait for it.
     Token token{};                   ///< The token under which the holder has the name.
     Instant since{};                 ///< When this goose first knew of the holder.
-    Instant free_at{};               ///< When the name becomes free if the holder stays silent.
-    std::vector<NodeId> waiting{};   ///< The nodes that wait for the name, ascending by id.
+    /// With a holder: when its grant ends if it stays silent, which is `delay` before the name is
+    /// free. Without a holder: when the name is free.
+    Instant free_at{};
+    std::vector<NodeId> waiting{};  ///< The nodes that wait for the name, ascending by id.
     bool leaves = false;  ///< Another node gets the name as soon as the holder's command has ended.
     Duration stop{0};     ///< The time that the holder's command may need to stop. 0: unknown.
+    Duration delay{0};    ///< The takeover delay of the name.
+    /// The last holder, while the name waits for its stop or for the delay.
+    std::optional<NodeId> stopping{};
+    /// A node that blocks the name now, because the service may still run on its machine.
+    std::optional<NodeId> blocker{};
   };
   /// All names that a node has or wants, ascending.
   [[nodiscard]] std::vector<View> view(Instant now) const;
@@ -104,13 +112,16 @@ class NameAllocator {
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
   /// The state of one name, as the goose knows it. A name has no entry if no node has claimed it
-  /// from this goose, or if its last grant has expired.
+  /// from this goose, or if its last grant and its delay have expired.
   struct Entry {
-    /// The node that has the name. None: the last holder has said that the name is free.
+    /// The node that has the name. None: the name is free, or waits for `stopping`.
     std::optional<Incarnation> holder{};
+    /// The last holder, whose turn is over only by time. The name is free when that node confirms
+    /// its stop, or after the delay.
+    std::optional<NodeId> stopping{};
     Token token{};
-    /// When the holder's last grant from this goose expires. If the name has no holder: when this
-    /// entry is deleted.
+    /// When the holder's last grant from this goose expires. If the name is free: when this
+    /// entry expires. The entry is deleted one delay later.
     Instant until{};
     Instant since{};  ///< When this goose first knew of the holder.
     /// True: the previous holder timed out, and may still answer at the name's virtual IP address.
@@ -122,6 +133,9 @@ class NameAllocator {
     bool moves = false;  ///< An operator wants the name to move to another node.
     /// The node to which the operator wants to move the name. None: the goose chooses.
     std::optional<NodeId> heir{};
+    Duration delay{0};  ///< The longest takeover delay that the holder, or the last one, has named.
+    /// True: this goose has given or prolonged `token` itself (docs/protocol.md, rule N11).
+    bool is_granted = false;
     bool operator==(const Entry&) const = default;
   };
   /// The state of one node, as the goose knows it.
@@ -137,13 +151,16 @@ class NameAllocator {
     Transport way = Transport::heartbeat;
     bool has_asked = false;  ///< A request has come since the last response.
     bool hurries = false;    ///< The next response to the node must not wait for a heartbeat.
+    /// The names that this node has blocked without confirming its stop since, each with the time
+    /// at which the block ends (docs/protocol.md, rule N12).
+    std::map<std::string, Instant> blocks{};
     bool operator==(const Node&) const = default;
   };
   /// All members that determine the allocator's future behaviour. The simulator compares them to
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_made_, promise_,
-                    shorter_, may_give_, is_waiting_);
+                    shorter_, may_give_, give_at_, is_waiting_);
   }
 
   /// The most tokens that can be made under one version of the configuration (docs/protocol.md,
@@ -154,11 +171,16 @@ class NameAllocator {
 
  private:
   void read(Instant now, Node& node);
+  void read_block(Instant now, Node& node, const Claim& claim) const;
+  void read_end(Instant now, NodeId from, const Claim& claim, Entry& entry);
   void forget(Instant now);
+  [[nodiscard]] Duration delay_of(Instant now, const std::string& name) const;
+  [[nodiscard]] Instant end_of(Instant now, const std::string& name, const Entry& entry) const;
+  [[nodiscard]] Instant blocked_until(const std::string& name) const;
+  [[nodiscard]] Instant free_at(Instant now, const std::string& name) const;
   [[nodiscard]] bool may_answer(Instant now, const std::optional<GrantAuthority>& authority);
   [[nodiscard]] RenewResponse answer(Instant now, Node& node);
   [[nodiscard]] Duration grant() const;
-  [[nodiscard]] bool is_free(Instant now, const std::string& name) const;
   [[nodiscard]] bool is_awake(Instant now, const Node& node) const;
   [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node,
                                            const std::string& name) const;
@@ -183,6 +205,8 @@ class NameAllocator {
   std::optional<Duration> shorter_;
   /// A dirty flag: the state has changed, so effects() must look for free names to grant.
   bool may_give_ = false;
+  /// When a delay or a block ends for which a node waits. None: there is none.
+  std::optional<Instant> give_at_;
   bool is_waiting_ = true;  ///< True until a call has noticed that `wait_until_` has passed.
   bool is_first_;           ///< The cluster had no goose before this one.
   /// The value of changes(): grows whenever a node gets a name or releases one.

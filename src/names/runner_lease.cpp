@@ -26,6 +26,9 @@ void RunnerLease::is(ClaimState is) {
 RunnerRequest RunnerLease::ask(Instant now) {
   sent_at_ = now;
   const Duration left = until_ ? std::max(Duration{0}, *until_ - now) : Duration{0};
+  if (owes_stop_ && left == Duration{0}) {
+    return {.number = ++number_, .is = ClaimState::over, .blocks = true};
+  }
   if (until_) ask_at_ = now + std::max(delay_min, left / questions_in_grant);
   return {.number = ++number_, .is = is_, .token = token_, .cluster_id = cluster_, .left = left};
 }

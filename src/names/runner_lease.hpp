@@ -12,14 +12,19 @@ namespace duckduckgoose::names {
 /// by its own clock from the time of its request, because its node may be on another machine
 /// (docs/protocol.md, rule N2).
 ///
-/// All processes of the command must be dead at until(). The runner reports their death with
-/// `is(ClaimState::waits)`.
+/// All processes of the command must be dead at until(), or a takeover delay later. The runner
+/// reports their death with `is(ClaimState::waits)`.
 class RunnerLease {
  public:
   /// Sets the state that the next request reports to the node. `leaves` offers the name to another
   /// machine. `waits` and `over` end the lease, and confirm that all processes of the command are
   /// dead.
   void is(ClaimState is);
+  /// Sets whether a service with a takeover delay may run here: from its start until its stop is
+  /// confirmed. Meanwhile a request without a lease blocks the name, and confirms nothing
+  /// (docs/protocol.md, rule N12).
+  void set_owes_stop(bool owes_stop) { owes_stop_ = owes_stop; }
+  [[nodiscard]] bool owes_stop() const { return owes_stop_; }
 
   /// The request that the caller must send to the node now.
   [[nodiscard]] RunnerRequest ask(Instant now);
@@ -43,7 +48,9 @@ class RunnerLease {
   [[nodiscard]] std::optional<Instant> ask_at() const { return ask_at_; }
 
   /// All members that determine the future behaviour, provided that no response is in flight.
-  [[nodiscard]] auto state() const { return std::tie(is_, token_, until_, must_end_, is_late_); }
+  [[nodiscard]] auto state() const {
+    return std::tie(is_, token_, until_, must_end_, is_late_, owes_stop_);
+  }
 
  private:
   ClaimState is_ = ClaimState::waits;
@@ -55,6 +62,7 @@ class RunnerLease {
   Instant sent_at_;           ///< When the last request was sent.
   bool must_end_ = false;
   bool is_late_ = false;
+  bool owes_stop_ = false;
   Duration promise_ = promise_default;
 };
 

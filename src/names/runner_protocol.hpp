@@ -47,6 +47,7 @@ struct RunnerHello {
   bool alone = false;  ///< All work of the runner ends with the runner's own process.
   /// The service has virtual IP addresses on this machine. None: the runner does not say.
   std::optional<bool> has_vip{};
+  Duration delay{0};  ///< The node passes this on as Claim::delay.
   bool operator==(const RunnerHello&) const = default;
 };
 
@@ -60,6 +61,8 @@ struct NodeHello {
   NodeId id{};  ///< The id of the node that sends this hello.
   /// Why the node refuses this runner, as a sentence. None: the runner may get its name.
   std::optional<std::string> refused{};
+  bool delays =
+      false;  ///< The node knows takeover delays. A node of an older release ignores them.
   bool operator==(const NodeHello&) const = default;
 };
 
@@ -79,6 +82,7 @@ struct RunnerRequest {
   bool frees_vip = false;  ///< The node passes this on as Claim::frees_vip.
   Duration stop{0};        ///< The node passes this on as Claim::stop.
   bool failed = false;     ///< The node passes this on as Claim::failed.
+  bool blocks = false;     ///< The node passes this on as Claim::blocks.
   bool operator==(const RunnerRequest&) const = default;
 };
 

@@ -34,7 +34,8 @@ names::RunnerHello hello_of(const Settings& settings) {
                            .name = settings.name,
                            .priority = settings.priority,
                            .hook = !settings.job->job.on_duck.empty() && !settings.uses_library,
-                           .has_vip = !settings.job->job.addresses.empty()};
+                           .has_vip = !settings.job->job.addresses.empty(),
+                           .delay = settings.job->takeover_delay};
   // The id of the run fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
   static_cast<void>(
@@ -56,7 +57,10 @@ NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, List
            .on_wakeup = [this] { ask(); },
            .on_lost = [this] { listener_.on_change(); }}} {}
 
-void NameLeaseSource::start(std::string_view /*last_run*/) { node_.connect_after(Duration{0}); }
+void NameLeaseSource::start(std::string_view /*last_run*/) {
+  if (net::Loop::now() < aside_until()) runner_.is(names::ClaimState::over);
+  node_.connect_after(Duration{0});
+}
 
 void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   const bool is_understood =
@@ -70,6 +74,10 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   node_hello_ = hello;
   reported_ = {};  // this start of the node knows of no trouble
   refusal_ = hello.refused.value_or("");
+  if (refusal_.empty() && hello_.delay > Duration{0} && !hello.delays) {
+    refusal_ =
+        "it is of an older release, which ignores DUCK_TAKEOVER_DELAY. Restart it with this one";
+  }
   if (refusal_.empty()) {
     ask();
   } else {
@@ -78,14 +86,17 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   listener_.on_change();
 }
 
-/// A lease that has expired is never renewed. So no request is sent until its processes are dead.
+/// A lease that has expired is never renewed. So no request is sent until its processes are dead,
+/// except one that blocks the name.
 void NameLeaseSource::ask() {
   const Instant now = net::Loop::now();
   const auto until = runner_.until();
-  if (!until || (now < *until && !stop_has_failed_)) {
+  if (!until || (now < *until ? !stop_has_failed_ : owes_stop())) {
     names::RunnerRequest request = runner_.ask(now);
     request.frees_vip = has_lease() && os::frees_addresses(settings_.job->job);
     request.failed = has_lease() ? is_failing_ : now < failed_until_;
+    if (hello_.delay > Duration{0} && has_lease())
+      request.stop = settings_.job->stop_time(promise());
     last_request_ = request.number;
     is_answered_ = false;
     node_.send(request);
@@ -99,6 +110,13 @@ void NameLeaseSource::request_or_decline() {
   const bool is_aside = is_stopping_ || net::Loop::now() < aside_until();
   runner_.is(is_aside ? names::ClaimState::over : names::ClaimState::waits);
   ask();
+}
+
+void NameLeaseSource::set_owes_stop(bool owes_stop) {
+  if (hello_.delay == Duration{0} || works_ || runner_.owes_stop() == owes_stop) return;
+  runner_.set_owes_stop(owes_stop);
+  listener_.on_owes_stop(owes_stop);
+  if (!has_lease()) request_or_decline();
 }
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
@@ -148,6 +166,7 @@ void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
     // The command has ended well, and all that it had started is dead. If no other machine waits,
     // the name comes back. The keeper hears of the end of the turn by the next beat.
     works_ = false;
+    set_owes_stop(false);
     restart_at_ = net::Loop::now() + restart_delay;
     end_lease();
     return on_answer(true);

@@ -54,7 +54,8 @@ void ReadyCheck::on_report(std::string_view packet) {
 }
 
 void ReadyCheck::set_verdict(const std::string& verdict) {
-  if (std::exchange(verdict_, verdict) != verdict) listener_.on_change();
+  const auto before = std::exchange(verdict_, verdict);
+  if (before != verdict) listener_.on_change(before && !before->empty());
 }
 
 }  // namespace duckduckgoose::runner

@@ -16,8 +16,9 @@ namespace duckduckgoose::runner {
 class ReadyCheck {
  public:
   struct Listener {
-    std::function<void()> on_change;  ///< The result of verdict() has changed.
-    std::function<void()> on_dead;    ///< The process that runs the checks has ended.
+    /// The result of verdict() has changed. `had_failed`: the check before has failed.
+    std::function<void(bool had_failed)> on_change;
+    std::function<void()> on_dead;  ///< The process that runs the checks has ended.
   };
   ReadyCheck(net::Loop& loop, const ReadySettings& settings, Listener listener);
 

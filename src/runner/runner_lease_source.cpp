@@ -2,8 +2,14 @@
 
 namespace duckduckgoose::runner {
 
+bool RunnerLeaseSource::work_begins() {
+  if (has_lease()) set_owes_stop(true);
+  return works_ = has_lease();
+}
+
 void RunnerLeaseSource::work_ended(bool ok) {
   works_ = false;
+  if (ok) set_owes_stop(false);
   if (!has_lease()) return;
   const bool is_offer_taken = on_answer_ && has_successor();
   if (is_offer_taken) std::exchange(on_answer_, {})(true);

@@ -25,6 +25,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     std::function<void()> on_change;
     /// This runner can never get a lease, so it has to exit.
     std::function<void(ProcessExit why)> on_end;
+    /// The result of owes_stop() has changed. If it is true now, no program has started yet.
+    std::function<void(bool owes_stop)> on_owes_stop;
   };
   RunnerLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
       : loop_{loop}, settings_{settings}, listener_{std::move(listener)} {}
@@ -39,6 +41,12 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// True if all programs are dead, but the on-duck hook has failed. The lease is not given back
   /// then, so the next machine has to wait until the lease expires.
   [[nodiscard]] bool stop_has_failed() const { return stop_has_failed_; }
+
+  /// True from the start of a service with a takeover delay until its stop is confirmed. Meanwhile
+  /// this machine keeps the service from all others (docs/protocol.md, rule N12).
+  [[nodiscard]] virtual bool owes_stop() const { return false; }
+  /// Sets owes_stop(). Has no effect without a takeover delay, or while the work goes on.
+  virtual void set_owes_stop(bool /*owes_stop*/) {}
 
   /// The node or the store knows that this runner has no lease, or the runner never had one.
   [[nodiscard]] virtual bool is_release_confirmed() const = 0;
@@ -66,7 +74,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
 
   // LeaseSource
   [[nodiscard]] keeper::TakeAddresses addresses_free() const final { return addresses_free_; }
-  [[nodiscard]] bool work_begins() final { return works_ = has_lease(); }
+  [[nodiscard]] bool work_begins() final;
   void work_ended(bool ok) final;
   void stand_aside(Instant until) final;
 

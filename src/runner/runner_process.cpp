@@ -56,7 +56,8 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
 std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
   const RunnerLeaseSource::Listener listener{
       .on_change = [this] { on_lease_changed(); },
-      .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); }};
+      .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); },
+      .on_owes_stop = [this](bool owes_stop) { note_owes_stop(owes_stop); }};
   if (settings_.store) return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
   return std::make_unique<NameLeaseSource>(loop_, settings_, listener);
 }
@@ -112,8 +113,9 @@ void RunnerProcess::begin() {
       stop(ReleaseReason::stopped,
            {exit_code::try_again, "the process that runs DUCK_READY is dead"});
     };
-    ready_check_.emplace(loop_, *settings_.ready,
-                         ReadyCheck::Listener{[this] { on_lease_changed(); }, on_dead});
+    ready_check_.emplace(
+        loop_, *settings_.ready,
+        ReadyCheck::Listener{[this](bool had_failed) { on_ready_changed(had_failed); }, on_dead});
     ready_check_->start();
   }
   // The driver replaces the run marker when it starts, so the marker is read first.
@@ -132,6 +134,9 @@ void RunnerProcess::begin() {
           .on_done = [this](int code, ReleaseReason why) { stop(why, {code, {}}); },
           .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); }});
   driver_->start();
+  if (settings_.job->takeover_delay > Duration{0}) {
+    lease_source_->set_owes_stop(directory_->owes_stop());
+  }
   keeper_.beat();
   lease_source_->start(last_run);
   if (settings_.unit_problems) poll_unit();
@@ -183,6 +188,22 @@ void RunnerProcess::follow_readiness() {
   lease_source_->set_ready(ready_check_->is_ready());
 }
 
+/// HAProxy is stopped on n1, the address moves to n2, and HAProxy is started on n1 again. If n1
+/// stood aside for its minute, the address could not come back when HAProxy is stopped on n2. A
+/// check that succeeds all the time and differs from the health check proves no repair.
+void RunnerProcess::on_ready_changed(bool had_failed) {
+  const bool proves_repair = had_failed || settings_.ready->command == settings_.job->job.health;
+  if (ready_check_->is_ready() && proves_repair) driver_->forgive_health();
+  on_lease_changed();
+}
+
+/// The note lets the next runner block the service too, if this one is killed before it has seen
+/// the stop.
+void RunnerProcess::note_owes_stop(bool owes_stop) {
+  const auto noted = directory_->set_owes_stop(owes_stop);
+  if (!noted) log_.warn("earlier_run", noted.error().message);
+}
+
 void RunnerProcess::on_lease_changed() {
   follow_readiness();
   if (driver_) driver_->reconcile();
@@ -210,6 +231,10 @@ void RunnerProcess::report_state() {
     return show(
         "another runner for " + settings_.name + " runs on this machine: this one waits for it",
         "");
+  }
+  // A last hook that has failed runs again without a lease, and its success confirms the stop.
+  if (driver_->supervisor().is_clean() && !lease_source_->has_lease()) {
+    lease_source_->set_owes_stop(false);
   }
   const RunnerFacts facts{.settings = settings_,
                           .lease_source = *lease_source_,
@@ -286,6 +311,8 @@ void RunnerProcess::resume_stopping() {
                            !driver_->supervisor().is_unkillable() &&
                            !driver_->supervisor().is_warm();  // the keeper ends the command later
   if (directory_ && is_all_dead) static_cast<void>(directory_->write_run_marker(""));
+  // An operator who stops the runner takes over the care for what may still run.
+  if (exit_.exit_code == exit_code::success && lease_source_->owes_stop()) note_owes_stop(false);
   const supervise::HookFailure hook =
       driver_ ? driver_->supervisor().last_hook().failure() : std::nullopt;
   if (exit_.exit_code == exit_code::success && hook) {

@@ -44,6 +44,8 @@ class RunnerProcess {
   [[nodiscard]] bool may_start_unit() const;
   void poll_unit();
   void follow_readiness();
+  void on_ready_changed(bool had_failed);
+  void note_owes_stop(bool owes_stop);
   void on_lease_changed();
   void publish_soon();
   void publish_state();

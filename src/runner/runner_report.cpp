@@ -16,7 +16,9 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
     return "its command has not called ddg_join() yet. If it does not use the library, give it "
            "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
   } else if (const auto& hook = supervisor.last_hook().failure()) {
-    return "the on-duck hook fails (" + *hook + "), so " + stays_away;
+    const std::string fails = "the on-duck hook fails (" + *hook + "), so ";
+    if (!facts.lease_source.owes_stop()) return fails + stays_away;
+    return fails + facts.settings.name + " may still run here, and no other machine gets it";
   } else if (const auto* const aside = supervisor.aside().moved(now)) {
     return stays_away + " for 1 min, because " + aside->why();
   } else if (supervisor.is_warm() && !supervisor.service().crash_loop(now).empty()) {
@@ -80,6 +82,10 @@ names::Report report_of(const RunnerFacts& facts) {
 std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   std::string source_trouble = facts.lease_source.trouble();
   if (facts.lease_source.has_lease()) {
+    const auto lease = facts.lease_source.lease();
+    if (facts.lease_source.owes_stop() && lease && net::Loop::now() >= lease->until) {
+      return facts.settings.name + " has left this machine, and stops within its takeover delay";
+    }
     const std::string& but = source_trouble.empty() ? trouble : source_trouble;
     return facts.settings.name + " is on this machine" + (but.empty() ? "" : ", but " + but);
   }

@@ -227,6 +227,23 @@ Expected<void> Directory::write_run_marker(std::string_view text) const {
   return call_failed(to_note_run, path_of(run_name), "write", put.error());
 }
 
+bool Directory::owes_stop() const {
+  return exists(*files_, directory_.handle(), path_, unstopped_name).value_or(true);
+}
+
+Expected<void> Directory::set_owes_stop(bool owes_stop) const {
+  const std::string path = path_of(unstopped_name);
+  if (!owes_stop) {
+    const auto removed = files_->remove(directory_.handle(), unstopped_name);
+    if (removed || is_missing(removed.error())) return {};
+    return call_failed(to_note_run, path, "unlink", removed.error());
+  }
+  const auto opened = files_->open(directory_.handle(), unstopped_name, Mode::replace);
+  if (!opened) return call_failed(to_note_run, path, "open", opened.error());
+  const OpenFile closes(*files_, *opened);
+  return {};
+}
+
 Expected<void> Directory::set_cordoned(bool is_cordoned) {
   if (std::exchange(is_cordoned_, is_cordoned) == is_cordoned && is_cordon_noted_) return {};
   is_cordon_noted_ = false;  // if this fails, the next call tries again

@@ -18,6 +18,8 @@ inline constexpr const char* lock_name = "lock";
 inline constexpr const char* run_name = "run";
 /// A marker file that exists while an operator forbids this host to lead.
 inline constexpr const char* cordon_name = "cordoned";
+/// A marker file that exists from the start of a service until its runner has seen it stop.
+inline constexpr const char* unstopped_name = "unstopped";
 /// The file that lists the past leaders, for GET /history.
 inline constexpr const char* history_name = "history";
 inline constexpr const char* history_new_name = "history.new";

@@ -13,7 +13,8 @@
 namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
-BOOST_DESCRIBE_STRUCT(Claim, (), (name, is, token, priority, frees_vip, stop, failed))
+BOOST_DESCRIBE_STRUCT(Claim, (),
+                      (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks))
 BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
                     stopped, failed)
 BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late))
@@ -49,6 +50,12 @@ template <>
 inline constexpr bool mostly_usual<&names::Claim::stop> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Claim::failed> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Claim::delay> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Claim::stopped> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Claim::blocks> = true;
 template <>
 inline constexpr std::optional<names::ServiceState> unknown_word<names::ServiceState>{
     names::ServiceState::unknown};

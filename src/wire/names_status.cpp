@@ -14,10 +14,10 @@
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address))
-BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why))
+BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
 BOOST_DESCRIBE_STRUCT(SharedName, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
-                       waiting, state, why, state_ms, vips, differs, machines))
+                       waiting, state, why, state_ms, vips, differs, machines, delay_ms, stopping))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
@@ -28,6 +28,8 @@ template <>
 inline constexpr bool json::informative<NamesPage> = true;
 template <>
 inline constexpr bool json::informative<NameStatus> = true;
+template <>
+inline constexpr bool json::mostly_usual<&MachineState::unready> = true;
 template <>
 inline constexpr bool json::mostly_usual<&SharedName::vips> = true;
 template <>
@@ -81,9 +83,16 @@ std::optional<std::string> flaw_in(const SharedName& name) {
 std::string trouble_with(const SharedName& name) {
   if (name.cause) return *name.cause;
   if (!name.free_in_ms) return {};
-  constexpr std::uint64_t shown_max = 3'600'000;  // another program may write any number
-  const std::chrono::milliseconds left{std::min(*name.free_in_ms, shown_max)};
-  const std::string free = "; free in " + format_duration(left);
+  static constexpr std::uint64_t shown_max = 3'600'000;  // another program may write any number
+  const auto text_of = [](std::uint64_t ms) {
+    return format_duration(std::chrono::milliseconds{std::min(ms, shown_max)});
+  };
+  std::string free = "; free in " + text_of(*name.free_in_ms);
+  if (name.delay_ms) free += ", after its takeover delay of " + text_of(*name.delay_ms);
+  if (name.stopping) {
+    return name.stopping->address.value_or(short_text(name.stopping->id)) +
+           " has not confirmed that it has stopped there" + free;
+  }
   if (!name.goose) return "no machine has claimed it yet" + free;
   return "its machine " + name.goose->address.value_or(short_text(name.goose->id)) + " is silent" +
          free;

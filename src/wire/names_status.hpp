@@ -44,6 +44,7 @@ struct MachineState {
   std::optional<std::string> address{};  ///< The node's address. None: the goose does not know it.
   names::ServiceState state = names::ServiceState::unknown;
   std::optional<std::string> why{};  ///< The reason for `state`, as a clause. None: none is needed.
+  bool unready = false;              ///< The machine's check of --ready has not succeeded.
   bool operator==(const MachineState&) const = default;
 };
 
@@ -78,10 +79,16 @@ struct SharedName {
   std::optional<std::uint64_t> state_ms{};  ///< The holder's RunnerStatus::state_ms.
   /// The virtual IP addresses of the service on its holder, or else on another of its machines.
   std::vector<std::string> vips{};
-  /// True: the machines have different addresses for the service, or different kinds of service.
+  /// True: the machines have different addresses or delays for the service, or different kinds of
+  /// service.
   bool differs = false;
   /// The machines that have a runner for the service, ascending by id, at most `waiting_shown_max`.
   std::vector<MachineState> machines{};
+  /// The takeover delay of the name, which `free_in_ms` includes. None: the name has none.
+  std::optional<std::uint64_t> delay_ms{};
+  /// The node whose machine has had the name and has not confirmed its stop. Set only while the
+  /// name has no holder.
+  std::optional<WaitingNode> stopping{};
   bool operator==(const SharedName&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;

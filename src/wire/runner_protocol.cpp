@@ -10,8 +10,8 @@ namespace duckduckgoose {
 namespace names {
 
 BOOST_DESCRIBE_STRUCT(RunnerHello, (),
-                      (versions, version, run, name, priority, hook, alone, has_vip))
-BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused))
+                      (versions, version, run, name, priority, hook, alone, has_vip, delay))
+BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused, delays))
 BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes, state, why, job, unready))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 
@@ -30,10 +30,11 @@ struct RunnerRequestText {
   bool frees_vip = false;
   Duration stop{0};
   bool failed = false;
+  bool blocks = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerRequestText, (),
-                      (number, is, token, cluster_id, left_us, frees_vip, stop, failed))
-static_assert(json::arity<names::RunnerRequest>() == 8);
+                      (number, is, token, cluster_id, left_us, frees_vip, stop, failed, blocks))
+static_assert(json::arity<names::RunnerRequest>() == 9);
 
 std::optional<std::string> flaw_in(const RunnerRequestText& text) {
   if (!has_name(text.is) || (text.token && text.cluster_id && text.left_us)) return {};
@@ -94,7 +95,13 @@ inline constexpr bool mostly_usual<&names::Report::job> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Report::unready> = true;
 template <>
+inline constexpr bool mostly_usual<&names::RunnerHello::delay> = true;
+template <>
+inline constexpr bool mostly_usual<&names::NodeHello::delays> = true;
+template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::failed> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerRequestText::blocks> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::frees_vip> = true;
 template <>
@@ -119,12 +126,13 @@ struct Mirror<names::RunnerRequest> {
             has_name(it.is) ? std::optional{it.left} : std::nullopt,
             it.frees_vip,
             it.stop,
-            it.failed};
+            it.failed,
+            it.blocks};
   }
   static names::RunnerRequest value_of(const Text& text) {
     const Duration left = has_name(text.is) ? *text.left_us : Duration{0};
-    return {text.number, text.is,        text.token, text.cluster_id,
-            left,        text.frees_vip, text.stop,  text.failed};
+    return {text.number,    text.is,   text.token,  text.cluster_id, left,
+            text.frees_vip, text.stop, text.failed, text.blocks};
   }
 };
 

@@ -47,7 +47,9 @@ std::vector<std::string> values_in(const std::vector<std::string>& job, std::str
 std::vector<std::string> identity_in(const std::vector<std::string>& job) {
   std::vector<std::string> marks;
   for (const std::string& mark : job) {
-    if (mark.starts_with("kind=") || mark.starts_with("vip=")) marks.push_back(mark);
+    const bool counts =
+        mark.starts_with("kind=") || mark.starts_with("vip=") || mark.starts_with("delay=");
+    if (counts) marks.push_back(mark);
   }
   return marks;
 }

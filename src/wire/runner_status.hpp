@@ -42,7 +42,8 @@ struct RunnerStatus {
 /// The values of the marks with this key: "10.0.0.7" for the key "vip".
 [[nodiscard]] std::vector<std::string> values_in(const std::vector<std::string>& job,
                                                  std::string_view key);
-/// The marks that must be equal on all machines of a service: its kind, and its addresses.
+/// The marks that must be equal on all machines of a service: its kind, its addresses, and its
+/// takeover delay.
 [[nodiscard]] std::vector<std::string> identity_in(const std::vector<std::string>& job);
 
 /// The body of the call by which a node tells the goose what has changed about its runners.

@@ -136,6 +136,7 @@ struct Figures {
   /// The services whose units run on the node's machine, but with another node or with a store.
   std::vector<std::string> foreign_names{};
   bool disk_full = false;  ///< The file system of the node's data directory has no room left.
+  bool delays = false;     ///< The node knows takeover delays. One of an older release does not.
   bool operator==(const Figures&) const = default;
 };
 /// Checks that all names in `figures` are valid (names::is_name()), because they become parts of

@@ -1,6 +1,7 @@
 """Common parts of the tests that start `duckduckgoose run --name`."""
 
 import contextlib
+import json
 import pathlib
 import shutil
 import signal
@@ -60,3 +61,33 @@ class RunnersTest(RunTest):
     def until_dead(*pids):
         for pid in pids:
             harness.until(f"{pid} is dead", lambda it=pid: not alive(it))
+
+
+class ServiceTest(RunnersTest):
+    """A test of one service in a cluster of the three nodes a, b and c. The goose is a."""
+
+    def setUp(self):
+        super().setUp()
+        self.a, self.b, self.c = self.cluster(3, DUCK_PROMISE="2s")
+        self.switch = pathlib.Path(self.folder, "switch")
+
+    def entry(self):
+        """The service in the answer of GET /names, from a node that has no runner."""
+        return next((it for it in self.ask(self.c, "/names")["names"] if it["name"] == self.name),
+                    {})
+
+    def until_state(self, state, why=""):
+        harness.until(f"it is {state}: {why}", lambda: (
+            (it := self.entry()).get("state") == state and why in it.get("why", "")))
+
+    def until_machines(self, *states):
+        harness.until(f"its machines are {states}", lambda: sorted(states) == sorted(
+            it["state"] for it in self.entry().get("machines", [])))
+
+    def until_findings(self, *codes):
+        """Waits for these findings about services, and returns the whole answer as text."""
+        def survey():
+            text = self.c.command("status", "--all", "--json")[1]
+            found = {it["code"] for it in json.loads(text)["findings"]}
+            return {it for it in found if it.startswith(("name", "runner"))} == set(codes) and text
+        return harness.until(f"status --all finds {codes}", survey)

@@ -82,7 +82,7 @@ void WorkChecker::check(bool is_attended) {
   if (now < lease_end_) return;
   is_blocked_ = is_blocked_ || needs_hook_;
   if (has_address_) fail("lease", "the machine has the address after the lease");
-  if (now <= unattended_at_ + time_to_kill) return;
+  if (now <= unattended_at_ + time_to_kill || now < lease_end_ + setup_.delay) return;
   if (const std::string it = leased_program(); !it.empty()) {
     fail("lease", it + " lives after the lease");
   }

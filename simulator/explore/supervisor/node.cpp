@@ -26,7 +26,10 @@ supervise::JobSettings job_of(const SupervisorWorld& setup) {
     job.addresses.push_back({.text = "10.0.9.9", .interface = "eth0", .is_guarded = true});
   }
   if (setup.is_warm) job.warm = 1s;
-  return {.job = std::move(job), .stop_timeout = 1500ms, .start_timeout = 0s};
+  return {.job = std::move(job),
+          .stop_timeout = 1500ms,
+          .start_timeout = 0s,
+          .takeover_delay = setup.delay};
 }
 
 }  // namespace

@@ -20,6 +20,9 @@ using namespace std::chrono_literals;
 /// makes room for the last hook, before the last SIGKILL of the keeper, before the node takes over,
 /// before its watchdog thread kills, and after the end.
 constexpr std::array<Duration, 6> before_lease_end{400ms, 200ms, 60ms, 16ms, 11ms, -50ms};
+/// The same at the end of a takeover delay: before the SIGKILL that makes room for the last hook,
+/// before the last SIGKILL of the keeper, and at the end.
+constexpr std::array<Duration, 3> before_delay_end{450ms, 60ms, 0ms};
 constexpr Duration stall_max = 2500ms;
 constexpr Duration slow_save_time = 400ms;
 constexpr Duration stuck_save_time = 1200ms;
@@ -261,6 +264,12 @@ void SupervisorRun::on_lease(Instant end, bool is_new) {
   }
   // The checker has to look at this very moment.
   marks_.push_back(world_.call_at(end, 0, [] {}));
+  if (setup_.delay > Duration{0}) {
+    for (const Duration before : before_delay_end) {
+      marks_.push_back(world_.call_at(end + setup_.delay - before, 0,
+                                      [this] { node_has_input_ = keeper_has_input_ = true; }));
+    }
+  }
   if (!is_new) return;
   note("the node gets the lease");
   node_has_input_ = true;

@@ -1,6 +1,7 @@
 #include "explore/supervisor/world.hpp"
 
 #include <array>
+#include <chrono>
 
 namespace duckduckgoose::sim {
 
@@ -30,6 +31,7 @@ std::string_view to_text(Deviation deviation) {
 
 std::span<const SupervisorWorld> supervisor_worlds() {
   using enum Deviation;
+  using namespace std::chrono_literals;
   static const std::vector all{
       resume_keeper, resume_renewals, stall_node,    stall_keeper,    stall_renewals, kill_node,
       kill_keeper,   kill_command,    slow_save,     stuck_save,      handover,       depose,
@@ -48,6 +50,17 @@ std::span<const SupervisorWorld> supervisor_worlds() {
       {.name = "work-alone", .is_alone = true, .plot = stall_keeper, .deviations = all},
       {.name = "work-bare", .has_hooks = false, .plot = stall_renewals, .deviations = all},
       {.name = "work-runner", .is_runner = true, .plot = stall_renewals, .deviations = all},
+      {.name = "work-delay-cut",
+       .has_address = true,
+       .delay = 1s,
+       .is_runner = true,
+       .plot = stall_renewals,
+       .deviations = all},
+      {.name = "work-delay-handover",
+       .delay = 1s,
+       .is_runner = true,
+       .plot = handover,
+       .deviations = all},
       {.name = "work-warm-start", .is_warm = true, .is_runner = true, .deviations = all},
       {.name = "work-warm-handover",
        .is_warm = true,

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/types.hpp"
+
 namespace duckduckgoose::sim {
 
 /// A thing that may happen to a supervised machine between any two of its events.
@@ -43,6 +45,7 @@ struct SupervisorWorld {
   bool has_check = false;
   bool has_address = false;
   bool is_warm = false;
+  Duration delay{0};  ///< The takeover delay.
 
   /// True: the lease ends only when the work has ended, like that of a runner. False: it ends with
   /// its time, like that of a leader.

@@ -54,9 +54,10 @@ std::string remark_on(const wire::SharedName& name) {
   if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
   if (name.why) return *name.why;
   if (name.differs) return differs_text;
-  const auto failed =
-      std::ranges::find(name.machines, names::ServiceState::failed, &wire::MachineState::state);
-  return failed == name.machines.end() ? "" : text_of_absent(*failed);
+  const auto absent = std::ranges::find_if(name.machines, [](const wire::MachineState& it) {
+    return it.state == names::ServiceState::failed || it.unready;
+  });
+  return absent == name.machines.end() ? "" : text_of_absent(*absent);
 }
 
 /// While the machine of a service is silent, nobody knows whether it still has the service.
@@ -185,8 +186,9 @@ std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& name
   for (const wire::SharedName& it : names) {
     const bool is_there = it.goose && it.goose->id == cordoned;
     if (!is_there || !it.waiting.empty() || it.cause) continue;
-    lines.push_back(it.name + " stays on " + place_of(*it.goose) +
-                    ", because no other machine waits for it");
+    const bool has_unready = std::ranges::any_of(it.machines, &wire::MachineState::unready);
+    lines.push_back(it.name + " stays on " + place_of(*it.goose) + ", because no other machine " +
+                    (has_unready ? "is ready for it (DUCK_READY)" : "waits for it"));
   }
   return lines;
 }

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
+#include <span>
 #include <string>
 
 #include "base/types.hpp"
@@ -34,12 +36,20 @@ using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResp
                                       const wire::HandoverRequest& request,
                                       const JudgeHandover& judge);
 
+/// How much longer a command waits for these services: their longest takeover delay, because a stop
+/// may need so long. 0: they have none, or the user has chosen a --timeout.
+[[nodiscard]] Duration extra_wait(const Values& values, std::span<const wire::SharedName> names);
+
+/// The time from now until `end`, in whole seconds: "35 s".
+[[nodiscard]] std::string time_until(std::chrono::steady_clock::time_point end);
+
 /// Checks whether the --on-duck hook has succeeded on the node at `address`, after that node has
 /// handed over `name` (or the leadership, if `name` is empty). A failed hook gives an error with
 /// exit code 1, because both machines may now hold the resource that the hook should have freed. An
-/// unreachable node gives no error.
+/// unreachable node gives no error. `has_delay`: the name has a takeover delay, so no other machine
+/// has begun.
 [[nodiscard]] Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
-                                                const std::string& name);
+                                                const std::string& name, bool has_delay = false);
 
 /// Finds the node that `text` names, as node_meant() does. Asks the cluster for its members only if
 /// `text` is no whole id.

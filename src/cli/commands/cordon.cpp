@@ -27,13 +27,32 @@ constexpr Duration silence_max = std::chrono::seconds{1};
 
 /// The names that may still be on the machine of `node`, and go to another one. Just after a change
 /// of the goose nobody knows yet which machine has a name.
-std::vector<std::string> leaving(const NameList& names, NodeId node) {
-  std::vector<std::string> left;
-  for (const wire::SharedName& it : names) {
-    const bool may_be_there = it.goose ? it.goose->id == node : it.free_in_ms.has_value();
-    if (may_be_there && !it.waiting.empty()) left.push_back(it.name);
+NameList leaving(NameList names, NodeId node) {
+  std::erase_if(names, [node](const wire::SharedName& it) {
+    const bool may_be_there = it.goose      ? it.goose->id == node
+                              : it.stopping ? it.stopping->id == node
+                                            : it.free_in_ms.has_value();
+    return !may_be_there || it.waiting.empty();
+  });
+  return names;
+}
+
+/// "mail and web are still there"
+std::string still_there_text(const NameList& left) {
+  std::vector<std::string> names(left.size());
+  std::ranges::transform(left, names.begin(), &wire::SharedName::name);
+  return few_of(names) + (left.size() == 1 ? " is" : " are") + " still there";
+}
+
+/// A service with a takeover delay stays on a machine whose on-duck hook fails, so waiting is in
+/// vain.
+Expected<void> check_blocks(const Values& values, const NameList& left) {
+  for (const wire::SharedName& it : left) {
+    if (!it.stopping || !it.cause) continue;
+    auto undone = check_on_duck_hook(values, place_of(*it.stopping), it.name, true);
+    if (!undone) return undone;
   }
-  return left;
+  return {};
 }
 
 std::string why_still_there(const TargetNode& asked, const NameList& names, NodeId node) {
@@ -48,7 +67,7 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
   }
   return "an older release cordons no node that is never the goose. `duckduckgoose handover "
          "--name " +
-         leaving(names, node).front() + "` moves that service";
+         leaving(names, node).front().name + "` moves that service";
 }
 
 /// Returns when the machine has no name left that another one waits for. An operator may turn the
@@ -59,9 +78,11 @@ Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId no
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   const bool is_json = call.values.has_flag(Opt::json);
   Clock::time_point silent_until = Clock::now() + silence_max;
+  Duration extra{0};
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
     const auto names = ask_names(asked);
-    const bool is_over = Clock::now() >= end;
+    if (names) extra = std::max(extra, extra_wait(call.values, leaving(*names, node)));
+    const bool is_over = Clock::now() >= end + extra;
     if (!names) {
       const int code = names.error().exit_code;
       const bool may_answer_later = code == exit_code::try_again || code == exit_code::nobody;
@@ -77,14 +98,18 @@ Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId no
       }
       return exit_code::success;
     }
-    const std::string what = few_of(left) + (left.size() == 1 ? " is" : " are") + " still there";
+    if (auto can = check_blocks(call.values, left); !can) return std::unexpected(can.error());
+    const std::string what = still_there_text(left);
     if (is_over) {
       return refuse(exit_code::try_again, "{}, because {}", what,
                     why_still_there(asked, *names, node));
     }
     if (!is_quiet && !is_json && Clock::now() >= silent_until) {
-      print_line(what + ". This waits until the command has ended");
-      silent_until = end;
+      const bool has_delay =
+          std::ranges::any_of(left, [](const auto& it) { return it.delay_ms.has_value(); });
+      print_line(what + ". This waits until the command has ended" +
+                 (has_delay ? ", up to " + time_until(end + extra) : ""));
+      silent_until = Clock::time_point::max();
     }
   }
 }

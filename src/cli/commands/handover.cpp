@@ -2,10 +2,14 @@
 #include <chrono>
 #include <string>
 #include <thread>
+#include <vector>
 
+#include "cli/args/terminal.hpp"
+#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
+#include "wire/duration.hpp"
 #include "wire/ids.hpp"
 #include "wire/rules.hpp"
 
@@ -31,16 +35,34 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
                              .body = wire::to_json(wire::Done{.detail = is_there + "."})};
 }
 
+/// The service `name`, if it has a takeover delay. Otherwise the list is empty.
+std::vector<wire::SharedName> with_delay(const TargetNode& asked, const std::string& name) {
+  if (name.empty()) return {};
+  auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
+  std::erase_if(names, [&name](const auto& it) { return it.name != name || !it.delay_ms; });
+  return names;
+}
+
 /// Sends the request. If the node only accepts it, polls until the token has grown.
-Expected<net::ClientResponse> request_and_wait(TargetNode asked, const wire::NameStatus& before,
+Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode asked,
+                                               const wire::NameStatus& before,
                                                const wire::HandoverRequest& request) {
-  const Clock::time_point end = Clock::now() + asked.timeout;
+  Clock::time_point end = Clock::now() + asked.timeout;
   const std::string& name = before.name;
   auto answer = ask(asked, "POST", only_for(asked, wire::target_of(name, "/handover")),
                     wire::to_json(request));
   if (!answer || answer->status != http_accepted) return answer;
   asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  const auto delayed = with_delay(asked, name);
+  end += extra_wait(values, delayed);
+  if (!delayed.empty() && !values.has_flag(Opt::quiet) && !values.has_flag(Opt::json)) {
+    print_line(name + " has not stopped yet. This waits for that, up to " + time_until(end));
+  }
   for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
+    if (!delayed.empty() && before.goose) {
+      const auto undone = check_on_duck_hook(values, place_of(*before.goose), name, true);
+      if (!undone) return std::unexpected(undone.error());
+    }
     const auto now = ask_status(asked, name);
     const bool is_over = now && now->status.goose && now->status.token > before.token;
     if (is_over) return outcome(name, request, before, now->status);
@@ -53,16 +75,34 @@ Expected<net::ClientResponse> request_and_wait(TargetNode asked, const wire::Nam
 Expected<int> hand_over(const Values& values, const TargetNode& asked,
                         const wire::NameStatus& before, const wire::HandoverRequest& request,
                         const JudgeHandover& judge) {
-  auto done = judge(request_and_wait(asked, before, request));
+  auto done = judge(request_and_wait(values, asked, before, request));
   if (!done || !before.goose) return done;
   const auto undone = check_on_duck_hook(values, place_of(*before.goose), before.name);
   return undone ? done : std::unexpected(undone.error());
 }
 
+Duration extra_wait(const Values& values, std::span<const wire::SharedName> names) {
+  Duration longest{0};
+  if (values.has_flag(Opt::timeout)) return longest;
+  for (const auto& it : names)
+    longest = std::max<Duration>(longest, span_of(it.delay_ms.value_or(0)));
+  return std::min(longest, names::delay_max);
+}
+
+std::string time_until(Clock::time_point end) {
+  return wire::format_duration(std::chrono::ceil<std::chrono::seconds>(end - Clock::now()));
+}
+
 Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
-                                  const std::string& name) {
+                                  const std::string& name, bool has_delay) {
   const auto there = ask_status_at(values, address, goose_query_timeout, name);
   if (!there || !there->status.on_duck_failure) return {};
+  if (has_delay) {
+    return refuse(exit_code::no,
+                  "the on-duck hook of {0} has failed on {1} ({2}), so no other machine gets {0}. "
+                  "`duckduckgoose status --name {0}` says what to do",
+                  name, address, *there->status.on_duck_failure);
+  }
   return refuse(exit_code::no,
                 "the on-duck hook {0}has failed on {1} ({2}), and the next machine has begun all "
                 "the same. What the hook undoes may be on both machines now: look at {1} at once",

@@ -45,7 +45,7 @@ Reported usual_of(const std::vector<Reported>& runners, auto part) {
   });
 }
 
-/// "UNIT= and 10.0.0.7"
+/// "UNIT= and 10.0.0.7", perhaps followed by " and DUCK_TAKEOVER_DELAY=20s"
 std::string identity_text(const Marks& job) {
   const std::map<std::string, std::string> kinds{{"unit", "UNIT="},
                                                  {"command", "CMD="},
@@ -54,8 +54,10 @@ std::string identity_text(const Marks& job) {
                                                  {"library", "the library"}};
   const std::string kind = joined(wire::values_in(job, "kind"));
   const Marks addresses = wire::values_in(job, "vip");
+  const Marks delay = wire::values_in(job, "delay");
   return (kinds.contains(kind) ? kinds.at(kind) : kind) +
-         (addresses.empty() ? " and no address" : " and " + few_of(addresses));
+         (addresses.empty() ? " and no address" : " and " + few_of(addresses)) +
+         (delay.empty() ? "" : " and DUCK_TAKEOVER_DELAY=" + delay.front());
 }
 
 /// The lines of a file in names.d that have made different marks: "CMD, DUCK_HEALTH".
@@ -77,6 +79,28 @@ Remedy file_of(const Evidence& it, const NodeAnswer& node, const std::string& na
   return {fmt::format("editor /etc/duckduckgoose/names.d/{0}; systemctl restart duckduckgoose@{0}",
                       name),
           true};
+}
+
+/// A goose of an older release would give the service away without its delay, and an older runner
+/// would not name the delay. A witness is never the goose.
+void find_ignored_delay(const Evidence& it, const std::string& name, Findings& found) {
+  for (const NodeAnswer* const member : it.members) {
+    const auto& runners = member->figures.runners;
+    const auto runner = std::ranges::find(runners, name, &wire::RunnerStatus::name);
+    const bool has_runner = std::ranges::count(member->figures.names, name) > 0;
+    if (!member->figures.delays &&
+        (has_runner || member->status->role != wire::ShownRole::witness)) {
+      found.add("name_differs", member->address,
+                "runs an older release, which ignores DUCK_TAKEOVER_DELAY, so " + name +
+                    " may run twice: upgrade it",
+                {});
+    } else if (runner != runners.end() && runner->state == names::ServiceState::unknown) {
+      found.add(
+          "name_differs", member->address,
+          "has a runner of an older release for " + name + ", which ignores DUCK_TAKEOVER_DELAY",
+          {"systemctl restart duckduckgoose@" + name, true});
+    }
+  }
 }
 
 }  // namespace
@@ -131,6 +155,7 @@ void find_other_services(const Evidence& it, Findings& found) {
   std::map<std::string, std::string> owners;  // the first service of each address
   for (const auto& [name, runners] : with_settings(it.members)) {
     const auto [usual_node, usual] = usual_of(runners, wire::identity_in);
+    if (!wire::values_in(usual->job, "delay").empty()) find_ignored_delay(it, name, found);
     for (const std::string& address : wire::values_in(usual->job, "vip")) {
       const auto [owner, is_first] = owners.try_emplace(address, name);
       if (is_first) continue;
@@ -152,9 +177,14 @@ void find_other_services(const Evidence& it, Findings& found) {
 void note_services(const Members& members, Findings& found) {
   for (const auto& [name, runners] : with_settings(members)) {
     const auto [usual_node, usual] = usual_of(runners, std::identity{});
+    // Without a spare that waits, one that is not ready is a finding.
+    const bool has_spare = std::ranges::any_of(runners, [](const Reported& it) {
+      return it.second->state == names::ServiceState::waiting;
+    });
     for (const auto& [node, runner] : runners) {
       const bool is_ill = std::ranges::count(node->figures.ill_names, name) > 0;
-      const bool is_spare = runner->state == names::ServiceState::waiting || runner->unready;
+      const bool is_spare =
+          runner->state == names::ServiceState::waiting || (runner->unready && has_spare);
       if (is_spare && !runner->why.empty() && !is_ill) {
         found.add("settings", node->address, fmt::format("says about {}: {}", name, runner->why),
                   {});

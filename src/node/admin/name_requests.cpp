@@ -19,6 +19,17 @@ const names::NameAllocator::View* find_view(const Views& views, std::string_view
   return found == views.end() ? nullptr : &*found;
 }
 
+/// A sentence about a machine that would wait for the service, but is not ready, with a blank
+/// before it. `only`: other machines do not count. Empty: there is no such machine.
+std::string unready_text(const wire::SharedName& name, std::optional<NodeId> only) {
+  for (const wire::MachineState& it : name.machines) {
+    if (!it.unready || only.value_or(it.id) != it.id) continue;
+    return " On " + it.address.value_or("one machine") + " " + it.why.value_or("it is not ready") +
+           ".";
+  }
+  return {};
+}
+
 }  // namespace
 
 void NameRequests::list(const AdminRequest& request, OnResult on_result) {
@@ -81,8 +92,11 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   const auto* const view = find_view(*views, name);
   if (view == nullptr) return on_result(unknown_name(name));
   if (!view->holder) {
-    return on_result(conflict("change_in_flight",
-                              name + " is on no machine now, and goes to one that waits for it."));
+    const std::string why = wire::trouble_with(shown_name(facts_, *view, net::Loop::now()));
+    const std::string more = view->delay > Duration{0} && !why.empty() ? ": " + why : "";
+    return on_result(
+        conflict("change_in_flight",
+                 name + " is on no machine now, and goes to one that waits for it" + more + "."));
   }
   std::optional<NodeId> to;
   if (wanted->to) {
@@ -95,16 +109,22 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   using Moved = names::NameAllocator::Moved;
   const auto moved = facts_.name_exchange.move(name, to);
   if (!moved) return on_result(not_goose());
+  const std::string unready = unready_text(shown_name(facts_, *view, net::Loop::now()), to);
   switch (*moved) {
     case Moved::begun:
       break;
     case Moved::not_held:
       return on_result(conflict("change_in_flight", name + " is on no machine now."));
     case Moved::no_other_waits:
-      return on_result(conflict("no_successor", "No other machine waits for " + name + "."));
-    case Moved::heir_does_not_wait:
       return on_result(
-          conflict("no_successor", node_.names.name_of(*to) + " does not wait for " + name + "."));
+          conflict("no_successor", "No other machine waits for " + name + "." + unready));
+    case Moved::blocked:
+      return on_result(conflict("no_successor", "Another machine has not confirmed that " + name +
+                                                    " has stopped there, so no machine could take "
+                                                    "it now. See `duckduckgoose status --all`."));
+    case Moved::heir_does_not_wait:
+      return on_result(conflict(
+          "no_successor", node_.names.name_of(*to) + " does not wait for " + name + "." + unready));
   }
   node_.context.history.names().moves(name, wanted->because);
   node_.context.log.info("name_moves", name + " moves away from " + from +

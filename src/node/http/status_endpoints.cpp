@@ -47,7 +47,8 @@ wire::Figures figures_of(const StatusInputs& facts) {
                           .slow = count_above(all, static_cast<std::size_t>(limit))};
   };
   wire::Figures figures{.saves = slowness_in(facts.engine.record_writes()),
-                        .timers = slowness_in(facts.context.loop.delays())};
+                        .timers = slowness_in(facts.context.loop.delays()),
+                        .delays = true};
   for (const Metrics::RoundTrip& it : facts.metrics.round_trips) {
     if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
   }

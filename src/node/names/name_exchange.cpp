@@ -35,7 +35,8 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                                     const names::RunnerHello& hello) -> std::optional<std::string> {
                   is_busy_ = true;
                   sync_.changed();
-                  if (agent_.come(net::Loop::now(), who, hello.name, hello.priority)) return {};
+                  if (agent_.come(net::Loop::now(), who, hello.name, hello.priority, hello.delay))
+                    return {};
                   return "this node has " + std::to_string(names::names_max) + " services already";
                 },
                 .on_request = std::bind_front(&NameExchange::answer, this),

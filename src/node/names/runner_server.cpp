@@ -185,7 +185,8 @@ void RunnerServer::send_hello(names::RunnerId to, const std::optional<std::strin
                             .version = std::string{program_version},
                             .cluster = cluster_,
                             .id = me_,
-                            .refused = refused});
+                            .refused = refused,
+                            .delays = true});
 }
 
 /// Without a secret everybody who reaches this node may do everything. Otherwise the kernel says

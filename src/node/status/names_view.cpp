@@ -27,7 +27,9 @@ wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name
   const auto& entries = facts.name_exchange.agent().entries();
   const auto last = entries.find(name);
   if (last == entries.end()) return status;
-  if (last->second.is_over) status.was_goose_ms = ms_of(now - last->second.ended);
+  if (last->second.is_over && !last->second.is_inherited) {
+    status.was_goose_ms = ms_of(now - last->second.ended);
+  }
   if (last->second.runners.empty()) return status;
   status.priority = last->second.runners.front().priority;
   names::Report report = facts.name_exchange.report_on(name);
@@ -91,6 +93,7 @@ void add_machines(const StatusInputs& facts, wire::SharedName& shown,
     } else if (!is_gone && status.state != ServiceState::aside) {
       continue;
     }
+    machine.unready = status.unready && machine.state == ServiceState::aside;
     if (shown.machines.size() < wire::SharedName::waiting_shown_max) {
       shown.machines.push_back(std::move(machine));
     }
@@ -102,6 +105,18 @@ std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& 
   if (!runner.cordoned) return machine + ": " + runner.why;
   return "only " + machine + " waits for it, and is cordoned: type `duckduckgoose uncordon " +
          machine + "`";
+}
+
+/// Why no machine gets a name that the node `id` blocks, as the `cause` of a SharedName.
+std::string why_blocked(const StatusInputs& facts, const wire::SharedName& name, NodeId id) {
+  const std::string machine = shown_address_of(facts, id).value_or(wire::short_text(id));
+  const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
+  if (state == name.machines.end() || !state->why) {
+    return "it is still stopping on " + machine + ", and the next machine waits for that";
+  }
+  return machine + " has not confirmed its stop: " + *state->why +
+         ". Mend that, or end it there by hand and type `systemctl stop duckduckgoose@" +
+         name.name + "` there";
 }
 
 }  // namespace
@@ -125,15 +140,20 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
     shown.cause = "services need a promise of at most " + most + ", and it is " +
                   wire::to_text(promise) + ": type `duckduckgoose set promise " + most + "`";
   }
-  if (!view.holder) {
-    if (left > Duration{0}) shown.free_in_ms = ms_of(left);
+  if (view.delay > Duration{0}) shown.delay_ms = ms_of(view.delay);
+  if (!view.holder || view.holder == view.blocker) {
+    if (const auto id = view.blocker ? view.blocker : view.stopping) {
+      shown.stopping = {.id = *id, .address = shown_address_of(facts, *id)};
+    }
+    if (left > Duration{0} && !view.blocker) shown.free_in_ms = ms_of(left);
     add_machines(facts, shown, view.waiting, now);
+    if (view.blocker) shown.cause = why_blocked(facts, shown, *view.blocker);
     return shown;
   }
   // Each answer to its node makes a grant whole again, about ten times in a promise. While an
   // operator makes the promise shorter, grants are only half as long, and that is no silence.
   const bool is_silent = left < promise * 3 / 4;
-  if (is_silent) shown.free_in_ms = ms_of(left);
+  if (is_silent) shown.free_in_ms = ms_of(left + view.delay);
   if (!is_silent) ++shown.runners;
   shown.goose = wire::GooseStatus{.id = *view.holder,
                                   .address = shown_address_of(facts, *view.holder),

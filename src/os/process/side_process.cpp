@@ -22,19 +22,6 @@ namespace {
 constexpr std::size_t packet_bytes_max = std::size_t{64} * 1024;
 constexpr Duration kill_time = std::chrono::seconds{1};
 
-/// Splits the packet into its words. A null follows each of them. The last one of `most` words may
-/// have nulls in it.
-std::vector<std::string> words_in(std::string_view packet, std::size_t most) {
-  std::vector<std::string> words;
-  while (!packet.empty()) {
-    const std::size_t next = words.size() + 1 < most ? packet.find('\0') : packet.size();
-    const std::size_t end = std::min(next, packet.size() - 1);
-    words.emplace_back(packet.substr(0, end));
-    packet.remove_prefix(end + 1);
-  }
-  return words;
-}
-
 /// The last lines as one line. One is not enough: psql ends its error with a "^" below the place,
 /// and other programs with "try --help".
 std::string last_lines(std::string text) {
@@ -210,19 +197,6 @@ std::expected<Descriptor, std::string> start(const SideProcess& side, int other)
   adopt_orphans();
   RequestLoop{side, std::move(child_end)}.run();
   _exit(0);
-}
-
-std::string request_of(std::string number, const std::vector<std::string>& words) {
-  std::string packet = std::move(number);
-  packet.push_back('\0');
-  for (const std::string& word : words) packet.append(word).push_back('\0');
-  return packet;
-}
-
-ProgramReport parse_report(std::string_view packet) {
-  std::vector<std::string> words = words_in(packet, 4);
-  words.resize(4);
-  return {std::move(words[0]), std::move(words[1]), std::move(words[2]), std::move(words[3])};
 }
 
 }  // namespace duckduckgoose::os

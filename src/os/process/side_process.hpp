@@ -60,6 +60,9 @@ struct SideProcess {
 /// Encodes a request to a SideProcess. If several requests arrive while a program runs, the
 /// SideProcess runs only the last one.
 [[nodiscard]] std::string request_of(std::string number, const std::vector<std::string>& words);
+/// Splits a packet into its words. A null follows each of them. The last one of `most` words may
+/// have nulls in it.
+[[nodiscard]] std::vector<std::string> words_in(std::string_view packet, std::size_t most);
 [[nodiscard]] ProgramReport parse_report(std::string_view packet);
 
 }  // namespace duckduckgoose::os

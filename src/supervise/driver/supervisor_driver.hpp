@@ -56,6 +56,8 @@ class SupervisorDriver {
   /// blocks on its disk, because the watchdog would otherwise kill the command at an outdated time.
   /// The event bypasses the queue, which is safe because it affects only the watchdog.
   void follow_lease() { step(Supervisor::AboutToSave{}); }
+  /// Ends the time for which this machine stands aside because its health checks have failed.
+  void forgive_health() { post(Supervisor::HealthyAgain{}); }
   void on_keeper_message(const keeper::FromKeeper& message);
   /// The keeper does not answer, or is dead. So this process ends the work itself.
   void take_over(ReleaseReason why) { post(Supervisor::KeeperLost{why}); }

@@ -297,6 +297,7 @@ void Keeper::step(const Event& event) {
     job_processes_->end();
     is_clearing_ = is_clearing_ || !job_processes_->runs_any();
   }
+  if (effects.drop_addresses) static_cast<void>(addresses_->leave());  // maintain() tries again
   if (effects.kill_work) is_clearing_ = true;
   if (effects.kill_standby) job_processes_->kill_standby();
   // If this process and its node are both stopped, no process kills the command before the lease

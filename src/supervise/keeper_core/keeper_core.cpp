@@ -20,6 +20,7 @@ Effects KeeperCore::step(Instant now, const Event& event) {
   Effects effects = std::exchange(out_, {});
   wake_at_ = effects.end ? std::nullopt : wake_at();
   effects.wake_at = wake_at_;
+  effects.drop_addresses = now_ >= addresses_end_at().value_or(Instant::max());
   effects.dead_by = work_is_dead_by();
   return effects;
 }
@@ -55,6 +56,8 @@ void KeeperCore::on(const Held& held) { held_until_ = std::max(held_until_, held
 void KeeperCore::on(const WorkBegan& began) {
   work_ = Stage::runs;
   grace_ = began.grace;
+  overtime_ = began.overtime;
+  hook_overtime_ = began.hook_overtime;
   last_hook_ = began.last_hook;
   is_warm_ = began.is_warm && lease_end_.has_value();  // without a lease it has no work to end
   makes_room_ = false;
@@ -73,6 +76,7 @@ void KeeperCore::on(const WorkEnded& ended) {
   }
   const bool is_in_order = ended.ok && !last_hook_;
   if (!is_in_order) held_until_ = std::max({held_until_, now_ + promise_, work_may_live_until_});
+  is_unconfirmed_ = !is_in_order && overtime_ > Duration{0};
   work_ = Stage::none;
   out_.over = WorkEnded{is_in_order};
 }
@@ -124,10 +128,22 @@ void KeeperCore::on(const Tick& tick) {
 }
 
 /// When the command and all that it started must be dead: at the limit that it was given, or just
-/// before the lease ends.
+/// before the lease and the overtime end.
 Instant KeeperCore::work_limit() const {
-  const Instant last = work_may_live_until_ - kill_margin(promise_);
+  const Instant last = work_may_live_until_ + overtime_ - kill_margin(promise_);
   return work_ == Stage::runs ? last : std::min(work_limit_, last);
+}
+
+/// When a command whose lease is not renewed gets SIGTERM.
+Instant KeeperCore::sigterm_at() const {
+  return work_may_live_until_ - kill_margin(promise_) - grace_;
+}
+
+/// Without an overtime the addresses go when the command is dead. With one they go when the command
+/// would otherwise have been killed, because this machine has no lease for them afterwards.
+std::optional<Instant> KeeperCore::addresses_end_at() const {
+  if (work_ != Stage::ends || overtime_ == Duration{0}) return {};
+  return sigterm_at() + (last_hook_ ? grace_ / 2 : grace_);
 }
 
 /// When SIGKILL is sent. If a last hook has to run, the command gets half of the grace, and the
@@ -140,13 +156,13 @@ std::optional<Instant> KeeperCore::work_is_killed_at() const {
   if (work_ == Stage::last_hook) return is_warm_ ? work_limit() : work_limit_;
   if (work_ == Stage::runs || makes_room_) return work_limit();
   if (node_is_gone()) return now_;
-  return work_limit() - (last_hook_ ? grace_ / 2 : Duration{0});
+  return work_limit() - (last_hook_ ? grace_ / 2 + hook_overtime_ : Duration{0});
 }
 
 std::optional<Instant> KeeperCore::work_is_dead_by() const {
   const bool must_die = work_ == Stage::runs || (work_ == Stage::ends && !makes_room_);
   const Duration margin = kill_margin(promise_) / 4;
-  return must_die ? std::optional{work_may_live_until_ - margin} : std::nullopt;
+  return must_die ? std::optional{work_may_live_until_ + overtime_ - margin} : std::nullopt;
 }
 
 /// The command ends when its node is no goose, or is dead. If the lease runs low, SIGTERM comes so
@@ -176,7 +192,8 @@ void KeeperCore::release_when_free() {
   const bool is_acked = acks_ > 0 && settled_ >= voters_;
   const bool is_held = !release_began_ && held_until_ > now_;
   const bool is_too_late = release_began_ && now_ >= *release_began_ + release_time(promise_);
-  if (!needs_release_ || voters_ == 0 || is_acked || is_too_late || (is_held && is_forced_)) {
+  const bool has_no_release = !needs_release_ || voters_ == 0 || is_unconfirmed_;
+  if (has_no_release || is_acked || is_too_late || (is_held && is_forced_)) {
     out_.end = true;
   } else if (!release_began_ && !is_held) {
     release_began_ = now_;
@@ -189,8 +206,9 @@ std::optional<Instant> KeeperCore::wake_at() const {
   const auto also_at = [&wake](Instant at) { wake = wake ? std::min(*wake, at) : at; };
   if (wake && lease_end_ && !saving_) also_at(now_ + poll_interval(promise_));
   if (const auto kill_at = work_is_killed_at()) {
-    also_at(work_ == Stage::runs ? *kill_at - grace_ : *kill_at);
+    also_at(work_ == Stage::runs ? sigterm_at() : *kill_at);
   }
+  if (const auto at = addresses_end_at(); at && now_ < *at) also_at(*at);
   if (node_ended_ && work_ == Stage::is_killed) also_at(work_killed_at_ + kill_timeout);
   if (node_ended_ && work_ == Stage::none) {
     if (release_began_) {

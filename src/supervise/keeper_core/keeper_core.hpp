@@ -44,6 +44,10 @@ struct WorkBegan {
   /// True with --warm: the command also runs without a lease, and only the last hook makes it stop
   /// working. So the keeper kills the command unless that hook succeeds before the lease ends.
   bool is_warm = false;
+  /// The time by which the programs may outlive the lease while they stop, because the next machine
+  /// waits for a takeover delay. SIGTERM and the removal of the addresses do not come later for it.
+  Duration overtime{0};
+  Duration hook_overtime{0};  ///< The part of `overtime` that is left for the last hook.
 };
 /// The order to end the command, for example for a handover. The command gets SIGTERM now, and
 /// SIGKILL at `limit` at the latest. The node may still renew the lease meanwhile.
@@ -81,6 +85,8 @@ struct Effects {
   bool kill_node = false;  ///< Send SIGKILL to the node.
   /// Send SIGTERM to the command, and tell the node that its tenure is over.
   bool end_work = false;
+  /// Remove the addresses now, although the command still stops: the lease is about to end.
+  bool drop_addresses = false;
   bool kill_work = false;            ///< Send SIGKILL to the command and to all that it started.
   bool kill_standby = false;         ///< Send SIGKILL also to the command of --warm.
   bool last_hook = false;            ///< Start the last hook.
@@ -178,7 +184,7 @@ class KeeperCore {
   /// keeper has to ask before each start, because the lease may have ended while the keeper was
   /// stalled.
   [[nodiscard]] bool may_start(Instant now) const {
-    return work_ == Stage::runs && now < work_limit() - grace_;
+    return work_ == Stage::runs && now < sigterm_at();
   }
   /// True if the present work has a command of --warm. Such a command stays alive after the work,
   /// if the on-duck hook succeeds in time.
@@ -210,6 +216,8 @@ class KeeperCore {
   [[nodiscard]] std::optional<Instant> node_hangs_at() const;
   [[nodiscard]] bool node_is_gone() const { return node_killed_ || node_ended_; }
   [[nodiscard]] Instant work_limit() const;
+  [[nodiscard]] Instant sigterm_at() const;
+  [[nodiscard]] std::optional<Instant> addresses_end_at() const;
   [[nodiscard]] std::optional<Instant> work_is_killed_at() const;
   [[nodiscard]] std::optional<Instant> wake_at() const;
   [[nodiscard]] std::optional<Instant> work_is_dead_by() const;
@@ -230,7 +238,12 @@ class KeeperCore {
       true;  ///< The voters need a Release if the node dies. CleanExit clears this.
 
   Stage work_ = Stage::none;
-  Duration grace_{0};  ///< WorkBegan::grace, cut to grace_max() at each Beat.
+  Duration grace_{0};          ///< WorkBegan::grace, cut to grace_max() at each Beat.
+  Duration overtime_{0};       ///< WorkBegan::overtime.
+  Duration hook_overtime_{0};  ///< WorkBegan::hook_overtime.
+  /// The last work had an overtime, and its last hook has not succeeded. A Release would confirm a
+  /// stop that nobody has seen.
+  bool is_unconfirmed_ = false;
   /// How long the last hook may take. None: no hook is due, or the hook has begun.
   std::optional<Duration> last_hook_;
   /// WorkBegan::is_warm: the command outlives the work if the on-duck hook succeeds in time.

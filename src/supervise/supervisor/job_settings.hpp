@@ -9,6 +9,7 @@
 
 #include "base/types.hpp"
 #include "os/job.hpp"
+#include "raft/lease.hpp"
 #include "raft/text.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 
@@ -45,6 +46,21 @@ struct JobSettings {
   /// with this promise (the failover time).
   [[nodiscard]] Duration grace_for(Duration promise) const {
     return std::min(grace.value_or(keeper::grace_default(promise)), keeper::grace_max(promise));
+  }
+  /// The time by which the programs may outlive the lease: the takeover delay, less the margin for
+  /// clocks.
+  [[nodiscard]] Duration overtime() const {
+    return std::max(Duration{0}, minus_clock_drift(takeover_delay));
+  }
+  /// The part of overtime() that is left for the on-duck hook.
+  [[nodiscard]] Duration hook_overtime() const {
+    return has_last_hook() ? std::min({takeover_delay / 4, stop_timeout, overtime()}) : Duration{0};
+  }
+  /// The limit of a planned stop (keeper::EndWork). The keeper kills the command hook_overtime()
+  /// before it. So the command has `stop_timeout`, and no less time than when it is cut off.
+  [[nodiscard]] Duration stop_time(Duration promise) const {
+    if (takeover_delay == Duration{0}) return stop_timeout;
+    return std::max(stop_timeout + hook_overtime(), grace_for(promise) + overtime());
   }
   /// The addresses of --vip: "10.0.0.5 and 10.0.0.6".
   [[nodiscard]] std::string addresses_text() const {

@@ -146,7 +146,7 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
     on(step, OfferAnswered{.cause = kept->cause, .is_taken = true});
   }
   stop(step);
-  send_stop(step, {in.now + job_->stop_timeout, revocation.why});
+  send_stop(step, {in.now + job_->stop_time(in.promise), revocation.why});
 }
 
 /// With too little of the lease the command would have to end again at once. So it waits for the
@@ -190,7 +190,8 @@ void Supervisor::on_acquired(Step& step, bool ok) {
   const std::string why_hook = is_first ? words_.has_started : "the hook is tried again";
   const auto hook_time = job_->has_last_hook() ? std::optional{job_->stop_timeout} : std::nullopt;
   step.out.request = Request::begin;
-  step.out.begin = {.work = {job_->grace_for(step.in.promise), hook_time, is_warm()},
+  step.out.begin = {.work = {job_->grace_for(step.in.promise), hook_time, is_warm(),
+                             job_->overtime(), job_->hook_overtime()},
                     .why_it_ends = is_work ? words_.was_late : why_hook,
                     .environment = {}};
 }

@@ -62,6 +62,8 @@ class Supervisor {
   };
   /// An address of --vip that another program had set on this machine is free again.
   struct AddressesFree {};
+  /// A check outside the work has shown that the cause of the failed health checks is gone.
+  struct HealthyAgain {};
   /// The answer to Effects::offer.
   struct OfferAnswered {
     GiveUpCause cause{};
@@ -81,10 +83,11 @@ class Supervisor {
     bool was_interrupted = false;  ///< The keeper has killed the hook.
     bool keeper_is_dead = false;
   };
-  using Event = std::variant<Timer, Started, OrphansReaped, LeaseChanged, AboutToSave, ShuttingDown,
-                             Response, AddressResult, AddressesFree, OfferAnswered, KeeperLost,
-                             AllKilled, HookExited, keeper::WorkStopping, keeper::LastHookBegan,
-                             keeper::WorkUnkillable, keeper::WorkEnded, keeper::ProgramExited>;
+  using Event =
+      std::variant<Timer, Started, OrphansReaped, LeaseChanged, AboutToSave, ShuttingDown, Response,
+                   AddressResult, AddressesFree, HealthyAgain, OfferAnswered, KeeperLost, AllKilled,
+                   HookExited, keeper::WorkStopping, keeper::LastHookBegan, keeper::WorkUnkillable,
+                   keeper::WorkEnded, keeper::ProgramExited>;
 
   /// `job` outlives this object. With a null `job` the supervisor starts nothing, and only waits
   /// until the programs of an earlier run are dead.
@@ -146,6 +149,9 @@ class Supervisor {
   }
   static void on(Step& step, const AddressesFree& /*free*/) {
     step.recovered = GiveUpCause::address_in_use;
+  }
+  static void on(Step& step, const HealthyAgain& /*again*/) {
+    step.recovered = GiveUpCause::unhealthy;
   }
   void on(Step& step, const OfferAnswered& answer);
   void on(Step& step, const KeeperLost& lost);

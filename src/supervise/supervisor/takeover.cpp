@@ -17,7 +17,7 @@ constexpr int passes_to_read_all = 2;
 // a half.
 void Takeover::follow_lease(Step& step, bool is_at_work) {
   if (!step.in.lease) return;
-  lease_end_ = step.in.lease->until;
+  lease_end_ = step.in.lease->until + (step.job != nullptr ? step.job->overtime() : Duration{0});
   if (!is_at_work || !command_may_live()) return;
   const Instant at = lease_end_ - step.in.kill_margin() / 2;
   if (std::exchange(watchdog_at_, at) != at) step.out.arm_watchdog = at;

@@ -68,7 +68,7 @@ class Takeover {
     return state_ == State::keeper || state_ == State::killing;
   }
   [[nodiscard]] ReleaseReason reason() const { return reason_; }
-  /// The end of the present lease, or of the last one.
+  /// The end of the present lease, or of the last one, with the overtime of the job.
   [[nodiscard]] Instant lease_end() const { return lease_end_; }
 
  private:

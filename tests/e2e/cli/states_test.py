@@ -11,40 +11,14 @@ import subprocess
 import urllib.request
 
 from tests.support import ROOT, harness, sandbox
-from tests.support.runner_fixture import Runner, RunnersTest
+from tests.support.runner_fixture import Runner, ServiceTest
 
 NAMES = pathlib.Path("/etc/duckduckgoose/names.d")
 WANTS = pathlib.Path("/etc/systemd/system/multi-user.target.wants")
 UNIT = (ROOT / "packaging/duckduckgoose@.service").read_text(encoding="utf-8")
 
 
-class StatesTest(RunnersTest):
-    def setUp(self):
-        super().setUp()
-        self.a, self.b, self.c = self.cluster(3, DUCK_PROMISE="2s")
-        self.switch = pathlib.Path(self.folder, "switch")
-
-    def entry(self):
-        """The service in the answer of GET /names, from a node that has no runner."""
-        return next((it for it in self.ask(self.c, "/names")["names"] if it["name"] == self.name),
-                    {})
-
-    def until_state(self, state, why=""):
-        harness.until(f"it is {state}: {why}", lambda: (
-            (it := self.entry()).get("state") == state and why in it.get("why", "")))
-
-    def until_machines(self, *states):
-        harness.until(f"its machines are {states}", lambda: sorted(states) == sorted(
-            it["state"] for it in self.entry().get("machines", [])))
-
-    def until_findings(self, *codes):
-        """Waits for these findings about services, and returns the whole answer as text."""
-        def survey():
-            text = self.c.command("status", "--all", "--json")[1]
-            found = {it["code"] for it in json.loads(text)["findings"]}
-            return {it for it in found if it.startswith(("name", "runner"))} == set(codes) and text
-        return harness.until(f"status --all finds {codes}", survey)
-
+class StatesTest(ServiceTest):
     def code_of_running(self, node):
         return harness.code_of(node, "GET", f"/names/{self.name}/running")
 

@@ -377,6 +377,18 @@ TEST(Findings, name_machines_that_cannot_do_the_work_of_a_name) {
                                              "duckduckgoose status --name mail b:4001"));
 }
 
+TEST(Findings, name_each_node_that_would_ignore_a_takeover_delay) {
+  Answers answers = test::three_nodes();
+  for (NodeAnswer& it : answers.nodes) it.figures.delays = true;
+  answers.nodes[0].figures.runners = {
+      {.name = "db", .state = names::ServiceState::running, .job = {"delay=20s", "kind=unit"}}};
+  EXPECT_THAT(texts_in(answers), IsEmpty());
+  answers.nodes[2].figures.delays = false;
+  EXPECT_THAT(texts_in(answers),
+              ElementsAre("name_differs: c:4001 runs an older release, which ignores "
+                          "DUCK_TAKEOVER_DELAY, so db may run twice: upgrade it"));
+}
+
 // An operator has typed `recover` on c, although a and b were alive.
 TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
   Answers answers = test::three_nodes();

@@ -1,73 +1,9 @@
 #include "names/name_agent.hpp"
 
-#include "scene.hpp"
+#include "parties.hpp"
 
 namespace duckduckgoose::names {
 namespace {
-
-constexpr RunnerId r1{1};
-constexpr RunnerId r2{2};
-
-/// "mail waits 1011001". Only what a goose reads.
-std::string words(const std::vector<Claim>& list) {
-  std::string text;
-  for (const Claim& it : list) {
-    const auto* const is = it.is == ClaimState::runs     ? " runs"
-                           : it.is == ClaimState::leaves ? " leaves"
-                           : it.is == ClaimState::waits  ? " waits"
-                                                         : " over";
-    text += (text.empty() ? "" : ", ") + it.name + is;
-    if (it.token) text += " " + std::to_string(it.token->value);
-  }
-  return text;
-}
-
-/// A node whose goose answers at once.
-class Node {
- public:
-  explicit Node(std::uint64_t starts = 1)
-      : agent({.starts = starts, .cluster = cluster, .promise = promise}, at(0s)) {}
-
-  void come(Duration now, RunnerId runner, const std::string& name = "mail") {
-    EXPECT_TRUE(agent.come(at(now), runner, name, priority_default));
-  }
-  /// The runner says that it waits, and that the turn with this token is over.
-  RunnerResponse wait(Duration now, RunnerId runner, std::optional<Token> last = {}) {
-    return agent.ask(at(now), runner, {.number = ++number, .token = last, .cluster_id = cluster});
-  }
-  RunnerResponse run(Duration now, RunnerId runner, Token token, Duration left = 1s) {
-    return agent.ask(at(now), runner,
-                     {.number = ++number,
-                      .is = ClaimState::runs,
-                      .token = token,
-                      .cluster_id = cluster,
-                      .left = left});
-  }
-  /// What the node tells the goose. "-": nothing.
-  std::string ask(Duration now, Term goose = term) {
-    question = agent.question(at(now), goose, Transport::heartbeat);
-    if (!question) return "-";
-    return question->as ? "as before" : words(question->list);
-  }
-  /// The goose answers the last question.
-  void read(Duration now, std::vector<Grant> yours, std::vector<std::string> end = {}) {
-    agent.read(at(now), {question->number, 2 * promise, std::move(yours), std::move(end)});
-  }
-  /// The runner r1 has the name `mail` under the token `first`, and both sides know it.
-  void hold(Duration now) {
-    come(now, r1);
-    wait(now, r1);
-    ask(now);
-    read(now, {{"mail", first}});
-    EXPECT_EQ(wait(now, r1).token, first);
-    ask(now);
-    read(now, {{"mail", first}});
-  }
-
-  NameAgent agent;
-  std::optional<RenewRequest> question;
-  std::uint64_t number = 0;
-};
 
 TEST(NameAgent, asks_nothing_without_a_runner) {
   Node node;

@@ -1,52 +1,9 @@
 #include <algorithm>
 
-#include "scene.hpp"
+#include "parties.hpp"
 
 namespace duckduckgoose::names {
 namespace {
-
-constexpr std::uint64_t version = 7;
-constexpr Token earlier{1009003};  ///< Of the goose before this one.
-
-/// A goose that was elected at 0 s and renews its lease all the time.
-class Goose {
- public:
-  /// The answer to the node at once, in words. "-": none.
-  std::string ask(Duration now, const Incarnation& from, std::vector<Claim> list) {
-    take(now, from, std::move(list));
-    return told(from, effects(now));
-  }
-
-  void take(Duration now, const Incarnation& from, std::vector<Claim> list,
-            Transport way = Transport::own_frame) {
-    allocator.on_request(at(now), from, {.number = ++number, .term = term, .list = std::move(list)},
-                         way);
-  }
-
-  NameAllocator::Effects effects(Duration now) {
-    return allocator.effects(at(now), authority(now));
-  }
-
-  static std::string told(const Incarnation& to, const NameAllocator::Effects& orders) {
-    for (const auto& it : orders.answers) {
-      if (it.to == to) return words(it.answer);
-    }
-    return "-";
-  }
-
-  [[nodiscard]] std::optional<GrantAuthority> authority(Duration now) const {
-    if (!may_answer) return {};
-    return GrantAuthority{
-        .lease_end = at(now + lease), .promise = its_promise, .version = its_version};
-  }
-
-  NameAllocator allocator{{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s)};
-  std::uint64_t number = 0;
-  Duration lease = 900ms;
-  Duration its_promise = promise;
-  std::uint64_t its_version = version;
-  bool may_answer = true;
-};
 
 // N3
 TEST(NameAllocator, gives_no_name_away_for_two_promises) {

@@ -23,6 +23,7 @@ inline std::string words(const Effects& orders) {
   };
   add(orders.kill_node, "kill node");
   add(orders.end_work, "end work");
+  add(orders.drop_addresses, "drop addresses");
   add(orders.kill_work, "kill work");
   add(orders.kill_standby, "kill standby");
   add(orders.last_hook, "last hook");

@@ -1,0 +1,100 @@
+"""DUCK_READY: a machine gets a service only while its check succeeds."""
+
+import pathlib
+import signal
+
+from tests.support import harness
+from tests.support.processes import child_named, kill
+from tests.support.runner_fixture import Runner, RunnersTest, ServiceTest
+
+SCRIPT = """#!/bin/sh
+case $1 in
+read) cat "$0.record" ;;
+swap) [ "$(cat "$0.record")" != "$2" ] || { echo "$3" >"$0.new"; mv "$0.new" "$0.record"; } ;;
+esac
+"""
+CHECK = 'test -e "$FILE" -a -n "$DUCK_NAME"'
+
+
+class Ready(ServiceTest):
+    def file_of(self, node):
+        return pathlib.Path(self.folder, f"ready-{node.port}")
+
+    def run_ready(self, node, *options):
+        return self.run_at(node.port, "--ready", CHECK, *options, FILE=self.file_of(node))
+
+    def holder(self):
+        return self.entry()["goose"]["address"]
+
+    def test_the_service_goes_only_to_a_machine_that_is_ready(self):
+        for node in (self.a, self.b, self.c):
+            self.run_ready(node)
+        self.until_machines("aside", "aside", "aside")
+        harness.until("status says why", lambda: "its DUCK_READY fails: exit code 1"
+                      in self.until_findings("name_nowhere"))
+        self.file_of(self.a).touch()
+        self.started()
+        self.assertIn("no other spare is", self.until_findings("name_unready"))
+        self.assert_refused(self.a.command("handover", "--name", self.name), 1, "DUCK_READY fails")
+        self.file_of(self.c).touch()
+        self.until_findings()
+        self.assertIn(f"{self.b.address} stands aside: its DUCK_READY fails",
+                      self.a.command("status", "--name", self.name)[1])
+        # The holder keeps the service. Its old success does not count after the move.
+        self.file_of(self.a).unlink()
+        self.assertEqual(self.a.command("handover", "--name", self.name)[0], 0)
+        self.started(2)
+        self.assertEqual(self.holder(), self.c.address)
+        self.until_machines("running", "aside", "aside")
+
+    def test_a_runner_that_starts_before_its_node_does_not_count_as_ready(self):
+        self.b.kill()
+        runner = self.run_ready(self.b)
+        self.assert_says(runner, "waits for the node")
+        self.b.start(DUCK_PROMISE="2s")
+        self.until_machines("aside")
+        harness.until("the goose would have given the service",
+                      lambda: self.a.status()["since_ms"] > 5000)
+        self.assertEqual((self.entry()["waiting"], self.lines()), ([], []))
+
+    def test_a_repaired_machine_does_not_stand_aside_for_its_minute(self):
+        for node in (self.a, self.b):
+            self.file_of(node).touch()
+            self.run_ready(node, "--health", CHECK)
+            self.started()
+        self.until_machines("running", "waiting")
+        self.file_of(self.a).unlink()
+        self.started(2)
+        self.until_machines("running", "aside")
+        self.file_of(self.a).touch()
+        self.until_machines("running", "waiting")  # The limit of this wait is less than a minute.
+
+    def test_a_check_that_hangs_has_failed_and_one_that_cannot_run_ends_the_runner(self):
+        runner = self.run_at(self.a.port, "--ready", "sleep 1000", "--health-timeout", "100ms")
+        self.assert_says(runner, "its DUCK_READY fails: it was too slow")
+        kill(child_named(runner.process.pid, "ddg-ready"))
+        self.assert_ends(runner, 75, "the process that runs DUCK_READY is dead")
+        self.assertEqual(self.lines(), [])
+
+
+class WithStore(RunnersTest):
+    def test_the_record_is_taken_only_by_a_machine_that_is_ready(self):
+        script, ready = pathlib.Path(self.folder, "store.sh"), pathlib.Path(self.folder, "ready")
+        script.write_text(SCRIPT)
+        script.chmod(0o755)
+        pathlib.Path(f"{script}.record").write_text("holder=,token=7,wait_ms=0,nonce=1\n")
+        runner = self.node(Runner)
+        check = self.hook(f"echo check >>$BOOK; [ -e {ready} ]")
+        runner.start_as([harness.PROGRAM, "run", "--name", self.name, "--elector",
+                         f"script:{script}", "--ready", check, "--", *self.stays()],
+                        DUCK_DATA=runner.data)
+        harness.until("two checks have failed", lambda: len(self.lines()) >= 2)
+        self.assertEqual(set(self.lines()), {"check"})
+        ready.touch()
+        self.started()
+        runner.signal(signal.SIGTERM)
+        self.assertEqual(runner.wait(), 0)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,124 @@
+"""DUCK_TAKEOVER_DELAY: a service has time to stop, and the next machine waits for it."""
+
+import pathlib
+import signal
+import time
+
+from tests.support import harness
+from tests.support.processes import alive
+from tests.support.runner_fixture import ServiceTest
+
+
+class TakeoverTest(ServiceTest):
+    def two_runners(self, delay, *options, cmd=None):
+        """Starts runners at b and c, and returns them when b runs the command. A first runner
+        without the delay hands the service to b, because a cold start would cost the delay.
+        """
+        first = self.run_at(self.a.port, cmd=["sleep", "1000"])
+        self.until_state("running")
+        options = ["--takeover-delay", delay, "--kill-mode", "mixed", *options]
+        runners = [self.run_at(node.port, *options, "--priority", priority, cmd=cmd)
+                   for node, priority in ((self.b, 200), (self.c, 100))]
+        self.until_machines("running", "waiting", "waiting")
+        self.assertIn(f"DUCK_TAKEOVER_DELAY={delay}", self.until_findings("name_differs"))
+        first.signal(signal.SIGTERM)
+        self.assertEqual(first.wait(), 0)
+        self.started()
+        return runners
+
+    def stops_slowly(self):
+        """A CMD that ends only when the test says so."""
+        return self.stays(f"trap 'echo term >>$BOOK; until [ -e {self.switch} ]; do sleep 0.1; "
+                          "done; echo clean >>$BOOK; exit' TERM")
+
+    def until_status(self, text):
+        harness.until(f"status says {text!r}",
+                      lambda: text in self.c.command("status", "--name", self.name)[1])
+
+    def starts(self):
+        return sum(it.startswith("start ") for it in self.lines())
+
+
+class Delay(TakeoverTest):
+    def test_a_service_that_is_cut_off_stops_cleanly_and_its_confirmation_frees_it(self):
+        self.two_runners("300s", cmd=self.stops_slowly())
+        command, _ = self.started()
+        self.b.kill()
+        self.until_line("term")
+        self.until_status(f"{self.b.address} has not confirmed that it has stopped there; free in ")
+        self.b.start(DUCK_PROMISE="2s")
+        self.until_status(f"it is still stopping on {self.b.address}")
+        self.assertEqual(harness.code_of(self.b, "GET", f"/names/{self.name}/goose"), 503)
+        self.assertTrue(alive(command))
+        self.assertEqual(self.starts(), 1)
+        self.switch.touch()
+        self.started(2)
+        self.assertIn("clean", self.lines())
+
+    def test_a_planned_move_has_the_time_of_a_cut_and_costs_no_delay(self):
+        self.two_runners("300s", "--stop-timeout", "1ms", cmd=self.stops_slowly())
+        code, out, err = self.a.command("handover", "--name", self.name, "--timeout", "8s")
+        self.assertEqual(code, 75, err)
+        self.assertIn("has not stopped yet. This waits for that, up to ", out)
+        self.switch.touch()
+        self.started(2)
+        self.assertIn("clean", self.lines())
+
+    def test_the_next_machine_waits_for_a_dead_one(self):
+        holder, _ = self.two_runners("8s")
+        died = time.monotonic()
+        self.b.kill()
+        holder.signal(signal.SIGTERM)  # Its confirmation reaches nobody.
+        self.started(2)
+        self.assertGreater(time.monotonic() - died, 8)
+
+
+class FailingHook(TakeoverTest):
+    def setUp(self):
+        super().setUp()
+        self.broken = pathlib.Path(self.folder, "broken")
+        self.holder, _ = self.two_runners("1s", "--on-duck", f"test ! -e {self.broken}")
+        self.broken.touch()
+        code, _, err = self.a.command("handover", "--name", self.name, "--timeout", "50s")
+        self.assertEqual(code, 1, err)
+        self.assertIn(f"so no other machine gets {self.name}", err)
+
+    def until_blocked(self):
+        self.until_status(f"type `systemctl stop duckduckgoose@{self.name}` there")
+
+    def test_keeps_the_service_from_the_others_also_at_a_new_goose(self):
+        self.until_blocked()
+        self.hand_over_to(self.c, self.a)
+        harness.until("the wait of the new goose and the delay are over",
+                      lambda: self.c.status()["since_ms"] > 6500)
+        self.until_blocked()
+        self.assertEqual(self.starts(), 1)
+        self.broken.unlink()
+        self.started(2)
+
+    def test_blocks_after_a_crash_of_its_runner_until_an_operator_stops_that(self):
+        self.until_blocked()
+        self.holder.kill()
+        again = self.run_at(self.b.port, "--takeover-delay", "1s", "--on-duck", "false")
+        self.assert_says(again, "may still run here, and no other machine gets it")
+        again.signal(signal.SIGTERM)
+        self.started(2)
+        again.wait()
+        last = self.run_at(self.b.port, "--takeover-delay", "1s", "--on-duck", "false")
+        self.assert_says(last, f"so this machine does not take {self.name}")
+
+
+class Refusals(harness.ClusterTest):
+    def test_say_what_to_write(self):
+        for words, code, text in (
+                (["--name", "db", "--takeover-delay", "301s"], 2, "is longer than 5 min"),
+                (["--name", "db", "--takeover-delay", "9s", "--elector", "script:/bin/true"], 2,
+                 "write DUCK_GRACE"),
+                (["--takeover-delay", "9s"], 2, "run --name NAME"),
+                (["--ready", "true"], 2, "run --name NAME")):
+            self.assert_refused(harness.call("run", *words, "--", "true"), code, text)
+        self.assert_ends(self.node().start(DUCK_TAKEOVER_DELAY="9s"), 78, "names.d/web")
+
+
+if __name__ == "__main__":
+    harness.main()

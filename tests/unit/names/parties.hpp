@@ -1,0 +1,118 @@
+#pragma once
+
+#include "scene.hpp"
+
+/// A goose and a node, each with the other side played by the test.
+namespace duckduckgoose::names {
+
+inline constexpr std::uint64_t version = 7;
+inline constexpr Token earlier{1009003};  ///< Of the goose before this one.
+
+/// A goose that was elected at 0 s and renews its lease all the time.
+class Goose {
+ public:
+  /// The answer to the node at once, in words. "-": none.
+  std::string ask(Duration now, const Incarnation& from, std::vector<Claim> list) {
+    take(now, from, std::move(list));
+    return told(from, effects(now));
+  }
+
+  void take(Duration now, const Incarnation& from, std::vector<Claim> list,
+            Transport way = Transport::own_frame) {
+    allocator.on_request(at(now), from, {.number = ++number, .term = term, .list = std::move(list)},
+                         way);
+  }
+
+  NameAllocator::Effects effects(Duration now) {
+    return allocator.effects(at(now), authority(now));
+  }
+
+  static std::string told(const Incarnation& to, const NameAllocator::Effects& orders) {
+    for (const auto& it : orders.answers) {
+      if (it.to == to) return words(it.answer);
+    }
+    return "-";
+  }
+
+  [[nodiscard]] std::optional<GrantAuthority> authority(Duration now) const {
+    if (!may_answer) return {};
+    return GrantAuthority{
+        .lease_end = at(now + lease), .promise = its_promise, .version = its_version};
+  }
+
+  NameAllocator allocator{{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s)};
+  std::uint64_t number = 0;
+  Duration lease = 900ms;
+  Duration its_promise = promise;
+  std::uint64_t its_version = version;
+  bool may_answer = true;
+};
+
+inline constexpr RunnerId r1{1};
+inline constexpr RunnerId r2{2};
+
+/// "mail waits 1011001". Only what a goose reads.
+inline std::string words(const std::vector<Claim>& list) {
+  std::string text;
+  for (const Claim& it : list) {
+    const auto* const is = it.is == ClaimState::runs     ? " runs"
+                           : it.is == ClaimState::leaves ? " leaves"
+                           : it.is == ClaimState::waits  ? " waits"
+                                                         : " over";
+    text += (text.empty() ? "" : ", ") + it.name + is;
+    if (it.token) text += " " + std::to_string(it.token->value);
+    if (it.stopped && it.delay > 0s) text += " stopped";
+    if (it.blocks) text += " blocks";
+  }
+  return text;
+}
+
+/// A node whose goose answers at once.
+class Node {
+ public:
+  explicit Node(std::uint64_t starts = 1)
+      : agent({.starts = starts, .cluster = cluster, .promise = promise}, at(0s)) {}
+
+  void come(Duration now, RunnerId runner, const std::string& name = "mail") {
+    EXPECT_TRUE(agent.come(at(now), runner, name, priority_default, delay));
+  }
+  /// The runner says that it waits, and that the turn with this token is over.
+  RunnerResponse wait(Duration now, RunnerId runner, std::optional<Token> last = {}) {
+    return agent.ask(at(now), runner, {.number = ++number, .token = last, .cluster_id = cluster});
+  }
+  RunnerResponse run(Duration now, RunnerId runner, Token token, Duration left = 1s) {
+    return agent.ask(at(now), runner,
+                     {.number = ++number,
+                      .is = ClaimState::runs,
+                      .token = token,
+                      .cluster_id = cluster,
+                      .left = left});
+  }
+  /// What the node tells the goose. "-": nothing.
+  std::string ask(Duration now, Term goose = term) {
+    question = agent.question(at(now), goose, Transport::heartbeat);
+    if (!question) return "-";
+    return question->as ? "as before" : words(question->list);
+  }
+  /// The goose answers the last question.
+  void read(Duration now, std::vector<Grant> yours, std::vector<std::string> end = {}) {
+    agent.read(at(now), {question->number, 2 * promise, std::move(yours), std::move(end)});
+  }
+  /// The runner r1 has the name `mail` under the token `first`, and both sides know it.
+  void hold(Duration now) {
+    come(now, r1);
+    wait(now, r1);
+    ask(now);
+    read(now, {{"mail", first}});
+    EXPECT_EQ(wait(now, r1).token, first);
+    ask(now);
+    read(now, {{"mail", first}});
+  }
+
+  NameAgent agent;
+  Duration delay{0};  ///< The takeover delay of the runners that come.
+  std::optional<RenewRequest> question;
+  std::uint64_t number = 0;
+};
+
+}  // namespace duckduckgoose::names

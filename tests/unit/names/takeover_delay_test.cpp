@@ -1,0 +1,165 @@
+#include "names/runner_lease.hpp"
+#include "parties.hpp"
+
+/// The rules N10 to N12.
+namespace duckduckgoose::names {
+namespace {
+
+Claim delayed(Claim claim, Duration delay = 20s) {
+  claim.delay = delay;
+  return claim;
+}
+Claim stopped(Claim claim) {
+  claim.stopped = true;
+  return delayed(claim);
+}
+Claim blocks() { return {.name = "db", .is = ClaimState::over, .delay = 20s, .blocks = true}; }
+
+/// A goose that has given `db` to n3 at 30 s, under the token `first`.
+Goose with_holder(Duration delay = 20s) {
+  Goose goose;
+  EXPECT_EQ(goose.ask(30s, node(3), {delayed(waits("db"), delay)}), "db 1011001 late");
+  return goose;
+}
+
+TEST(TakeoverDelay, counts_from_the_election_of_a_new_goose) {
+  Goose goose;
+  goose.take(21500ms, node(2), {delayed(waits("db"))});
+  EXPECT_EQ(goose.effects(21500ms).wake_at, at(22s));
+  EXPECT_EQ(Goose::told(node(2), goose.effects(21999ms)), "-");
+  EXPECT_EQ(Goose::told(node(2), goose.effects(22s)), "db 1011001 late");
+}
+
+TEST(TakeoverDelay, is_the_longest_that_the_holder_or_a_waiting_machine_has_named) {
+  for (const auto& [of_holder, of_spare] : {std::pair{20s, 0s}, {0s, 20s}, {20s, 5s}, {5s, 20s}}) {
+    Goose goose = with_holder(of_holder);
+    const Claim spare = delayed(waits("db"), of_spare);
+    for (Duration now = 30s; now < 52s; now += 500ms)
+      EXPECT_EQ(goose.ask(now, node(2), {spare}), "");
+    EXPECT_EQ(goose.ask(52s, node(2), {spare}), "db 1011002 late");
+  }
+}
+
+TEST(TakeoverDelay, is_five_minutes_at_most) {
+  Goose goose;
+  EXPECT_EQ(goose.ask(302s, node(2), {delayed(waits("db"), 24h)}), "db 1011001 late");
+}
+
+TEST(TakeoverDelay, gives_the_last_holder_no_more_time) {
+  Goose goose = with_holder();
+  EXPECT_EQ(goose.ask(33s, node(2), {waits("db")}), "");
+  EXPECT_EQ(goose.ask(33s, node(3), {delayed(runs("db", first))}), "");
+  EXPECT_EQ(goose.allocator.view(at(33s)).front().stopping, node(3).id);
+  EXPECT_EQ(goose.allocator.view(at(33s)).front().free_at, at(52s));
+}
+
+TEST(TakeoverDelay, ends_with_a_confirmed_stop) {
+  for (const Duration now : {31s, 40s}) {
+    Goose goose = with_holder();
+    EXPECT_EQ(goose.ask(now, node(2), {delayed(waits("db"))}), "");
+    goose.take(now, node(3), {stopped(over("db", first))});
+    EXPECT_TRUE(Goose::told(node(2), goose.effects(now)).starts_with("db 1011002"));
+  }
+}
+
+TEST(TakeoverDelay, goes_on_if_only_the_time_of_the_turn_is_over) {
+  Goose goose = with_holder();
+  const Claim again = delayed(waits("db", first));
+  for (Duration now = 31s; now < 52s; now += 1s) EXPECT_EQ(goose.ask(now, node(3), {again}), "");
+  EXPECT_EQ(goose.ask(52s, node(3), {again}), "db 1011002 late");
+}
+
+TEST(TakeoverDelay, goes_on_if_this_goose_has_never_prolonged_the_token) {
+  Goose goose;
+  goose.may_answer = false;
+  goose.ask(10ms, node(3), {delayed(runs("db", earlier))});
+  goose.ask(20ms, node(3), {stopped(over("db", earlier))});
+  goose.may_answer = true;
+  EXPECT_EQ(goose.ask(21s, node(2), {waits("db")}), "");
+  EXPECT_EQ(goose.ask(22s, node(2), {waits("db")}), "db 1011001 late");
+}
+
+TEST(TakeoverDelay, does_not_begin_anew_for_a_name_that_is_free_already) {
+  Goose goose;
+  goose.ask(10ms, node(3), {delayed(runs("db", earlier))});
+  goose.ask(20ms, node(3), {stopped(over("db", earlier))});
+  goose.effects(10s);
+  EXPECT_EQ(goose.ask(10s, node(2), {delayed(waits("db"))}), "db 1011001");
+}
+
+TEST(Block, lasts_until_its_node_falls_silent_and_the_delay_is_over) {
+  Goose goose;
+  for (Duration now = 1s; now <= 60s; now += 1s) {
+    EXPECT_EQ(goose.ask(now, node(3), {blocks()}), "");
+    EXPECT_EQ(goose.ask(now, node(2), {waits("db")}), "");
+  }
+  EXPECT_EQ(goose.allocator.view(at(60s)).front().blocker, node(3).id);
+  goose.ask(61s, node(3), {});  // its runner was stopped
+  EXPECT_EQ(goose.ask(81999ms, node(2), {waits("db")}), "");
+  EXPECT_EQ(goose.ask(82s, node(2), {waits("db")}), "db 1011001 late");
+}
+
+TEST(Block, ends_when_its_machine_is_clean) {
+  Goose goose;
+  goose.ask(60s, node(3), {blocks()});
+  EXPECT_EQ(goose.ask(61s, node(3), {delayed(waits("db"))}), "db 1011001 late");
+}
+
+TEST(Block, does_not_end_the_turn_of_another_machine) {
+  Goose goose = with_holder();
+  goose.ask(31s, node(4), {blocks()});
+  goose.ask(31s, node(2), {waits("db")});
+  EXPECT_EQ(goose.ask(31s, node(3), {leaves("db", first)}), "db 1011001 late");
+  EXPECT_EQ(goose.allocator.move(at(31s), "db", {}), NameAllocator::Moved::blocked);
+}
+
+TEST(Block, is_sent_by_a_runner_whose_lease_is_over_until_it_has_seen_the_stop) {
+  RunnerLease runner;
+  runner.read({.number = runner.ask(at(0s)).number, .token = first, .lasts = 2s});
+  runner.set_owes_stop(true);
+  EXPECT_EQ(runner.ask(at(1s)).is, ClaimState::runs);
+  EXPECT_TRUE(runner.ask(at(2s)).blocks);
+  runner.is(ClaimState::over);
+  EXPECT_EQ(runner.ask(at(3s)).token, std::nullopt);
+  runner.set_owes_stop(false);
+  EXPECT_EQ(runner.ask(at(4s)).token, first);
+}
+
+Node with_delay(std::uint64_t starts = 1) {
+  Node node{starts};
+  node.delay = 20s;
+  return node;
+}
+
+TEST(Confirmation, comes_from_the_runner_and_not_from_the_time) {
+  Node node = with_delay();
+  node.hold(0s);
+  node.agent.leave(at(1s), r1);
+  EXPECT_EQ(node.ask(3s), "mail over 1011001");
+  node.come(3s, r2);
+  node.wait(3s, r2);
+  EXPECT_EQ(node.ask(3s), "mail waits 1011001");
+  node.wait(4s, r2, first);
+  EXPECT_EQ(node.ask(4s), "mail waits 1011001 stopped");
+}
+
+TEST(Confirmation, is_no_part_of_a_block) {
+  Node node = with_delay();
+  node.hold(0s);
+  static_cast<void>(node.agent.ask(at(1s), r1, {.is = ClaimState::over, .blocks = true}));
+  EXPECT_EQ(node.ask(1s), "mail over 0 blocks");
+  EXPECT_FALSE(node.agent.hold(at(1s), "mail", 1s));
+  node.agent.leave(at(2s), r1);
+  EXPECT_EQ(node.ask(2s), "mail over 1011001");
+}
+
+TEST(Confirmation, is_passed_on_by_a_later_start_when_the_holds_of_the_earlier_one_are_over) {
+  Node node = with_delay(2);
+  node.come(0s, r1);
+  node.wait(0s, r1, first);
+  EXPECT_EQ(node.ask(1999ms), "mail waits");
+  EXPECT_EQ(node.ask(2s), "mail waits 1011001 stopped");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::names
