@@ -10,8 +10,8 @@
 
 namespace duckduckgoose::runner {
 
-/// The socket by which a runner learns whether the unit of UNIT= is active. The command of the
-/// runner follows the unit, and stays connected for as long as the unit is active. So the state
+/// The socket by which a runner learns whether all units of UNIT= are active. The command of the
+/// runner follows the units, and stays connected for as long as all are active. So the state
 /// cannot outlive that command.
 class ActiveSocket {
  public:

@@ -23,7 +23,8 @@ namespace duckduckgoose::cli {
 /// there is no command. The errors of job_in() are passed on.
 [[nodiscard]] Expected<int> run_name(const ParsedCommand& call);
 /// Runs a hidden command, which only other programs call:
-/// - `unit follow UNIT GROUP` and `unit end UNIT GROUP`, for a name with UNIT=;
+/// - `unit follow UNIT GROUP` and `unit end UNIT GROUP`, for a name with UNIT=. Further units
+///   follow as more pairs of words;
 /// - `turn SOCKET WHAT`, for a name with --warm;
 /// - the call as a systemd generator, with three folders;
 /// - the ExecCondition= that the generator has written.

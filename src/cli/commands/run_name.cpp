@@ -1,7 +1,5 @@
 #include "cli/commands/commands.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <csignal>
@@ -25,11 +23,13 @@
 #include "cli/config/unit.hpp"
 #include "cli/config/unit_notes.hpp"
 #include "cli/config/unit_record.hpp"
+#include "cli/config/unit_settings.hpp"
 #include "log/log.hpp"
 #include "names/runner_protocol.hpp"
 #include "net/local.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/program.hpp"
+#include "raft/text.hpp"
 #include "runner/run.hpp"
 #include "supervise/keeper/system_host.hpp"
 
@@ -174,53 +174,9 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   return settings;
 }
 
-/// Less than the time that systemd gives a runner for its start.
-constexpr int stop_seconds_max = 60;
-
-Expected<Unit> unit_in(const NameFile& file, const std::string& name, bool has_elector) {
-  const std::string place = std::string{names_folder} + "/" + name + ": UNIT=" + file.unit;
-  if (has_elector) {
-    return refuse(exit_code::configuration,
-                  "{} needs a node on this machine, and --elector has none: write CMD=", place);
-  }
-  if (geteuid() == 0) return find_unit(file.unit, name);
-  return refuse(exit_code::configuration,
-                "{} needs a runner of root. The service keeps its own user: leave out User= in "
-                "duckduckgoose@{}",
-                place, name);
-}
-
-/// The processes of a unit are no descendants of this one, so the keeper has to know of them. If it
-/// is killed too, the last hook ends them before this machine may take the name again.
-Expected<void> end_with_name(const Unit& unit, const Values& values, bool has_run,
-                             runner::Settings& runner) {
-  supervise::JobSettings& settings = *runner.job;
-  os::Job& job = settings.job;
-  if (job.warm || job.containment.level() == os::Level::pidns) {
-    return refuse(exit_code::configuration,
-                  "{} does not go with UNIT=, because systemd starts {}, and only on one machine: "
-                  "leave it out, or write CMD=",
-                  job.warm ? "--warm" : "--contain pidns", unit.name);
-  }
-  // The first runner since the boot may find a service that ran before it belonged to a name.
-  if (!has_run) static_cast<void>(systemctl("stop " + shell_word(unit.name), stop_seconds_max));
-  runner.start_socket = start_socket_of(runner.name);
-  runner.active_socket = active_socket_of(runner.name);
-  job.containment.add_service(os::Cgroup::at(unit.group));
-  const std::string group = shell_word(unit.group);
-  const std::string end =
-      "[ ! -e " + group + " ] && [ ! -e " + shell_word(started_file_of(runner.name)) + " ] || " +
-      shell_word(program_of_units()) + " unit end " + shell_word(unit.name) + " " + group;
-  job.on_duck = job.on_duck.empty() ? end : "{ " + end + "; } && {\n" + job.on_duck + "\n}";
-  if (!values.find(Opt::stop_timeout)) {
-    settings.stop_timeout = std::max(settings.stop_timeout, unit.stop_timeout);
-  }
-  return {};
-}
-
 /// Starts the keeper and the runner, and returns the exit code.
 int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Elector>& elector,
-        const std::optional<Unit>& unit) {
+        const std::vector<Unit>& units) {
   // As for a node: neither a log that nobody reads nor a limit for files may end this process.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
@@ -241,13 +197,17 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
     settings.keeper = channel;
     settings.liveness = std::move(liveness);
     std::optional<UnitWatcher> watcher;  // Its thread begins after the fork.
-    if (unit) settings.unit_problems = [&it = watcher.emplace(*unit)] { return it.problems(); };
+    if (!units.empty()) {
+      settings.unit_problems = [&it = watcher.emplace(settings.name, units)] {
+        return it.problems();
+      };
+    }
     return log_exit(settings.log, runner::run(settings));
   };
   const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
   const Environment& environment = call.values.environment();
   const auto port = elector ? std::nullopt : std::optional{*call.values.port()};
-  record_group(settings.name, unit ? unit->group : "");
+  record_groups(settings.name, units);
   record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code =
       keeper::keep(settings.job->job, log_error, runner_main, settings.ignore,
@@ -262,14 +222,14 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   return exit_code;
 }
 
-/// To be called before end_with_name(), which adds to the settings what the user has not written.
+/// To be called before add_units(), which adds to the settings what the user has not written.
 void mark_settings(runner::Settings& settings, const ParsedCommand& call, const NameFile& file,
-                   const std::optional<Unit>& unit) {
+                   const std::vector<Unit>& units) {
   std::string program = file.command;
   for (const std::string& word : call.program) program += " " + word;
-  if (unit) {
-    settings.job->unit = unit->name;
-    program = std::filesystem::path{unit->group}.filename();  // the same for each alias
+  for (const Unit& it : units) program += " " + it.id();
+  if (!units.empty()) {
+    settings.job->unit = (units.size() > 1 ? "one of " : "") + joined(names_of(units));
   }
   settings.marks = marks_of(settings, program);
 }
@@ -297,26 +257,20 @@ Expected<int> run_name(const ParsedCommand& call) {
     return std::unexpected(can.error());
   }
   NameFile file;
-  std::optional<Unit> unit;
   std::vector<std::string> program = call.program;
-  if (program.empty()) {
-    auto read = read_name_file(name);
-    if (!read) return std::unexpected(read.error());
-    file = *std::move(read);
+  if (program.empty() && !call.values.has_flag(Opt::unit)) {
+    if (auto read = put(read_name_file(name), file); !read) return std::unexpected(read.error());
     if (!file.command.empty()) program = os::by_shell(file.command);
   }
-  if (!file.unit.empty()) {
-    auto found =
-        unit_in(file, name, elector->has_value() || file.settings.contains("DUCK_ELECTOR"));
-    if (!found) return std::unexpected(found.error());
-    unit = *std::move(found);
-    program = {program_of_units(), "unit", "follow", unit->name, unit->group};
-  }
+  const Values values = call.values.in(environment_for(call, file.settings));
+  const auto units = units_to_run(call, values, file, name);
+  if (!units) return std::unexpected(with_place(units.error(), file, name));
+  if (!units->empty()) program = unit_command("follow", *units);
   for (const std::string& it : file.warnings) {
     report(&call.command, call.values, LogLevel::warn, it);
   }
   const ParsedCommand whole{.command = call.command,
-                            .values = call.values.in(environment_for(call, file.settings)),
+                            .values = values,
                             .program = std::move(program),
                             .main_words = call.main_words};
   if (!*elector) elector = Elector::in(whole);  // it may stand in the file
@@ -324,13 +278,11 @@ Expected<int> run_name(const ParsedCommand& call) {
   if (*elector) (*elector)->add_variables_of(file.store);
   auto settings = settings_of(whole, name, *elector);
   if (!settings) return std::unexpected(with_place(settings.error(), file, name));
-  mark_settings(*settings, call, file, unit);
-  if (unit) {
-    const bool has_run = std::filesystem::exists(settings->notes.front());
-    const auto can = end_with_name(*unit, whole.values, has_run, *settings);
-    if (!can) return std::unexpected(can.error());
+  mark_settings(*settings, call, file, *units);
+  if (!units->empty()) {
+    if (auto can = add_units(*units, values, *settings); !can) return std::unexpected(can.error());
   }
-  const int exit_code = run(*settings, whole, *elector, unit);
+  const int exit_code = run(*settings, whole, *elector, *units);
   if (exit_code != 0) return refuse(exit_code, {});  // the runner has logged why
   return exit_code::success;
 }

@@ -11,7 +11,7 @@ namespace duckduckgoose::cli {
 /// that may differ between machines, such as the priority and the interface, have none. Two
 /// spellings of a setting have the same mark.
 ///
-/// `program` is the command as the user has written it, or the unit's id if the job has a unit.
+/// `program` is the command as the user has written it, or the ids of the job's units.
 [[nodiscard]] std::vector<std::string> marks_of(const runner::Settings& runner,
                                                 const std::string& program);
 

@@ -194,10 +194,14 @@ std::string cannot_be_read(const std::string& path, int error) {
   return path + " cannot be read (" + why + ")";
 }
 
-/// Completes the name of a unit as systemctl(1) does: "nginx" is nginx.service. Empty: no unit can
-/// have this name.
+bool is_mount(std::string_view unit) {
+  return unit.ends_with(".mount") || unit.ends_with(".automount");
+}
+
+/// Completes the name of a unit as systemctl(1) does: "nginx" is nginx.service. Empty: no service
+/// can have this name.
 std::string unit_of(const std::string& value) {
-  if (!is_made_of(value, ":-_.\\@") || value.front() == '-') return {};
+  if (!is_made_of(value, ":-_.\\@") || value.front() == '-' || is_mount(value)) return {};
   return value.ends_with(".service") ? value : value + ".service";
 }
 
@@ -212,14 +216,45 @@ std::string value_in_name_file(std::string_view text, std::string_view key) {
   return value;
 }
 
-std::string unit_in_name_file(std::string_view text) {
-  const std::string value = value_in_name_file(text, "UNIT");
-  return value.empty() ? value : unit_of(value);
+std::expected<std::vector<std::string>, std::string> parse_units(std::string_view value) {
+  constexpr std::size_t units_max = 32;
+  std::vector<std::string> units;
+  for (const std::string& word : wire::items_in(value)) {
+    if (is_mount(word)) {
+      return std::unexpected(
+          "a mount cannot move with a service. duckduckgoose does not reset a machine that hangs, "
+          "so it cannot protect a disk that two machines can mount. Keep the data on each machine, "
+          "or on a file server that all machines mount all the time");
+    }
+    std::string unit = unit_of(word);
+    if (unit.empty()) {
+      return std::unexpected(
+          "it must be one or more services of systemd, such as nginx.service or redis,shop");
+    }
+    if (std::ranges::find(units, unit) != units.end()) {
+      return std::unexpected("it has " + unit + " twice: leave one out");
+    }
+    if (units.size() == units_max) {
+      return std::unexpected(fmt::format("a service has at most {} units", units_max));
+    }
+    units.push_back(std::move(unit));
+  }
+  return units;
 }
 
-std::string unit_in_name_file_at(const std::string& path) {
-  const auto file = os::read_text_file(path, os::settings_bytes_max);
-  return file ? unit_in_name_file(file->text) : "";
+std::vector<std::string> units_in_name_file(std::string_view text) {
+  std::vector<std::string> units;
+  for (const std::string& word : wire::items_in(value_in_name_file(text, "UNIT"))) {
+    if (word.starts_with('#') || word.starts_with(';')) break;  // a comment may name any unit
+    std::string unit = unit_of(word);
+    if (unit.empty() || std::ranges::find(units, unit) != units.end()) continue;
+    units.push_back(std::move(unit));
+  }
+  return units;
+}
+
+std::vector<std::string> units_in_name_file_at(const std::string& path) {
+  return units_in_name_file(os::text_of_file(path, os::settings_bytes_max));
 }
 
 Expected<NameFile> parse_name_file(std::string_view text, const std::string& path) {
@@ -247,12 +282,12 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
     if (key == "CMD") {
       command = value;
     } else if (key == "UNIT") {
-      file.unit = unit_of(value);
-      if (file.unit.empty() && !value.empty()) {
-        return refuse(exit_code::configuration,
-                      "{}: UNIT is {}; it must be one service of systemd, such as nginx.service",
-                      place, wire::quoted(value));
+      auto units = parse_units(value);
+      if (!units) {
+        return refuse(exit_code::configuration, "{}: UNIT is {}; {}", place, wire::quoted(value),
+                      units.error());
       }
+      file.units = *std::move(units);
     } else if (key == "HOLD") {
       const auto holds = value.empty() ? false : yes_or_no(value);
       if (!holds) {
@@ -267,7 +302,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
     }
   }
   const bool has_command = command && !trimmed(*command).empty();
-  const int kinds = int{has_command} + int{!file.unit.empty()} + int{only_holds};
+  const int kinds = int{has_command} + int{!file.units.empty()} + int{only_holds};
   if (kinds > 1) {
     return refuse(exit_code::configuration,
                   "{} has two of CMD, UNIT and HOLD=yes: a service is a command or a unit of "

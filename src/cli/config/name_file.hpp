@@ -29,10 +29,11 @@ struct NamedStore {
 ///     CMD=/usr/local/bin/mailer --queue mail
 ///     DUCK_VIP=10.0.0.7@eth0
 struct NameFile {
-  /// The shell command in CMD. If both this and `unit` are empty, the file has HOLD=yes: the
+  /// The shell command in CMD. If both this and `units` are empty, the file has HOLD=yes: the
   /// machine only holds the name, and runs no command.
   std::string command;
-  std::string unit;  ///< The systemd service in UNIT: "nginx.service". Empty: there is none.
+  /// The systemd services in UNIT, such as "nginx.service", in the order of their start.
+  std::vector<std::string> units;
   Environment::Variables settings;  ///< The DUCK_* settings for this name, such as DUCK_VIP.
   NamedStore store;  ///< The store of DUCK_ELECTOR, with the variables for its script.
   std::vector<std::string> warnings;  ///< One sentence for each line that is ignored.
@@ -43,18 +44,23 @@ struct NameFile {
 /// names `path` and the line.
 [[nodiscard]] Expected<NameFile> parse_name_file(std::string_view text, const std::string& path);
 
-/// The systemd service in the text of a name's file, even if other lines are wrong. Empty: the text
-/// has no valid UNIT.
-[[nodiscard]] std::string unit_in_name_file(std::string_view text);
+/// Parses the value of UNIT or --unit: systemd services with blanks or commas between them. The
+/// error is the end of a sentence about that value, and says what to write.
+[[nodiscard]] std::expected<std::vector<std::string>, std::string> parse_units(
+    std::string_view value);
+
+/// The systemd services in the text of a name's file, even if other lines are wrong, or other words
+/// of UNIT. Empty: the text has no UNIT with a valid service.
+[[nodiscard]] std::vector<std::string> units_in_name_file(std::string_view text);
 
 /// The value of one setting in the text of a name's file, even if other lines are wrong. Empty: the
 /// text does not have the setting.
 [[nodiscard]] std::string value_in_name_file(std::string_view text, std::string_view key);
 
-/// The systemd service (UNIT) in the name's file at `path`, as unit_in_name_file() finds it. Of a
-/// file that is too long, the first os::settings_bytes_max bytes are read. If such a file were
-/// refused, its unit would be unguarded, and could start on a machine that does not have the name.
-[[nodiscard]] std::string unit_in_name_file_at(const std::string& path);
+/// The systemd services (UNIT) in the name's file at `path`, as units_in_name_file() finds them. Of
+/// a file that is too long, the first os::settings_bytes_max bytes are read. If such a file were
+/// refused, its units would be unguarded, and could start on a machine that does not have the name.
+[[nodiscard]] std::vector<std::string> units_in_name_file_at(const std::string& path);
 
 /// Reads the external store's settings from the file of `name`, even if other lines are wrong. The
 /// file must belong to root or to the calling user, because a command such as `status` runs the

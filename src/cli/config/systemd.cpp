@@ -1,5 +1,6 @@
 #include "cli/config/systemd.hpp"
 
+#include <fmt/format.h>
 #include <sys/wait.h>
 
 #include <array>
@@ -59,6 +60,31 @@ std::vector<std::string> words_of(const UnitProperties& unit,
   return all;
 }
 
+bool has_ended(const UnitProperties& unit) {
+  const std::string state = value_of(unit, "ActiveState");
+  return (state == "inactive" || state == "failed") && !unit.contains("Job");
+}
+
+bool has_started(const UnitProperties& unit) {
+  const std::string state = value_of(unit, "ActiveState");
+  if (state == "activating") return value_of(unit, "SubState") != "condition";
+  return state != "deactivating" && state != "inactive" && state != "failed";
+}
+
+bool is_active(const UnitProperties& unit) {
+  const std::string state = value_of(unit, "ActiveState");
+  return state == "active" || state == "reloading" || state == "refreshing";
+}
+
+bool queue_job(const std::string& job, const std::string& unit) {
+  const SystemctlResult reply = systemctl(job + " --no-block " + shell_word(unit) + " 2>&1");
+  if (reply.is_ok) return true;
+  const std::string why =
+      reply.is_late ? "systemd does not answer" : reply.output.substr(0, reply.output.find('\n'));
+  print_error(fmt::format("`systemctl {} {}` has failed: {}", job, unit, why));
+  return false;
+}
+
 std::optional<UnitProperties> ask_systemd(const std::string& unit) {
   auto all = ask_systemd_for_all({unit});
   return all ? std::optional{std::move(all->front())} : std::nullopt;
@@ -80,6 +106,7 @@ std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
     std::string& value = all.back()[property->first];
     value += (value.empty() ? "" : "\n") + property->second;
   }
+  if (all.size() != units.size()) return std::nullopt;
   return all;
 }
 

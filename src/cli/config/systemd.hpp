@@ -30,9 +30,21 @@ using UnitProperties = std::map<std::string, std::string, std::less<>>;
 [[nodiscard]] std::vector<std::string> words_of(const UnitProperties& unit,
                                                 std::initializer_list<std::string_view> keys);
 
+/// True if the unit does not run, and no job will start it.
+[[nodiscard]] bool has_ended(const UnitProperties& unit);
+/// True if a start of the unit has got past its ExecCondition=, and no stop has begun since.
+[[nodiscard]] bool has_started(const UnitProperties& unit);
+/// True if the start of the unit is complete, and no stop has begun since.
+[[nodiscard]] bool is_active(const UnitProperties& unit);
+
+/// Gives systemd a job, such as "start", and does not wait for its end. False: there is no job, and
+/// the reason was printed.
+bool queue_job(const std::string& job, const std::string& unit);
+
 /// Asks for the properties of a unit. None: systemd does not answer.
 [[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit);
-/// Asks for the properties of several units in one call. None: systemd does not answer.
+/// Asks for the properties of several units in one call. The result has one item for each unit.
+/// None: systemd does not answer.
 [[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
     const std::vector<std::string>& units);
 

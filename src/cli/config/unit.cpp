@@ -5,12 +5,16 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <filesystem>
 #include <sstream>
 #include <system_error>
+#include <utility>
 
-#include "cli/config/name_file.hpp"
+#include "cli/args/terminal.hpp"
+#include "cli/config/unit_guard.hpp"
 #include "os/process/cgroup.hpp"
+#include "raft/text.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::cli {
@@ -19,6 +23,9 @@ namespace {
 constexpr Duration stop_timeout_max = std::chrono::minutes{4};
 constexpr int reload_seconds_max = 60;
 constexpr std::string_view service = ".service";
+constexpr std::string_view oneshot_prefix = "oneshot:";
+/// The folder for units and drop-in files that last until the next boot. See systemd.unit(5).
+constexpr std::string_view runtime_units = "/run/systemd/system";
 
 /// The words of a property for which `is_wanted` is true, with blanks between them.
 std::string chosen(const UnitProperties& unit, std::string_view key, auto is_wanted) {
@@ -29,16 +36,119 @@ std::string chosen(const UnitProperties& unit, std::string_view key, auto is_wan
   return text;
 }
 
-constexpr std::string_view drop_in = "/zz-duckduckgoose-";  ///< The last one by its name wins.
+/// Says why a unit without a process of its own cannot be used. Empty: it can be used.
+std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
+  const std::string id = value_of(unit, "Id");
+  const std::string stem = id.substr(0, id.size() - service.size()) + "@";
+  const std::string parts =
+      chosen(unit, "ConsistsOf", [&stem](const auto& it) { return it.starts_with(stem); });
+  if (!parts.empty()) {
+    return id + " has no process that goes on: write UNIT=" + parts.substr(0, parts.find(' '));
+  }
+  if (value_of(unit, "RemainAfterExit") != "yes") {
+    return id +
+           " has no process that goes on: write CMD= and a program that stays, or HOLD=yes and "
+           "`duckduckgoose only` for a job. If it starts work elsewhere, such as a container, give "
+           "it RemainAfterExit=yes and an ExecStop=";
+  }
+  if (!unit.contains("ExecStop")) {
+    return id +
+           " has no process that goes on, and no ExecStop=, so nothing would end its work: give it "
+           "an ExecStop=, or write CMD= and a program that stays";
+  }
+  if (has_delay) return {};
+  return id +
+         " has no process that could be killed, so the next machine has to wait for its ExecStop=: "
+         "write DUCK_TAKEOVER_DELAY=30s (--takeover-delay), with more time than its start and its "
+         "stop need together";
+}
 
-/// The drop-in files of names that systemd has read for this unit.
-std::string drop_ins_of(const UnitProperties& unit) {
-  return chosen(unit, "DropInPaths", [](const auto& it) { return it.contains(drop_in); });
+bool is_after(const UnitProperties& unit, const UnitProperties& other) {
+  const auto earlier = words_of(unit, {"After"});
+  return std::ranges::find(earlier, value_of(other, "Id")) != earlier.end();
+}
+
+/// False: the line UNIT= is newer than the drop-in files that systemd has read.
+bool are_guarded_in_order(std::span<const UnitProperties> units, const std::string& name) {
+  for (std::size_t i = 0; i < units.size(); ++i) {
+    const auto drop_ins = drop_ins_of(units[i]);
+    if (drop_ins.size() != 1 || !drop_ins.front().ends_with(drop_in_of(name))) return false;
+    if (i > 0 && !is_after(units[i], units[i - 1])) return false;
+  }
+  return why_not_in_order(units).empty();
+}
+
+/// Says why the unit is not tied to this name and to no other one. Empty: it is.
+std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
+  const std::string id = value_of(unit, "Id");
+  const auto drop_ins = drop_ins_of(unit);
+  if (drop_ins.size() > 1) {
+    return fmt::format(
+        "{} belongs to several services ({}): leave it in one file of names.d. If --unit has "
+        "made a file below {}, remove that one",
+        id, joined(drop_ins), runtime_units);
+  }
+  if (!drop_ins.empty() && drop_ins.front().ends_with(drop_in_of(name))) return {};
+  return fmt::format(
+      "systemd would start {} also without {}: make the link "
+      "/etc/systemd/system-generators/duckduckgoose to {}. If there is one, "
+      "`journalctl -b -g duckduckgoose` says why it has failed",
+      id, name, program_of_units());
+}
+
+/// Removes the drop-in files of an earlier --unit, because they would hide those of the generator.
+/// True: there was such a file.
+bool remove_runtime_drop_ins(const UnitRequest& request) {
+  bool is_any = false;
+  for (const std::string& it : request.units) {
+    const std::string path = fmt::format("{}/{}.d/{}", runtime_units, it, drop_in_of(request.name));
+    is_any = unlink(path.c_str()) == 0 || is_any;
+  }
+  return is_any;
+}
+
+/// Asks systemd for the units, and refuses those that the service cannot run.
+Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request,
+                                                   const std::string& place) {
+  auto found = ask_systemd_for_all(request.units);
+  if (!found) return refuse(exit_code::try_again, "systemd does not answer (`systemctl show`)");
+  for (const UnitProperties& it : *found) {
+    const std::string why_not = why_no_unit_for_names(it, request.has_delay);
+    if (!why_not.empty()) return refuse(exit_code::configuration, "{}: {}", place, why_not);
+    const auto others = drop_ins_of(it);
+    // A second guard would keep the unit of the other service from starting.
+    if (request.is_option && !others.empty() &&
+        !others.back().ends_with(drop_in_of(request.name))) {
+      return refuse(exit_code::configuration, "{}: {} belongs to another service ({})", place,
+                    value_of(it, "Id"), joined(others));
+    }
+  }
+  return *std::move(found);
 }
 
 }  // namespace
 
-bool belongs_to_name(const UnitProperties& unit) { return !drop_ins_of(unit).empty(); }
+std::string Unit::group_word() const {
+  return is_oneshot ? std::string{oneshot_prefix} + group : group;
+}
+
+Unit Unit::of_words(std::string name, std::string_view group_word) {
+  const bool has_prefix = group_word.starts_with(oneshot_prefix);
+  if (has_prefix) group_word.remove_prefix(oneshot_prefix.size());
+  return {.name = std::move(name), .group = std::string{group_word}, .is_oneshot = has_prefix};
+}
+
+std::vector<std::string> names_of(std::span<const Unit> units) {
+  std::vector<std::string> names(units.size());
+  std::ranges::transform(units, names.begin(), &Unit::name);
+  return names;
+}
+
+Duration stop_timeout_of(std::span<const Unit> units) {
+  Duration sum{0};
+  for (const Unit& it : units) sum += it.stop_timeout;
+  return std::min(sum, stop_timeout_max);
+}
 
 Duration stop_timeout_in(const std::string& text) {
   std::istringstream parts{text};
@@ -54,7 +164,11 @@ std::string program_of_units() {
   return std::filesystem::read_symlink("/proc/self/exe", error);
 }
 
-std::string why_no_unit_for_names(const UnitProperties& unit) {
+bool is_oneshot(const UnitProperties& unit) {
+  return value_of(unit, "Type") == "oneshot" || value_of(unit, "RemainAfterExit") == "yes";
+}
+
+std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
   const std::string id = value_of(unit, "Id");
   const std::string state = value_of(unit, "LoadState");
   if (state == "not-found") {
@@ -63,14 +177,8 @@ std::string why_no_unit_for_names(const UnitProperties& unit) {
            "one of the system: move its file to /etc/systemd/system, with User=";
   }
   if (state != "loaded") return id + " is " + state + ": `systemctl status " + id + "` says more";
-  if (value_of(unit, "Type") == "oneshot" || value_of(unit, "RemainAfterExit") == "yes") {
-    const std::string stem = id.substr(0, id.size() - service.size()) + "@";
-    const std::string parts =
-        chosen(unit, "ConsistsOf", [&stem](const auto& it) { return it.starts_with(stem); });
-    return id + " has no process that goes on: write " +
-           (parts.empty() ? "CMD= and a program that stays, or HOLD=yes and `duckduckgoose only` "
-                            "for a job"
-                          : "UNIT=" + parts.substr(0, parts.find(' ')));
+  if (is_oneshot(unit)) {
+    if (std::string why = why_no_oneshot(unit, has_delay); !why.empty()) return why;
   }
   const std::string starter = value_of(unit, "TriggeredBy");
   const auto needed = words_of(unit, {"Requires", "BindsTo"});
@@ -90,42 +198,64 @@ std::string why_no_unit_for_names(const UnitProperties& unit) {
   return {};
 }
 
-std::string drop_in_of(std::string_view name) {
-  return std::string{drop_in.substr(1)} + std::string{name} + ".conf";
+std::string why_not_in_order(std::span<const UnitProperties> units) {
+  for (std::size_t i = 0; i < units.size(); ++i) {
+    const std::string id = value_of(units[i], "Id");
+    for (const UnitProperties& later : units.subspan(i + 1)) {
+      const std::string other = value_of(later, "Id");
+      if (other == id) return id + " is named twice, by two of its names: leave one out";
+      if (is_after(units[i], later)) {
+        return fmt::format("systemd starts {0} after {1} (After=): write {1} before {0}", id,
+                           other);
+      }
+    }
+  }
+  return {};
 }
 
-Expected<Unit> find_unit(const std::string& unit, const std::string& name) {
+std::string advice_for_failed_oneshot(const std::string& unit) {
+  return fmt::format(
+      "{0} has failed, so its work may go on, and no other machine gets the service: end that work "
+      "by hand, and then type `systemctl reset-failed {1}`",
+      unit, shell_word(unit));
+}
+
+Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
+  const std::string& name = request.name;
   if (access(os::Cgroup::of_unit("system.slice", "cgroup.kill").path().c_str(), W_OK) != 0) {
     return refuse(exit_code::configuration,
-                  "UNIT= needs systemd, Linux 5.14, and control groups of version 2, to end " +
-                      unit + " in time: write CMD= and the program");
+                  "UNIT= needs systemd, Linux 5.14, and control groups of version 2, to end {} in "
+                  "time: write CMD= and the program",
+                  joined(request.units));
   }
-  auto found = ask_systemd(unit);
-  const std::string why_not = found ? why_no_unit_for_names(*found) : "";
-  const std::string file = std::string{names_folder} + "/" + name;
-  if (!why_not.empty()) return refuse(exit_code::configuration, "{}: {}", file, why_not);
-  if (found && !drop_ins_of(*found).ends_with(drop_in_of(name))) {
-    // The file of the name is newer than what systemd has read.
+  const std::string place =
+      request.is_option ? "--unit" : std::string{os::names_folder} + "/" + name;
+  auto found = usable_units(request, place);
+  if (!found) return std::unexpected(found.error());
+  if (request.is_option &&
+      !write_drop_ins(runtime_units, name, request.units, "run --name " + name + " --unit")) {
+    return refuse(exit_code::disk, {});
+  }
+  if (request.is_option || remove_runtime_drop_ins(request) ||
+      !are_guarded_in_order(*found, name)) {
     static_cast<void>(systemctl("daemon-reload", reload_seconds_max));
-    found = ask_systemd(unit);
+    found = usable_units(request, place);
+    if (!found) return std::unexpected(found.error());
   }
-  if (!found) return refuse(exit_code::try_again, "systemd does not answer (`systemctl show`)");
-  const std::string drop_ins = drop_ins_of(*found);
-  if (drop_ins.empty()) {
-    return refuse(exit_code::configuration,
-                  "systemd would start {} also without {}: make the link "
-                  "/etc/systemd/system-generators/duckduckgoose to {}. If there is one, "
-                  "`journalctl -b -g duckduckgoose` says why it has failed",
-                  unit, name, program_of_units());
+  if (const std::string why_not = why_not_in_order(*found); !why_not.empty()) {
+    return refuse(exit_code::configuration, "{}: {}", place, why_not);
   }
-  if (drop_ins.contains(' ')) {
-    return refuse(exit_code::configuration, unit + " belongs to several services (" + drop_ins +
-                                                "): leave UNIT= in one file of names.d");
+  std::vector<Unit> units;
+  for (const UnitProperties& it : *found) {
+    const std::string why_not = why_not_guarded(it, name);
+    if (!why_not.empty()) return refuse(exit_code::configuration, why_not);
+    units.push_back({.name = request.units[units.size()],
+                     .group = os::Cgroup::of_unit(value_of(it, "Slice"), value_of(it, "Id")).path(),
+                     .is_oneshot = is_oneshot(it),
+                     .stop_timeout = stop_timeout_in(value_of(it, "TimeoutStopUSec")),
+                     .has_started = has_started(it)});
   }
-  return Unit{
-      .name = unit,
-      .group = os::Cgroup::of_unit(value_of(*found, "Slice"), value_of(*found, "Id")).path(),
-      .stop_timeout = stop_timeout_in(value_of(*found, "TimeoutStopUSec"))};
+  return units;
 }
 
 }  // namespace duckduckgoose::cli

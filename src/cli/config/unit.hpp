@@ -1,7 +1,9 @@
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/types.hpp"
 #include "cli/args/cli_error.hpp"
@@ -11,23 +13,37 @@
 namespace duckduckgoose::cli {
 
 /// A systemd service that runs only on the machine that has a name. The file of the name sets it,
-/// as in UNIT=nginx.service.
+/// as in UNIT=nginx.service. A name may have several, which start in the order of that line.
 struct Unit {
-  std::string name;         ///< The name of the unit: "nginx.service".
-  std::string group;        ///< The path of the unit's control group.
+  std::string name;   ///< The name of the unit: "nginx.service".
+  std::string group;  ///< The path of the unit's control group.
+  /// True if the work of the unit is not in its control group, as with `docker compose up -d`. Only
+  /// its ExecStop= can end that work, so the unit is never killed or frozen.
+  bool is_oneshot = false;
   Duration stop_timeout{};  ///< The unit's TimeoutStopSec=: how long a handover waits for its stop.
+  bool has_started = false;  ///< True if the unit ran when find_units() asked systemd.
+
+  /// The main name of the unit, which is the same for each alias.
+  [[nodiscard]] std::string id() const { return group.substr(group.rfind('/') + 1); }
+  /// The word GROUP of `unit follow UNIT GROUP`: the path, after "oneshot:" for such a unit.
+  [[nodiscard]] std::string group_word() const;
+  /// The unit with this name and this group_word().
+  [[nodiscard]] static Unit of_words(std::string name, std::string_view group_word);
 };
 
-/// The socket at which the runner of a name answers whether its unit may start.
+/// The name of each of the units.
+[[nodiscard]] std::vector<std::string> names_of(std::span<const Unit> units);
+
+/// The socket at which the runner of a name answers whether its units may start.
 [[nodiscard]] inline std::string start_socket_of(std::string_view name) {
   return os::run_folder_of(name) + "/start.sock";
 }
-/// The socket at which the runner of a name learns whether its unit is active.
+/// The socket at which the runner of a name learns whether all its units are active.
 [[nodiscard]] inline std::string active_socket_of(std::string_view name) {
   return os::run_folder_of(name) + "/active.sock";
 }
-/// The path of a marker file, which exists from the start of the name's unit until all steps of its
-/// stop are over.
+/// The path of a marker file, which exists from the start of the name's units until all steps of
+/// their stop are over.
 [[nodiscard]] inline std::string started_file_of(std::string_view name) {
   return os::run_folder_of(name) + "/started";
 }
@@ -36,22 +52,42 @@ struct Unit {
 /// most 4 min.
 [[nodiscard]] Duration stop_timeout_in(const std::string& text);
 
-/// True if the unit has a drop-in file (see drop_in_of()) that ties it to a name.
-[[nodiscard]] bool belongs_to_name(const UnitProperties& unit);
+/// The time that the units need to stop one after the other. The result is at most 4 min.
+[[nodiscard]] Duration stop_timeout_of(std::span<const Unit> units);
 
 /// The path of this program, for commands that systemd or a shell starts.
 [[nodiscard]] std::string program_of_units();
 
+/// True if the unit may be active without a process: see Unit::is_oneshot.
+[[nodiscard]] bool is_oneshot(const UnitProperties& unit);
+
 /// Says why this unit cannot be used in UNIT=, and what to write instead. Empty: it can be used.
-[[nodiscard]] std::string why_no_unit_for_names(const UnitProperties& unit);
+/// `has_delay`: the service has a takeover delay.
+[[nodiscard]] std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay);
 
-/// The name of the drop-in file that makes systemd ask, before each start of a unit, whether `name`
-/// is on this machine.
-[[nodiscard]] std::string drop_in_of(std::string_view name);
+/// Says why these units cannot start in this order, and what to write instead. Empty: they can.
+[[nodiscard]] std::string why_not_in_order(std::span<const UnitProperties> units);
 
-/// Checks that `name` can run `unit`, and reloads systemd if systemd has not read the drop-in file
-/// yet. An error has exit code 78 and says what to configure, or exit code 75 if systemd does not
-/// answer.
-[[nodiscard]] Expected<Unit> find_unit(const std::string& unit, const std::string& name);
+/// The job that stops a oneshot unit. systemd refuses it while a start runs. A usual stop would
+/// kill that start, and would not run ExecStop=, so the work that the start has begun would go on.
+inline constexpr const char* oneshot_stop_job = "stop --job-mode=fail";
+
+/// The sentence for a oneshot unit that has failed. It says what to type.
+[[nodiscard]] std::string advice_for_failed_oneshot(const std::string& unit);
+
+/// The units that a runner is asked to run.
+struct UnitRequest {
+  std::string name;                ///< The name of the service.
+  std::vector<std::string> units;  ///< The names of its units, in the order of their start.
+  /// True if --unit names the units. Then no generator knows of them, so find_units() writes their
+  /// drop-in files, which last until the next boot. False: the file of the name has them in UNIT=.
+  bool is_option = false;
+  bool has_delay = false;  ///< True if the service has a takeover delay.
+};
+
+/// Checks that the name can run its units, and reloads systemd if systemd has not read their
+/// drop-in files yet. An error has exit code 78 and says what to configure, or exit code 75 if
+/// systemd does not answer.
+[[nodiscard]] Expected<std::vector<Unit>> find_units(const UnitRequest& request);
 
 }  // namespace duckduckgoose::cli

@@ -13,7 +13,10 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
+#include "cli/config/oneshot_marker.hpp"
+#include "cli/config/unit_guard.hpp"
 #include "os/process/processes.hpp"
+#include "raft/text.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -85,6 +88,17 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
          ": take it out of their dependencies";
 }
 
+/// A warning if work of the unit may outlive its turn. Empty: nothing is known of such work.
+std::string note_on_work(const std::string& name, const Unit& unit, const UnitProperties& state) {
+  if (!unit.is_oneshot) {
+    const std::string groups = os::contents_of("/proc/" + value_of(state, "MainPID") + "/cgroup");
+    return note_on_main_process(state, groups);
+  }
+  const bool has_failed = value_of(state, "ActiveState") == "failed";
+  if (!has_failed || !OneshotMarker{name, unit.id()}.is_started()) return {};
+  return advice_for_failed_oneshot(unit.name);
+}
+
 /// Differs when the file or the folder has been made anew.
 auto identity_of(const std::string& path) {
   struct stat file{};
@@ -152,18 +166,33 @@ std::string note_on_main_process(const UnitProperties& unit, const std::string& 
   return {};
 }
 
-UnitWatcher::UnitWatcher(Unit unit) : unit_{std::move(unit)} {
+std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
+  // The runner has taken a oneshot unit only with a delay.
+  if (std::string why = why_no_unit_for_names(state, true); !why.empty()) return why;
+  if (!belongs_to_name(state)) {
+    return unit.name +
+           " is in no file of names.d any more, so systemd would start it on any machine: write it "
+           "there again, or disable this runner";
+  }
+  if (is_oneshot(state) == unit.is_oneshot) return {};
+  return unit.name +
+         " has got another Type= or RemainAfterExit=, so it has to be ended in another way: "
+         "restart this runner";
+}
+
+UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
+    : name_{std::move(name)}, units_{std::move(units)} {
   try {
     thread_ = std::jthread{[this](const std::stop_token& stop) { watch(stop); }};
   } catch (const std::system_error& error) {
-    on_dependencies_.push_back(unit_.name + " cannot be checked: " + error.what());
+    on_dependencies_.push_back(joined(names_of(units_)) + " cannot be checked: " + error.what());
   }
 }
 
 runner::UnitProblems UnitWatcher::problems() const {
   const std::scoped_lock lock{mutex_};
-  runner::UnitProblems all{.trouble = trouble_, .risks = on_dependencies_};
-  if (!on_main_process_.empty()) all.risks.push_back(on_main_process_);
+  runner::UnitProblems all = others_;
+  all.risks.insert(all.risks.end(), on_dependencies_.begin(), on_dependencies_.end());
   return all;
 }
 
@@ -173,12 +202,17 @@ runner::UnitProblems UnitWatcher::problems() const {
 void UnitWatcher::watch(const std::stop_token& stop) {
   const std::string generated = "/run/systemd/generator";
   auto loaded = identity_of(generated);
-  auto group = identity_of(unit_.group);
+  const auto identity_of_groups = [this] {
+    std::vector all{identity_of(OneshotMarker::folder_of(name_))};
+    for (const Unit& it : units_) all.push_back(identity_of(it.group));
+    return all;
+  };
+  auto group = identity_of_groups();
   bool knows_dependencies = false;
   int backoff = 1;
   for (int left = 0; !stop.stop_requested(); --left) {
     const auto loaded_before = std::exchange(loaded, identity_of(generated));
-    const auto group_before = std::exchange(group, identity_of(unit_.group));
+    const auto group_before = std::exchange(group, identity_of_groups());
     const bool is_new = loaded != loaded_before || group != group_before;
     if (loaded != loaded_before) knows_dependencies = false;
     if (is_new) backoff = 1;
@@ -195,23 +229,28 @@ void UnitWatcher::watch(const std::stop_token& stop) {
 /// Returns true if the dependencies were read. If systemd does not answer, the notes stay as they
 /// are.
 bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
-  const auto unit = ask_systemd(unit_.name);
-  if (!unit) return false;
   const auto ask = [&stop](const std::vector<std::string>& units) {
     return stop.stop_requested() ? std::nullopt : ask_systemd_for_all(units);
   };
-  const auto notes = at_dependencies ? notes_on_dependencies(*unit, ask) : std::nullopt;
-  const std::string groups = os::contents_of("/proc/" + value_of(*unit, "MainPID") + "/cgroup");
-  const std::scoped_lock lock{mutex_};
-  on_main_process_ = note_on_main_process(*unit, groups);
-  trouble_ = why_no_unit_for_names(*unit);
-  if (trouble_.empty() && !belongs_to_name(*unit)) {
-    trouble_ = unit_.name +
-               " is in no file of names.d any more, so systemd would start it on any machine: "
-               "write it there again, or disable this runner";
+  const auto states = ask(names_of(units_));
+  if (!states) return false;
+  runner::UnitProblems others;
+  std::vector<std::string> on_dependencies;
+  for (std::size_t i = 0; i < units_.size(); ++i) {
+    const Unit& unit = units_[i];
+    const UnitProperties& state = (*states)[i];
+    const auto notes = at_dependencies ? notes_on_dependencies(state, ask) : std::nullopt;
+    at_dependencies = notes.has_value();
+    if (notes) on_dependencies.insert(on_dependencies.end(), notes->begin(), notes->end());
+    if (others.trouble.empty()) others.trouble = trouble_of_unit(unit, state);
+    if (std::string note = note_on_work(name_, unit, state); !note.empty()) {
+      others.risks.push_back(std::move(note));
+    }
   }
-  if (notes) on_dependencies_ = *notes;
-  return notes.has_value();
+  const std::scoped_lock lock{mutex_};
+  others_ = std::move(others);
+  if (at_dependencies) on_dependencies_ = std::move(on_dependencies);
+  return at_dependencies;
 }
 
 }  // namespace duckduckgoose::cli

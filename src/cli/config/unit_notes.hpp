@@ -31,28 +31,31 @@ using AskForUnits =
 [[nodiscard]] std::string note_on_main_process(const UnitProperties& unit,
                                                const std::string& groups);
 
-/// Keeps the notes about a unit up to date: the risks that `status --all` prints. A separate thread
-/// asks systemd, because systemd may hang, and the runner must not.
+/// Says why a runner that has started with `unit` could not run it safely now, when systemd tells
+/// this `state` of it. Empty: it can.
+[[nodiscard]] std::string trouble_of_unit(const Unit& unit, const UnitProperties& state);
+
+/// Keeps the notes about the units of a service up to date: the risks that `status --all` prints. A
+/// separate thread asks systemd, because systemd may hang, and the runner must not.
 class UnitWatcher {
  public:
-  explicit UnitWatcher(Unit unit);
+  UnitWatcher(std::string name, std::vector<Unit> units);
 
-  /// The problems of the unit at the last poll of systemd. This call never waits for systemd.
+  /// The problems of the units at the last poll of systemd. This call never waits for systemd.
   [[nodiscard]] runner::UnitProblems problems() const;
 
  private:
   void watch(const std::stop_token& stop);
   [[nodiscard]] bool poll(bool at_dependencies, const std::stop_token& stop);
 
-  Unit unit_;
-  mutable std::mutex mutex_;  ///< Protects the three results below.
+  std::string name_;  ///< The name of the service.
+  std::vector<Unit> units_;
+  mutable std::mutex mutex_;  ///< Protects the two results below.
   /// The polling thread waits on this between two polls, so that a stop request wakes it.
   std::condition_variable_any sleep_;
-  /// The latest warnings about the unit's dependencies.
+  /// The latest warnings about the dependencies of the units.
   std::vector<std::string> on_dependencies_;
-  /// The latest warning about the unit's main process. Empty: there is none.
-  std::string on_main_process_;
-  std::string trouble_;  ///< Why the runner could not use the unit now. Empty: it can.
+  runner::UnitProblems others_;  ///< All other problems at the latest poll.
   std::jthread thread_;
 };
 

@@ -4,10 +4,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <climits>
+#include <cstddef>
 #include <cstdio>
 #include <fstream>
 #include <utility>
+#include <vector>
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/name_file.hpp"
@@ -43,13 +44,31 @@ void write_unit_record(const std::string& name, wire::UnitRecord record) {
   if (!is_written || std::rename(draft.c_str(), path.c_str()) != 0) unlink(path.c_str());
 }
 
+/// The file has one line for each unit, with its Unit::group_word(), the last unit first.
 std::string group_file_of(const std::string& name) { return os::run_folder_of(name) + "/group"; }
+
+/// The kills come first, because systemd may be slow to take a job.
+void end_recorded_units(const std::string& name) {
+  const std::string text = os::text_of_file(group_file_of(name), os::settings_bytes_max);
+  std::vector<std::string> oneshots;
+  for (const std::string_view line : lines_in(text)) {
+    const Unit unit = Unit::of_words({}, line);
+    if (unit.is_oneshot) {
+      oneshots.push_back(unit.id());
+    } else if (!line.empty()) {
+      static_cast<void>(os::Cgroup::at(unit.group).freeze_and_kill());
+    }
+  }
+  for (const std::string& it : oneshots) queue_job(oneshot_stop_job, it);
+}
 
 }  // namespace
 
-void record_group(const std::string& name, const std::string& group) {
-  if (group.empty()) return static_cast<void>(unlink(group_file_of(name).c_str()));
-  std::ofstream{group_file_of(name)} << group;
+void record_groups(const std::string& name, std::span<const Unit> units) {
+  if (units.empty()) return static_cast<void>(unlink(group_file_of(name).c_str()));
+  std::ofstream file{group_file_of(name)};
+  // An older release takes the whole file for one path, so no line end follows the last line.
+  for (std::size_t i = units.size(); i-- > 0;) file << units[i].group_word() << (i > 0 ? "\n" : "");
 }
 
 std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t usual) {
@@ -78,11 +97,8 @@ void record_end_of_unit(const Environment& environment, const std::string& name)
                           .exit_status = environment.find("EXIT_STATUS").value_or("")};
   const auto own = read_unit_record(name);
   const bool has_begun = own && own->invocation == record.invocation;
-  // Only the next runner would end the unit otherwise, and that one may fail or come late.
-  if (has_begun && !own->result) {
-    const std::string group = os::text_of_file(group_file_of(name), PATH_MAX);
-    if (!group.empty()) static_cast<void>(os::Cgroup::at(group).freeze_and_kill());
-  }
+  // Only the next runner would end the units otherwise, and that one may fail or come late.
+  if (has_begun && !own->result) end_recorded_units(name);
   const auto usual = wire::parse_port(environment.find("DUCK_PORT").value_or(""));
   if (has_begun) {
     record.port = own->port;

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "cli/args/environment.hpp"
+#include "cli/config/unit.hpp"
 
 /// Writes the wire::UnitRecord of a service. A failure to write is no error of the runner, because
 /// the record is only shown to people.
@@ -15,8 +17,8 @@ namespace duckduckgoose::cli {
 void record_runner(const Environment& environment, const std::string& name,
                    std::optional<std::uint16_t> port, std::optional<int> exit_code);
 
-/// Notes the control group of the service's UNIT= for record_end_of_unit(). Empty: it has no UNIT=.
-void record_group(const std::string& name, const std::string& group);
+/// Notes the control groups of the service's units for record_end_of_unit(). There may be none.
+void record_groups(const std::string& name, std::span<const Unit> units);
 
 /// The port of the node that the runner of `name` would ask, according to its file in names.d.
 /// `usual` is the port if the file has none. None: the file names a store.
@@ -24,7 +26,8 @@ void record_group(const std::string& name, const std::string& group);
                                                         std::uint16_t usual);
 
 /// The ExecStopPost= of duckduckgoose@NAME. It notes how the runner has ended, also if the runner
-/// was killed or could not read its settings. If the keeper was killed, this also kills the UNIT=.
+/// was killed or could not read its settings. If the keeper was killed, this also kills the units
+/// of UNIT=, and asks systemd to stop those that are oneshot units.
 void record_end_of_unit(const Environment& environment, const std::string& name);
 
 /// The state of a service with a store on this machine, as a sentence. Empty: its unit is stopped,

@@ -160,13 +160,18 @@ void Cgroup::thaw() const {
   static_cast<void>(write_to(path_ + "/cgroup.freeze", "0"));
 }
 
-void Cgroup::await_end(Duration limit) const {
-  const Descriptor events{open((path_ + "/cgroup.events").c_str(), O_RDONLY | O_CLOEXEC)};
-  std::array<char, 64> text{};  // the kernel reports changes since this was read
-  if (!events.is_open() || read(events.get(), text.data(), text.size()) <= 0) return;
-  if (std::string_view{text.data(), text.size()}.contains("populated 0")) return;
-  pollfd change{.fd = events.get(), .events = POLLPRI, .revents = 0};
-  poll(&change, 1, static_cast<int>(limit / std::chrono::milliseconds{1}));
+void Cgroup::await_end_of_any(std::span<const Cgroup> groups, Duration limit) {
+  std::vector<Descriptor> files;
+  std::vector<pollfd> changes;
+  for (const Cgroup& group : groups) {
+    const Descriptor& events =
+        files.emplace_back(open((group.path_ + "/cgroup.events").c_str(), O_RDONLY | O_CLOEXEC));
+    std::array<char, 64> text{};  // the kernel reports changes since this was read
+    if (!events.is_open() || read(events.get(), text.data(), text.size()) <= 0) return;
+    if (std::string_view{text.data(), text.size()}.contains("populated 0")) return;
+    changes.push_back({.fd = events.get(), .events = POLLPRI, .revents = 0});
+  }
+  poll(changes.data(), changes.size(), static_cast<int>(limit / std::chrono::milliseconds{1}));
 }
 
 /// A group that does not exist any more was empty when it was removed.

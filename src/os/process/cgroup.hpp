@@ -4,6 +4,7 @@
 
 #include <expected>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,7 +51,9 @@ class Cgroup {
   [[nodiscard]] bool freeze_and_kill() const;
   void thaw() const;
   /// Blocks until the last process of the group has ended, a signal arrives, or `limit` has passed.
-  void await_end(Duration limit) const;
+  void await_end(Duration limit) const { await_end_of_any({this, 1}, limit); }
+  /// Like await_end(), but returns as soon as one of the groups has lost its last process.
+  static void await_end_of_any(std::span<const Cgroup> groups, Duration limit);
   /// Removes the group if it is empty.
   void remove() const;
 

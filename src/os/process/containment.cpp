@@ -193,7 +193,8 @@ bool Containment::kill_own(pid_t except) const {
 bool Containment::kill(pid_t starter, pid_t except) const {
   const bool is_in_group = cgroup_ && !cgroup_->is_empty();
   if (is_in_group) cgroup_->kill();
-  const bool is_in_service = service_ && service_->freeze_and_kill();
+  bool is_in_service = false;
+  for (const Cgroup& it : services_) is_in_service = it.freeze_and_kill() || is_in_service;
   if (starter == getpid()) return kill_own(except) || is_in_group || is_in_service;
   const auto seen = starter != 0 ? try_children_of(starter) : try_all_processes();
   if (!seen) return true;

@@ -63,8 +63,9 @@ class Containment {
   [[nodiscard]] Level level() const { return level_; }
   [[nodiscard]] const std::string& run_id() const { return run_id_; }
   /// Makes kill() also kill the processes in `group`. `group` is the cgroup of a systemd service
-  /// that a program of this containment starts and stops.
-  void add_service(Cgroup group) { service_ = std::move(group); }
+  /// that a program of this containment starts and stops. Each call adds one group. They are killed
+  /// in the reverse order of the calls.
+  void add_service(Cgroup group) { services_.insert(services_.begin(), std::move(group)); }
   /// The path of the containment's control group. Empty: it has none.
   [[nodiscard]] std::string cgroup_path() const { return cgroup_ ? cgroup_->path() : ""; }
 
@@ -134,7 +135,7 @@ class Containment {
   /// The children that the process `chooser_` had before choose(). They are never killed.
   std::vector<Process> spared_;
   std::optional<Cgroup> cgroup_;
-  std::optional<Cgroup> service_;  ///< The control group of add_service().
+  std::vector<Cgroup> services_;  ///< The control groups of add_service(), the last one first.
   /// The state in shared memory. The process that has called choose() shares it with all processes
   /// that it forks.
   struct Shared {

@@ -284,7 +284,7 @@ class Generator(WithScript):
         file, = self.home.glob("generator/*/*")
         self.assertEqual(file, self.home / "generator/nginx.service.d/zz-duckduckgoose-web.conf")
         self.assertEqual(file.read_text().splitlines()[1:], [
-            "[Unit]", "StartLimitIntervalSec=0", "[Service]", "Restart=no",
+            "[Unit]", "CollectMode=inactive", "StartLimitIntervalSec=0", "[Service]", "Restart=no",
             f"ExecCondition=+{program} {' '.join(GUARD)}"])
 
     def test_fails_and_leaves_no_part_of_a_file_that_it_cannot_write(self) -> None:
@@ -459,7 +459,7 @@ class WithRunner(WithScript):
                                  ("DUCK_WARM=yes", {}, "--warm does not go with UNIT=")):
             self.unit_is("inactive", **more)
             self.assert_ends(self.runner(harness.free_port(), lines), harness.CONFIGURATION, why)
-        self.assertEqual(self.jobs(), ["daemon-reload"], "the file may have been new")
+        self.assertEqual(self.jobs(), ["daemon-reload"] * 2, "the files may have changed")
 
 
 if __name__ == "__main__":

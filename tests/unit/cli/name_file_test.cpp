@@ -121,20 +121,51 @@ TEST(NameFile, only_holds_the_name_if_it_says_so) {
   }
 }
 
+using Units = std::vector<std::string>;
+
 TEST(NameFile, may_name_a_service_of_systemd) {
   for (const std::string_view text : {"UNIT=nginx", "unit = \"nginx.service\" # web\r\n",
                                       "\357\273\277export UNIT='nginx'", "UNIT=x\nUNIT=nginx"}) {
     const auto file = parse(text);
     ASSERT_TRUE(file) << text;
-    EXPECT_EQ(file->unit, "nginx.service") << text;
+    EXPECT_EQ(file->units, Units{"nginx.service"}) << text;
     EXPECT_EQ(file->command, "") << text;
-    EXPECT_EQ(unit_in_name_file(text), "nginx.service") << text;
+    EXPECT_EQ(units_in_name_file(text), Units{"nginx.service"}) << text;
   }
-  EXPECT_EQ(parse("UNIT=postgresql@15-main")->unit, "postgresql@15-main.service");
-  for (const std::string_view text : {"UNIT=", "UNIT=a b", "UNIT=../a", "UNIT=-a", "UNIT=$(a)"}) {
+  EXPECT_EQ(parse("UNIT=postgresql@15-main")->units, Units{"postgresql@15-main.service"});
+  for (const std::string_view text : {"UNIT=", "UNIT=,", "UNIT=../a", "UNIT=-a", "UNIT=$(a)"}) {
     EXPECT_FALSE(parse(text)) << text;
-    EXPECT_EQ(unit_in_name_file(text), "") << text;
+    EXPECT_EQ(units_in_name_file(text), Units{}) << text;
   }
+}
+
+TEST(NameFile, may_name_several_units_in_the_order_of_their_start) {
+  const Units both{"redis.service", "app.service"};
+  for (const std::string_view text : {"UNIT=redis app", "UNIT=redis,app.service # db",
+                                      "UNIT=\"redis,\t app\"", "UNIT=redis \\\n app"}) {
+    EXPECT_EQ(parse(text).value().units, both) << text;
+    EXPECT_EQ(units_in_name_file(text), both) << text;
+  }
+}
+
+TEST(NameFile, refuses_a_wrong_unit_and_still_names_the_others) {
+  for (const auto& [text, why] : {std::pair{"UNIT=srv.mount app", "two machines can mount"},
+                                  {"UNIT=app,srv.automount", "two machines can mount"},
+                                  {"UNIT=app app.service", "app.service twice"},
+                                  {"UNIT=../a app", "services of systemd"},
+                                  {"UNIT=app\t# not ssh", "services of systemd"}}) {
+    const auto file = parse(text);
+    ASSERT_FALSE(file) << text;
+    EXPECT_TRUE(file.error().message.contains(why)) << file.error().message;
+    EXPECT_EQ(units_in_name_file(text), Units{"app.service"}) << text;
+  }
+}
+
+TEST(NameFile, has_at_most_32_units) {
+  std::string text = "UNIT=";
+  for (int i = 0; i < 32; ++i) text += " app@" + std::to_string(i);
+  EXPECT_TRUE(parse(text));
+  EXPECT_FALSE(parse(text + " db"));
 }
 
 // Its runner refuses to start. systemd must not start the service instead, on all machines.
@@ -142,7 +173,7 @@ TEST(NameFile, names_its_service_although_another_line_is_wrong) {
   for (const std::string_view text : {"UNIT=nginx\nHOLD=yes", "UNIT=nginx\nCMD=x",
                                       "UNIT=nginx\nHOLD=maybe", "oops\nUNIT=nginx"}) {
     EXPECT_FALSE(parse(text)) << text;
-    EXPECT_EQ(unit_in_name_file(text), "nginx.service") << text;
+    EXPECT_EQ(units_in_name_file(text), Units{"nginx.service"}) << text;
   }
 }
 

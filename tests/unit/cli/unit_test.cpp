@@ -5,16 +5,17 @@
 #include <chrono>
 #include <map>
 
+#include "cli/config/unit_guard.hpp"
 #include "cli/config/unit_notes.hpp"
 #include "os/process/cgroup.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
 
-std::string refusal_of(const UnitProperties& more) {
+std::string refusal_of(const UnitProperties& more, bool has_delay = false) {
   UnitProperties unit{{"Id", "web.service"}, {"LoadState", "loaded"}, {"Type", "forking"}};
   for (const auto& [key, value] : more) unit[key] = value;
-  return why_no_unit_for_names(unit);
+  return why_no_unit_for_names(unit, has_delay);
 }
 
 TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
@@ -51,6 +52,37 @@ TEST(Unit, has_processes) {
   EXPECT_TRUE(refusal.ends_with(": write UNIT=postgresql@15-main.service")) << refusal;
   EXPECT_NE(refusal_of({{"Type", "oneshot"}}).find("write CMD="), std::string::npos);
   EXPECT_NE(refusal_of({{"RemainAfterExit", "yes"}}).find("write CMD="), std::string::npos);
+}
+
+TEST(Unit, without_a_process_needs_a_delay_and_a_command_that_stops_it) {
+  for (const char* const type : {"oneshot", "forking"}) {
+    UnitProperties unit{{"Type", type}, {"RemainAfterExit", "yes"}, {"ExecStop", "{ path=down }"}};
+    EXPECT_TRUE(refusal_of(unit).contains("write DUCK_TAKEOVER_DELAY="));
+    EXPECT_EQ(refusal_of(unit, true), "");
+    unit["TriggeredBy"] = "web.timer";
+    EXPECT_TRUE(refusal_of(unit, true).contains("is started by web.timer"));
+    unit.erase("ExecStop");
+    EXPECT_TRUE(refusal_of(unit, true).contains("give it an ExecStop="));
+  }
+  EXPECT_TRUE(refusal_of({{"Type", "oneshot"}, {"ExecStop", "{ path=down }"}}, true)
+                  .contains("give it RemainAfterExit=yes"));
+}
+
+TEST(Units, are_refused_in_an_order_that_systemd_contradicts) {
+  const UnitProperties db{{"Id", "db.service"}};
+  const UnitProperties cache{{"Id", "cache.service"}};
+  const UnitProperties app{{"Id", "app.service"}, {"After", "basic.target db.service"}};
+  EXPECT_EQ(why_not_in_order(std::vector{db, cache, app}), "");
+  EXPECT_TRUE(why_not_in_order(std::vector{app, cache, db})
+                  .ends_with("write db.service before app.service"));
+  EXPECT_TRUE(why_not_in_order(std::vector{db, db}).contains("named twice"));
+}
+
+TEST(Units, have_the_sum_of_their_times_to_stop) {
+  using namespace std::chrono_literals;
+  const Unit unit{.name = {}, .group = {}, .stop_timeout = 90s};
+  EXPECT_EQ(stop_timeout_of(std::vector{unit, unit}), 3min);
+  EXPECT_EQ(stop_timeout_of(std::vector{unit, unit, unit}), 4min);
 }
 
 TEST(Unit, is_one_that_systemd_knows) {
@@ -154,6 +186,13 @@ TEST(UnitNotes, are_unknown_if_systemd_does_not_answer) {
   const auto silent = [](const auto&) { return std::nullopt; };
   EXPECT_FALSE(notes_on_dependencies({{"Wants", "a.service"}}, silent));
   EXPECT_FALSE(notes_on_dependencies({{"WantedBy", "a.service"}}, silent));
+}
+
+TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type) {
+  const UnitProperties state{{"LoadState", "loaded"}, {"DropInPaths", "/" + drop_in_of("web")}};
+  EXPECT_EQ(trouble_of_unit(Unit::of_words("web.service", "/web.service"), state), "");
+  EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "oneshot:/web.service"), state)
+                  .ends_with("restart this runner"));
 }
 
 TEST(UnitNotes, tell_of_a_main_process_in_another_group) {

@@ -315,6 +315,19 @@ TEST(Containment, lets_no_process_into_the_group_of_a_service_that_it_has_ended)
   made->remove();
 }
 
+TEST(Containment, ends_the_groups_of_all_its_services) {
+  const auto first = Cgroup::make(run_id() + "a");
+  const auto second = Cgroup::make(run_id() + "b");
+  if (!first || !second) GTEST_SKIP() << "no control group can be made";
+  auto chosen = *Containment::choose(Level::sweep, run_id());
+  for (const Cgroup& group : {*first, *second}) chosen.add_service(group);
+  static_cast<void>(chosen.kill(getpid(), 0));
+  for (const Cgroup& group : {*first, *second}) {
+    EXPECT_EQ(contents_of(group.path() + "/cgroup.freeze"), "1\n");
+    group.remove();
+  }
+}
+
 TEST(Containment, refuses_a_level_that_is_not_possible) {
   const auto chosen = Containment::choose(Level::pid1, run_id());
   ASSERT_FALSE(chosen);

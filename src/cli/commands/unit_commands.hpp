@@ -1,0 +1,43 @@
+#pragma once
+
+#include <chrono>
+#include <span>
+#include <string>
+
+#include "base/types.hpp"
+#include "cli/config/systemd.hpp"
+#include "cli/config/unit.hpp"
+#include "os/process/cgroup.hpp"
+
+/// The hidden commands by which the runner of a service starts and ends its units of systemd. In
+/// both, `name` is the name of the service, and `units` are in the order of their start.
+namespace duckduckgoose::cli {
+
+/// `unit follow`, the command of a name with UNIT=. It starts the units one after the other, and
+/// lasts as long as all of them run. On SIGTERM, or when one has ended, it stops them in the
+/// reverse order. `systemctl restart` does not end it. Returns the exit code.
+[[nodiscard]] int follow_units(const std::string& name, std::span<const Unit> units);
+
+/// `unit end`, the first part of the on-duck hook of a name with UNIT=. The command may have been
+/// killed, and its units have gone on. This kills them, but stops each oneshot unit. Returns the
+/// exit code, which is 0 only if nothing is left of any unit.
+[[nodiscard]] int end_units(const std::string& name, std::span<const Unit> units);
+
+/// The shortest and the longest time between two questions to systemd while a unit starts or stops.
+inline constexpr Duration unit_backoff_min = std::chrono::milliseconds{10};
+inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};
+
+/// Prints that systemd does not answer, and returns the exit code for that.
+[[nodiscard]] int report_silent_systemd();
+
+/// Brings the OneshotMarker of a oneshot unit up to date with the `state` that systemd has told. A
+/// unit that has failed keeps its marker as it is.
+void update_marker(const std::string& name, const Unit& unit, const UnitProperties& state);
+
+/// True if the unit starts, and has no process. If the processes of a start were killed, systemd
+/// may wait for them for ever: that of PostgreSQL has no limit.
+[[nodiscard]] inline bool is_stuck_starting(const UnitProperties& unit, const os::Cgroup& group) {
+  return value_of(unit, "ActiveState") == "activating" && group.is_empty();
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,146 @@
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <optional>
+#include <ranges>
+#include <thread>
+
+#include "cli/args/terminal.hpp"
+#include "cli/commands/unit_commands.hpp"
+#include "cli/config/oneshot_marker.hpp"
+#include "cli/config/unit_guard.hpp"
+#include "os/descriptor.hpp"
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+constexpr int stuck_polls_max = 10;
+
+void kill_unless_frozen(const os::Cgroup& group) {
+  const bool is_frozen = os::contents_of(group.path() + "/cgroup.freeze").starts_with('1');
+  if (!is_frozen) static_cast<void>(group.freeze_and_kill());
+}
+
+/// Only ExecStopPost= is in the frozen group. No step of a start comes after that one.
+bool only_cleans_up(const UnitProperties& unit, const os::Cgroup& group) {
+  const std::string cleaner = value_of(unit, "ControlPID");
+  return value_of(unit, "SubState") == "stop-post" &&
+         std::ranges::all_of(group.processes(),
+                             [&cleaner](pid_t it) { return std::to_string(it) == cleaner; });
+}
+
+/// Kills the unit, and waits until it has ended. The group stays frozen while a job of systemd may
+/// stand between two steps of a start. Then it is thawed for ExecStopPost=, which may have to end
+/// work outside the group, such as a container. `is_thawed`: that has happened already.
+///
+/// True: ExecStopPost= was killed, or may not have run. None: systemd does not answer.
+std::optional<bool> kill_unit(const std::string& unit, const os::Cgroup& group, bool is_thawed) {
+  bool was_killed = false;
+  for (int stuck_polls = 0;; std::this_thread::sleep_for(unit_backoff_min)) {
+    // A process that came into a frozen group may be ExecStopPost=, so systemd is asked first.
+    if (!is_thawed) kill_unless_frozen(group);
+    const bool is_any = !group.is_empty();
+    const auto state = ask_systemd(unit);
+    if (!state) {
+      static_cast<void>(group.freeze_and_kill());
+      return std::nullopt;
+    }
+    const std::string steps = value_of(*state, "ExecStopPost");
+    was_killed = was_killed || steps.contains("code=killed");
+    if (has_ended(*state) && !is_any) {
+      // systemd forgets the exit codes of a unit that has ended well, unless another one wants it.
+      return was_killed || (!is_thawed && steps.contains("code=(null)"));
+    }
+    is_thawed = is_thawed ? !has_started(*state) : only_cleans_up(*state, group);
+    if (is_thawed && !has_ended(*state)) {
+      group.thaw();
+      group.await_end(unit_backoff_max);
+      continue;
+    }
+    if (is_any) static_cast<void>(group.freeze_and_kill());
+    // Not at once: a stop thaws the group, and systemd may be about to take the next step.
+    stuck_polls = is_stuck_starting(*state, group) ? stuck_polls + 1 : 0;
+    if (stuck_polls == stuck_polls_max) static_cast<void>(queue_job("stop", unit));
+  }
+}
+
+/// Ends a unit that has processes, and returns the exit code. `started_file` is the path of
+/// started_file_of() while the guard refuses all starts, and else empty.
+///
+/// The keeper kills all that is in the group, so it may have hit ExecStopPost=. And since version
+/// 255 systemd cannot start that in a frozen group. But systemd also runs ExecStopPost= after a
+/// start that ExecCondition= has refused, so this hook asks for such a start. It does so once, and
+/// notes that in the file, because an ExecStopPost= that hangs would let the hook fail for ever.
+int end_by_killing(const Unit& unit, const std::string& started_file) {
+  const auto group = os::Cgroup::at(unit.group);
+  const auto must_clean_up = kill_unit(unit.name, group, false);
+  if (!must_clean_up) return report_silent_systemd();
+  const std::string note = "repeated " + unit.name + "\n";
+  const bool may_repeat = !started_file.empty() && !os::contents_of(started_file).contains(note);
+  const auto state = *must_clean_up && may_repeat ? ask_systemd(unit.name) : std::nullopt;
+  if (state && value_of(*state, "ExecCondition").contains(guard_mark)) {
+    std::ofstream{started_file, std::ios::app} << note;
+    group.thaw();
+    const bool is_queued = queue_job("start --job-mode=ignore-dependencies", unit.name);
+    if (is_queued && !kill_unit(unit.name, group, true)) return report_silent_systemd();
+  }
+  return exit_code::success;
+}
+
+/// Waits for the end of a start, stops the oneshot unit, and returns the exit code. The keeper
+/// limits the time of this hook. If the keeper kills the hook, systemd goes on with the start or
+/// the stop, and the next run of the hook waits again.
+int end_by_stopping(const std::string& name, const Unit& unit) {
+  for (Duration backoff = unit_backoff_min;;
+       backoff = std::min(2 * backoff, unit_backoff_max / 4)) {
+    const auto state = ask_systemd(unit.name);
+    if (!state) return report_silent_systemd();
+    update_marker(name, unit, *state);
+    if (has_ended(*state)) break;
+    if (is_active(*state) && !state->contains("Job")) queue_job(oneshot_stop_job, unit.name);
+    std::this_thread::sleep_for(backoff);
+  }
+  if (!OneshotMarker{name, unit.id()}.is_started()) return exit_code::success;
+  print_error(advice_for_failed_oneshot(unit.name));
+  // The UnitWatcher of the runner looks at this time, and then tells the advice to `status`.
+  utimensat(AT_FDCWD, OneshotMarker::folder_of(name).c_str(), nullptr, 0);
+  return exit_code::no;
+}
+
+}  // namespace
+
+int report_silent_systemd() {
+  print_error("systemd does not answer (`systemctl show`)");
+  return exit_code::try_again;
+}
+
+void update_marker(const std::string& name, const Unit& unit, const UnitProperties& state) {
+  const OneshotMarker marker{name, unit.id()};
+  if (has_started(state)) marker.set_started();
+  if (has_ended(state) && value_of(state, "ActiveState") == "inactive") marker.set_stopped();
+}
+
+int end_units(const std::string& name, std::span<const Unit> units) {
+  const std::string started_file = started_file_of(name);
+  const Descriptor started{open(started_file.c_str(), O_RDONLY | O_CLOEXEC)};
+  const bool refuses_starts = started.is_open() && flock(started.get(), LOCK_EX) == 0;
+  // All are killed first, because the end of each may take long.
+  for (const Unit& it : units | std::views::reverse) {
+    if (!it.is_oneshot) kill_unless_frozen(os::Cgroup::at(it.group));
+  }
+  int exit_code = exit_code::success;
+  for (const Unit& it : units | std::views::reverse) {
+    const int code = it.is_oneshot ? end_by_stopping(name, it)
+                                   : end_by_killing(it, refuses_starts ? started_file : "");
+    if (exit_code == exit_code::success) exit_code = code;
+  }
+  if (exit_code == exit_code::success) unlink(started_file.c_str());
+  return exit_code;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/config/systemd.hpp"
+
+/// The guard of a unit is an ExecCondition= in a drop-in file. It makes systemd ask, before each
+/// start of the unit, whether a name is on this machine.
+namespace duckduckgoose::cli {
+
+/// The last word of the guard's command. See guard_of().
+inline constexpr std::string_view guard_mark = "unit-guard";
+
+/// The words of the ExecCondition= of a name. They are also a command of older releases, because
+/// the program may be replaced by an older one while systemd keeps the drop-in file.
+[[nodiscard]] std::vector<std::string> guard_of(const std::string& name);
+
+/// The command of guard_of(): answers whether a unit of this name may start now. Returns the exit
+/// code. None: no runner listens, as one of an older release does not. Then `only` asks the node.
+[[nodiscard]] std::optional<int> check_start(const std::string& name);
+
+/// The name of the drop-in file that has the guard of `name`.
+[[nodiscard]] std::string drop_in_of(std::string_view name);
+
+/// The paths of the drop-in files with a guard that systemd has read for this unit.
+[[nodiscard]] std::vector<std::string> drop_ins_of(const UnitProperties& unit);
+
+/// True if the unit has a drop-in file (see drop_in_of()) that ties it to a name.
+[[nodiscard]] inline bool belongs_to_name(const UnitProperties& unit) {
+  return !drop_ins_of(unit).empty();
+}
+
+/// Writes the drop-in file of each of the `units` of `name` below `folder`, which is a folder with
+/// units. `origin` says in a comment who has asked for the files. False: a file could not be
+/// written, and the reason was printed.
+[[nodiscard]] bool write_drop_ins(const std::filesystem::path& folder, const std::string& name,
+                                  std::span<const std::string> units, const std::string& origin);
+
+/// Makes a drop-in file for each unit that a file of names.d has. See systemd.generator(7). Returns
+/// the exit code.
+[[nodiscard]] int generate_drop_ins(const std::filesystem::path& folder);
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,136 @@
+#include "cli/config/unit_settings.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <ranges>
+#include <utility>
+
+#include "cli/args/terminal.hpp"
+#include "cli/config/oneshot_marker.hpp"
+#include "os/process/program.hpp"
+#include "raft/text.hpp"
+#include "wire/error.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// Less than the time that systemd gives a runner for its start.
+constexpr int stop_seconds_max = 60;
+
+Expected<std::vector<std::string>> units_of_option(const ParsedCommand& call) {
+  if (!call.program.empty()) {
+    return refuse(exit_code::usage,
+                  "--unit does not go with a command, because a service is a command or units of "
+                  "systemd: leave one of them out");
+  }
+  const std::string value = call.values.find(Opt::unit).value_or(SettingValue{}).text;
+  auto units = parse_units(value);
+  if (units && !units->empty()) return *std::move(units);
+  return refuse(exit_code::usage, "--unit is {}; {}", wire::quoted(value),
+                units ? "it must name a service of systemd, such as nginx.service" : units.error());
+}
+
+/// Gives each oneshot unit its marker. A unit that runs already may have work.
+Expected<void> make_markers(std::span<const Unit> units, const std::string& name) {
+  for (const Unit& it : units) {
+    const OneshotMarker marker{name, it.id()};
+    if (!it.is_oneshot) {
+      marker.remove();  // the unit may have had another type
+    } else if (!marker.create()) {
+      return refuse(exit_code::disk,
+                    os::last_error("writing to " + OneshotMarker::folder_of(name)));
+    } else if (it.has_started) {
+      marker.set_started();
+    }
+  }
+  return {};
+}
+
+/// Stops units that ran before they belonged to a name. The on-duck hook would kill them. It stops
+/// each oneshot unit by itself.
+void stop_units_of_systemd(std::span<const Unit> units) {
+  std::string words;
+  for (const Unit& it : units | std::views::reverse) {
+    if (!it.is_oneshot) words += " " + shell_word(it.name);
+  }
+  if (!words.empty()) static_cast<void>(systemctl("stop" + words, stop_seconds_max));
+}
+
+/// The shell command that ends the units. A unit with processes has not run if it has no control
+/// group, and then systemd is not asked. No file tells that of a oneshot unit.
+std::string end_command(std::span<const Unit> units, const std::string& name) {
+  std::string text;
+  if (std::ranges::none_of(units, &Unit::is_oneshot)) {
+    for (const Unit& it : units) text += "[ ! -e " + shell_word(it.group) + " ] && ";
+    text += "[ ! -e " + shell_word(started_file_of(name)) + " ] ||";
+  }
+  for (const std::string& word : unit_command("end", units)) text += " " + shell_word(word);
+  return text;
+}
+
+}  // namespace
+
+Expected<std::vector<Unit>> units_to_run(const ParsedCommand& call, const Values& values,
+                                         const NameFile& file, const std::string& name) {
+  UnitRequest request{.name = name, .units = file.units, .is_option = values.has_flag(Opt::unit)};
+  if (request.is_option) {
+    if (auto can = put(units_of_option(call), request.units); !can) {
+      return std::unexpected(can.error());
+    }
+  }
+  if (request.units.empty()) return std::vector<Unit>{};
+  const std::string place =
+      request.is_option ? "--unit"
+                        : std::string{names_folder} + "/" + name + ": UNIT=" + joined(file.units);
+  if (values.find(Opt::elector)) {
+    return refuse(exit_code::configuration,
+                  "{} needs a node on this machine, and --elector has none: write CMD=", place);
+  }
+  if (geteuid() != 0) {
+    return refuse(
+        exit_code::configuration, "{} needs a runner of root. The service keeps its own user: {}",
+        place,
+        request.is_option ? "type this with sudo" : "leave out User= in duckduckgoose@" + name);
+  }
+  const auto delay = values.duration(Opt::takeover_delay);
+  if (!delay) return std::unexpected(delay.error());
+  request.has_delay = delay->value_or(Duration{0}) > Duration{0};
+  return find_units(request);
+}
+
+std::vector<std::string> unit_command(const std::string& verb, std::span<const Unit> units) {
+  std::vector<std::string> words{program_of_units(), "unit", verb};
+  for (const Unit& it : units) words.insert(words.end(), {it.name, it.group_word()});
+  return words;
+}
+
+Expected<void> add_units(std::span<const Unit> units, const Values& values,
+                         runner::Settings& runner) {
+  supervise::JobSettings& settings = *runner.job;
+  os::Job& job = settings.job;
+  if (job.warm || job.containment.level() == os::Level::pidns) {
+    return refuse(exit_code::configuration,
+                  "{} does not go with UNIT=, because systemd starts {}, and only on one machine: "
+                  "leave it out, or write CMD=",
+                  job.warm ? "--warm" : "--contain pidns", joined(names_of(units)));
+  }
+  if (auto can = make_markers(units, runner.name); !can) return can;
+  const bool is_first_since_boot = !std::filesystem::exists(runner.notes.front());
+  if (is_first_since_boot) stop_units_of_systemd(units);
+  runner.start_socket = start_socket_of(runner.name);
+  runner.active_socket = active_socket_of(runner.name);
+  for (const Unit& it : units) {
+    if (!it.is_oneshot) job.containment.add_service(os::Cgroup::at(it.group));
+  }
+  const std::string end = end_command(units, runner.name);
+  job.on_duck = job.on_duck.empty() ? end : "{ " + end + "; } && {\n" + job.on_duck + "\n}";
+  if (!values.find(Opt::stop_timeout)) {
+    settings.stop_timeout = std::max(settings.stop_timeout, stop_timeout_of(units));
+  }
+  return {};
+}
+
+}  // namespace duckduckgoose::cli

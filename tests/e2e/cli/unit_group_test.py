@@ -1,0 +1,174 @@
+"""UNIT= with several units and with oneshot units, and --unit. As in unit_test.py a script stands
+for systemctl, and a folder for each control group.
+
+tests/packaging/groups_test.py has a real systemd.
+"""
+
+import pathlib
+import signal
+
+from tests.e2e.cli import unit_test
+from tests.e2e.cli.unit_test import GUARD, LOADED, NAMES, RUN
+from tests.support import harness, sandbox
+
+START, STOP = "start --no-block {}.service", "stop --no-block {}.service"
+STOP_ONESHOT = "stop --job-mode=fail --no-block stack.service"
+STARTED = RUN / "oneshot/stack.service.started"
+STOPPED = RUN / "oneshot/stack.service.stopped"
+
+
+class WithGroup(unit_test.WithScript):
+    """The units are stack.service, which is a oneshot unit, and then web.service."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.stack = self.home / "stack.service"
+        self.stack.mkdir()
+        for file, text in {"cgroup.freeze": "", "cgroup.kill": "", "pids.max": "",
+                           "cgroup.events": "populated 1\n"}.items():
+            (self.stack / file).write_text(text)
+        STOPPED.parent.mkdir()
+        STOPPED.touch()
+        self.units_are("inactive", "inactive")
+
+    def tearDown(self) -> None:
+        super().tearDown()
+        for file in "cgroup.freeze", "cgroup.kill", "pids.max":
+            self.assertEqual((self.stack / file).read_text(), "", "a oneshot unit is left alone")
+
+    def units_are(self, *states: str) -> None:
+        unit_test.replace(self.home / "unit", "\n".join(
+            f"ActiveState={it}\nResult={'signal' if it == 'failed' else 'success'}\n"
+            for it in states))
+
+    def start(self, word: str) -> harness.Node:
+        return self.node().start_as(
+            [harness.PROGRAM, "unit", word, "stack.service", f"oneshot:{self.stack}",
+             "web.service", str(self.group)], DUCK_NAME="web", **self.variables)
+
+
+class Follow(WithGroup):
+    def test_starts_and_stops_each_unit_after_the_other(self) -> None:
+        self.units_are("activating", "inactive")
+        follow = self.start("follow")
+        self.goes_on(follow)
+        self.assertEqual(self.jobs(), [START.format("stack")])
+        self.on("start", "sed -i s/=inactive/=activating/ unit")
+        self.group_has(7)
+        self.units_are("active", "inactive")
+        self.until_job(START.format("web"))
+        follow.signal(signal.SIGTERM)
+        self.until_job(STOP.format("web"))
+        self.goes_on(follow)
+        self.assertNotIn(STOP_ONESHOT, self.jobs())
+        self.units_are("active", "inactive")
+        self.until_job(STOP_ONESHOT)
+        self.assertTrue(STARTED.exists())
+        self.units_are("inactive", "inactive")
+        self.assertEqual(follow.wait(), 0)
+        self.assertFalse(STARTED.exists())
+
+    def test_stops_the_others_when_one_unit_fails(self) -> None:
+        self.units_are("active", "failed")
+        follow = self.start("follow")
+        self.until_job(STOP_ONESHOT)
+        self.units_are("inactive", "failed")
+        self.assert_ends(follow, harness.TRY_AGAIN, "web.service has ended: signal")
+
+    def test_stops_the_others_when_systemd_refuses_a_start(self) -> None:
+        self.units_are("active", "inactive")
+        self.on("start", '[ "$3" != web.service ] || exit 1')
+        follow = self.start("follow")
+        self.until_job(STOP_ONESHOT)
+        self.units_are("inactive", "inactive")
+        self.assertEqual(follow.wait(), harness.TRY_AGAIN)
+
+    def test_does_not_interrupt_the_start_of_a_oneshot_unit(self) -> None:
+        self.units_are("activating", "inactive")
+        follow = self.start("follow")
+        self.goes_on(follow)
+        follow.signal(signal.SIGTERM)
+        self.goes_on(follow)
+        self.assertEqual(self.jobs(), [START.format("stack")])
+        self.units_are("active", "inactive")
+        self.until_job(STOP_ONESHOT)
+        self.assertNotIn(START.format("web"), self.jobs())
+
+
+class End(WithGroup):
+    def setUp(self) -> None:
+        super().setUp()
+        self.on("show", '[ "$2" != stack.service ] || { cat stack; echo - - show >>calls; exit; }')
+        self.unit_is("inactive")
+
+    def test_kills_the_others_and_stops_a_oneshot_unit_after_its_start(self) -> None:
+        self.unit_is("activating", "stack", SubState="start")
+        end = self.start("end")
+        self.goes_on(end)
+        self.assertTrue(self.is_frozen())
+        self.assertEqual(self.jobs(), [])
+        self.unit_is("active", "stack")
+        self.until_job(STOP_ONESHOT)
+        self.unit_is("failed", "stack")
+        self.assert_ends(end, 1, "type `systemctl reset-failed stack.service`")
+        self.assertEqual(self.start("end").wait(), 1)
+        self.unit_is("inactive", "stack")
+        self.assertEqual(self.start("end").wait(), 0)
+
+    def test_succeeds_if_the_oneshot_unit_has_failed_before_it_belonged_to_the_name(self) -> None:
+        self.unit_is("failed", "stack")
+        self.assertEqual(self.start("end").wait(), 0)
+
+
+def guarded(folder: pathlib.Path) -> dict[str, list[str]]:
+    """The lines After= of each unit that has the guard below this folder."""
+    return {it.parent.stem: [line for line in it.read_text().splitlines() if "After" in line]
+            for it in folder.glob("*/zz-duckduckgoose-web.conf")
+            if " ".join(GUARD) in it.read_text()}
+
+
+class Generator(unit_test.WithScript):
+    def test_guards_each_unit_and_orders_it_after_the_earlier_ones(self) -> None:
+        (NAMES / "web").write_text("UNIT=db, cache app")
+        folders = [f"{self.folder}/generator{it}" for it in ("", ".early", ".late")]
+        self.assertEqual(harness.call(*folders)[0], 0)
+        self.assertEqual(guarded(self.home / "generator"), {
+            "db.service": [], "cache.service": ["After=db.service"],
+            "app.service": ["After=db.service", "After=cache.service"]})
+
+
+class Option(unit_test.WithScript):
+    make_group = unit_test.WithRunner.make_group
+    runtime = pathlib.Path("/run/systemd/system")
+
+    def runner(self, *words: str) -> harness.Node:
+        return self.node().start_as([harness.PROGRAM, "run", "--name", "web", "--port",
+                                     str(harness.free_port()), *words], **self.variables)
+
+    def test_guards_its_unit_until_the_file_of_the_name_does(self) -> None:
+        runner = self.runner("--unit", "web")
+        self.assert_says(runner, "waits for the node")
+        runner.signal(signal.SIGTERM)
+        runner.wait()
+        self.assertEqual(guarded(self.runtime), {"web.service": []})
+        self.assertEqual(self.jobs()[0], "daemon-reload")
+        (NAMES / "web").write_text("UNIT=web")
+        self.assert_says(self.runner(), "waits for the node")
+        self.assertEqual(guarded(self.runtime), {})
+
+    def test_refuses_and_leaves_no_guard(self) -> None:
+        other = LOADED["DropInPaths"].replace("-web.conf", "-db.conf")
+        oneshot = {"Type": "oneshot", "RemainAfterExit": "yes", "ExecStop": "{ path=down }"}
+        for words, more, code, why in (
+                (["web", "--", "true"], {}, harness.USAGE, "does not go with a command"),
+                ([","], {}, harness.USAGE, "must name a service"),
+                (["srv.mount,web"], {}, harness.USAGE, "two machines can mount"),
+                (["web"], {"DropInPaths": other}, harness.CONFIGURATION, "another service"),
+                (["web"], oneshot, harness.CONFIGURATION, "--takeover-delay")):
+            self.unit_is("inactive", **more)
+            self.assert_ends(self.runner("--unit", *words), code, why)
+        self.assertEqual(guarded(self.runtime), {})
+
+
+if __name__ == "__main__":
+    sandbox.main()

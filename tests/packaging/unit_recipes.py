@@ -1,0 +1,120 @@
+"""The recipes of docs/units.md, typed word for word on three machines with systemd, with Debian's
+redis and Podman. Then faults hit the machine that has the service.
+
+usage: unit_recipes.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
+
+The test makes the things that a recipe needs but does not make: an application, and an image.
+"""
+
+from tests.packaging import machines
+from tests.support import harness, namespaces, pages
+
+# Ends at once if redis is not there. Answers with the name of its machine.
+SHOP = """#!/usr/bin/python3
+import http.server, socket
+redis = socket.create_connection(("127.0.0.1", 6379))
+class Answer(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        redis.sendall(b"INCR visits\\r\\n")
+        assert redis.recv(99).startswith(b":")
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(socket.gethostname().encode())
+http.server.HTTPServer(("", 8080), Answer).serve_forever()
+"""
+SHOP_UNIT = "[Service]\nExecStart=/usr/local/bin/shop\n[Install]\nWantedBy=multi-user.target\n"
+# The machines are containers themselves. They have no overlay file system and no controller for
+# the number of processes, and may not raise their limits. That is also why they have runc: crun
+# needs to raise one.
+PODMAN = """
+cat >/etc/containers/storage.conf <<END
+[storage]
+driver = "vfs"
+runroot = "/run/containers/storage"
+graphroot = "/var/lib/containers/storage"
+END
+cat >/etc/containers/containers.conf <<END
+[containers]
+pids_limit = 0
+default_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]
+END
+install -D /bin/busybox /tmp/image/busybox
+printf %s $(hostname) >/tmp/image/index.html
+tar -C /tmp/image -c . |
+  podman import --change 'CMD ["/busybox", "httpd", "-f", "-p", "8080"]' - localhost/wiki
+"""
+
+
+class UnitRecipes(machines.MachinesTest):
+    programs = "redis-server", "podman", "runc", "busybox-static"
+    options = "--system-call-filter=@keyring bpf",  # runc needs these calls.
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.follow(pages.section("install.md", "Three machines"))
+        self.a = self.machines["a"]
+        self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
+
+    def test_application_moves_with_its_redis(self) -> None:
+        (self.shared / "package/shop").write_text(SHOP)
+        (self.shared / "package/shop.service").write_text(SHOP_UNIT)
+        self.on_each("install shop /usr/local/bin; cp shop.service /etc/systemd/system; "
+                     "systemctl enable shop")
+        self.follow(pages.section("units.md", "An application with its redis"))
+        self.survives_faults("shop", "10.0.0.8", "redis.*|shop")
+
+    def test_container_of_podman_moves(self) -> None:
+        self.on_each(PODMAN)
+        self.follow(pages.section("units.md", "A container of Podman"))
+        self.survives_faults("wiki", "10.0.0.9", "busybox")
+
+    def processes(self, pattern: str) -> set[tuple[str, str]]:
+        """The machine and the id of each process with such a name."""
+        return {(name, process) for name, it in self.machines.items() for process in
+                it.call(f"pgrep --runstates=R,S,D --exact '{pattern}'")[1].split()}
+
+    def holder(self, name: str, address: str, pattern: str) -> machines.Machine:
+        """Waits until all is well, and checks meanwhile that no two machines have a process."""
+        def answer() -> str:
+            lasting = self.processes(pattern) & self.processes(pattern)
+            places = {machine for machine, _ in lasting}
+            self.assertLessEqual(len(places), 1, lasting)
+            return next((it for it in places if self.machines[it].call(
+                f"curl -fs --max-time 1 {address}:8080 && "
+                f"duckduckgoose status | grep -q '{name} .*{it}:4001  running'") == (0, it)), "")
+        return self.machines[harness.until(f"{name} answers", answer, 2 * harness.LIMIT)]
+
+    def survives_faults(self, name: str, address: str, pattern: str) -> None:
+        def cut(victim: machines.Machine) -> None:
+            namespaces.do(f"ip link set {victim.link} down")
+            harness.until("another machine has it",
+                          lambda: self.holder(name, address, pattern) is not victim)
+            namespaces.do(f"ip link set {victim.link} up")
+
+        def cut_power(victim: machines.Machine) -> None:
+            victim.cut_power()
+            victim.start()
+            victim.until_up()
+
+        faults = (lambda it: it.run(f"duckduckgoose handover --name {name}"), cut,
+                  lambda it: it.run(f"kill -KILL $(pgrep --oldest --exact '{pattern}')"),
+                  lambda it: it.run(f"systemctl kill --signal=KILL duckduckgoose@{name}"),
+                  cut_power, machines.Machine.reboot)
+        for fault in faults:
+            harness.until("status is green",
+                          lambda: self.a.call("duckduckgoose status --all")[0] == 0)
+            victim = self.holder(name, address, pattern)
+            before = self.processes(pattern)
+            fault(victim)
+            harness.until("the old processes are dead", lambda old=before: (
+                self.holder(name, address, pattern) and not old & self.processes(pattern)))
+        # A machine where the service was killed must be able to start it again.
+        for it in self.machines.values():
+            harness.until(f"{it.name} has it", lambda to=it: (
+                self.a.call(f"duckduckgoose handover --name {name} --to {to.name}")
+                and self.holder(name, address, pattern) is to))
+            self.assertNotIn("Failed to start", it.run(f"journalctl --unit={name} --output=cat"))
+
+
+if __name__ == "__main__":
+    machines.main(UnitRecipes)
