@@ -204,7 +204,8 @@ void ClusterChaos::lose_holder(std::size_t goose, Duration promise) {
   static_cast<void>(
       cluster_.run_until([this] { return cluster_.goose().has_value(); }, 10 * promise));
   const Duration election = cluster_.world.now() - began;
-  const Duration limit = election + 2 * promise + promise / 10 + poll_interval;
+  const Duration limit =
+      election + 2 * promise + promise / 10 + poll_interval + NameChecker::delay_of(name);
   const auto has_moved = [&] { return names_->holder_of(name).has_value(); };
   if (!cluster_.run_until(has_moved, began + limit - cluster_.world.now())) {
     checker_.violate("a machine for each name", "no other has " + name + " after " + in_ms(limit),

@@ -23,6 +23,8 @@ constexpr Duration slow_hook = milliseconds{1000};
 
 /// The command of this name is a standby (--warm). Its hooks are "web up" and "web down".
 constexpr std::string_view warm_name = "web";
+/// This name has a takeover delay, and its command may need longer than that to stop.
+constexpr std::string_view delayed_name = "report";
 
 }  // namespace
 
@@ -55,6 +57,10 @@ bool NameChecker::is_one(const std::string& word) {
   return std::ranges::find(all(), name_in(word)) != all().end();
 }
 
+Duration NameChecker::delay_of(const std::string& name) {
+  return milliseconds{name == delayed_name ? 400 : 0};
+}
+
 void NameChecker::start() {
   for (const SimCluster::Duck& duck : cluster_.ducks()) {
     for (const std::string& name : all()) {
@@ -62,6 +68,7 @@ void NameChecker::start() {
       if (is_new && (are_everywhere_ || prng_.below(3) == 0)) {
         at->second = &cluster_.add_runner(duck.machine, name);
         supervise::JobSettings& settings = *at->second->settings.job;
+        settings.takeover_delay = delay_of(name);
         if (name == warm_name) {
           settings.job.on_goose = name + " up";
           settings.job.on_duck = name + " down";
@@ -127,7 +134,8 @@ fake::Behaviour NameChecker::behaviour_of(const fake::Program& program) {
     return {.runs_for = prng_.up_to(is_bad ? slow_hook : quick_hook),
             .exit_code = is_bad ? static_cast<int>(prng_.below(2)) : 0};
   }
-  fake::Behaviour command{.stops_after = prng_.up_to(longest_stop)};
+  const Duration more = is_calm_ ? Duration{0} : 2 * delay_of(program.what.words.back());
+  fake::Behaviour command{.stops_after = prng_.up_to(longest_stop + more)};
   if (is_calm_) return command;
   if (prng_.below(4) == 0) command.stops_after.reset();
   if (prng_.below(4) == 0) command.runs_for = prng_.up_to(longest_command);

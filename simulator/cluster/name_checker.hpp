@@ -51,6 +51,8 @@ class NameChecker {
   [[nodiscard]] fake::Behaviour behaviour_of(const fake::Program& program);
 
   [[nodiscard]] static const std::vector<std::string>& all();
+  /// The takeover delay of a name.
+  [[nodiscard]] static Duration delay_of(const std::string& name);
   /// True if `word` is the command or a hook of a name.
   [[nodiscard]] static bool is_one(const std::string& word);
 
