@@ -215,8 +215,8 @@ std::string why_not_in_order(std::span<const UnitProperties> units) {
 
 std::string advice_for_failed_oneshot(const std::string& unit) {
   return fmt::format(
-      "{0} has failed, so its work may go on, and no other machine gets the service: end that work "
-      "by hand, and then type `systemctl reset-failed {1}`",
+      "{0} has failed, so its work may go on: end that work by hand, and then type `systemctl "
+      "reset-failed {1}`",
       unit, shell_word(unit));
 }
 
