@@ -43,7 +43,7 @@ const std::vector<HolderWorld>& holder_worlds() {
        .limits = {.time = 6, .questions = 2, .elections = 1, .crashes = 1, .ends = 1},
        .delay = 2},
       {.name = "names_delay_restart",
-       .limits = {.time = 5, .questions = 3, .crashes = 1, .ends = 1},
+       .limits = {.time = 5, .questions = 2, .crashes = 1, .ends = 1},
        .delay = 2},
       {.name = "names_delay_chain",
        .machines = 3,

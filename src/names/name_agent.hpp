@@ -124,7 +124,7 @@ class NameAgent {
     /// True: an earlier start of this node had the turn `token`, and this start has only heard of
     /// its end.
     bool is_inherited = false;
-    Instant ended{};  ///< When the node learned that the turn `token` is over.
+    Instant ended{};  ///< The time at which the node learned that the turn `token` is over.
     /// The time until which hold() has reserved the name for this node. Before this time the node
     /// does not tell the goose that the name is free.
     Instant held_until{};

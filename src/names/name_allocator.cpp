@@ -106,8 +106,9 @@ void NameAllocator::read(Instant now, Node& node) {
   }
 }
 
-/// A block lasts like a grant and its delay, so the delay counts when the node falls silent or its
-/// runner is stopped. A node that waits or has stopped has nothing left that runs (N12).
+/// Each claim that blocks keeps the name back for one grant and one delay. So the delay counts from
+/// the time at which the node falls silent, or its runner is stopped. A node that says `waits` or
+/// `stopped` runs nothing of the service any more, so its block ends at once (N12).
 void NameAllocator::read_block(Instant now, Node& node, const Claim& claim) const {
   if (!claim.blocks) {
     if (claim.is == ClaimState::waits || claim.stopped) node.blocks.erase(claim.name);
@@ -117,7 +118,7 @@ void NameAllocator::read_block(Instant now, Node& node, const Claim& claim) cons
 }
 
 /// The node says that this very turn is over. No other word frees a name at once (N5). With a delay
-/// the service outlives its time, so somebody must have seen its end (N11).
+/// the service may run after its grant, so a runner or keeper must have seen its end (N11).
 void NameAllocator::read_end(Instant now, NodeId from, const Claim& claim, Entry& entry) {
   const bool is_confirmed = claim.stopped && entry.is_granted;
   if (!is_confirmed && delay_of(now, claim.name) > Duration{0}) return begin_delay(entry);
@@ -144,7 +145,7 @@ Duration NameAllocator::delay_of(Instant now, const std::string& name) const {
   return delay;
 }
 
-/// When nothing of the entry's turn can run any more, if its node stays silent.
+/// The time from which nothing of the entry's turn can run, if its node stays silent.
 Instant NameAllocator::end_of(Instant now, const std::string& name, const Entry& entry) const {
   return std::max(entry.until, wait_until_) + delay_of(now, name);
 }
@@ -158,7 +159,7 @@ Instant NameAllocator::blocked_until(const std::string& name) const {
   return until;
 }
 
-/// When a name without a holder is free, if no node says anything new.
+/// The time at which a name without a holder is free, if no node says anything new.
 Instant NameAllocator::free_at(Instant now, const std::string& name) const {
   const Instant blocked = blocked_until(name);
   const auto known = entries_.find(name);

@@ -63,7 +63,7 @@ class NameAllocator {
     not_held,
     no_other_waits,
     heir_does_not_wait,
-    blocked  ///< Another machine keeps the name from all (docs/protocol.md, rule N12).
+    blocked  ///< Another machine blocks the name (docs/protocol.md, rule N12).
   };
   /// Begins to move a name to the node `heir`. Without `heir` the goose chooses among the other
   /// nodes that wait for the name, by priority (docs/protocol.md, rule N9).
@@ -92,8 +92,8 @@ class NameAllocator {
     std::optional<NodeId> holder{};  ///< The node that has the name. None: nodes only wait for it.
     Token token{};                   ///< The token under which the holder has the name.
     Instant since{};                 ///< When this goose first knew of the holder.
-    /// With a holder: when its grant ends if it stays silent, which is `delay` before the name is
-    /// free. Without a holder: when the name is free.
+    /// The end of the holder's grant, which is `delay` before the name is free. If the name has no
+    /// holder, this is the time at which the name is free.
     Instant free_at{};
     std::vector<NodeId> waiting{};  ///< The nodes that wait for the name, ascending by id.
     bool leaves = false;  ///< Another node gets the name as soon as the holder's command has ended.
@@ -205,7 +205,7 @@ class NameAllocator {
   std::optional<Duration> shorter_;
   /// A dirty flag: the state has changed, so effects() must look for free names to grant.
   bool may_give_ = false;
-  /// When a delay or a block ends for which a node waits. None: there is none.
+  /// The next end of a delay or block that keeps a name from a waiting node. None: there is none.
   std::optional<Instant> give_at_;
   bool is_waiting_ = true;  ///< True until a call has noticed that `wait_until_` has passed.
   bool is_first_;           ///< The cluster had no goose before this one.

@@ -108,7 +108,7 @@ enum class ServiceState : std::uint8_t {
 }
 
 /// A runner's report about its service on this machine, for people. The node decides only one thing
-/// by it: it stops waiting for an on-duck hook that fails.
+/// by it: it stops waiting for an on-duck hook that fails, or that an unready runner has run.
 struct Report {
   /// Why this machine may not do the work, as a sentence. Empty: nothing is wrong.
   std::string trouble{};
@@ -121,7 +121,7 @@ struct Report {
   /// The settings of the service, sorted, so that machines can be compared: "kind=unit",
   /// "unit=3f2a", "vip=10.0.0.7". "3f2a" is a hash, because a command line may have a password.
   std::vector<std::string> job{};
-  bool unready = false;  ///< The state is `aside`, and the check of --ready has not succeeded.
+  bool unready = false;  ///< Nothing of an earlier run is left, but --ready has not succeeded.
   bool operator==(const Report&) const = default;
 };
 

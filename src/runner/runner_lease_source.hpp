@@ -25,7 +25,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     std::function<void()> on_change;
     /// This runner can never get a lease, so it has to exit.
     std::function<void(ProcessExit why)> on_end;
-    /// The result of owes_stop() has changed. If it is true now, no program has started yet.
+    /// The result of owes_stop() has changed. The change to true comes before any program starts.
     std::function<void(bool owes_stop)> on_owes_stop;
   };
   RunnerLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)

@@ -189,16 +189,16 @@ void RunnerProcess::follow_readiness() {
 }
 
 /// HAProxy is stopped on n1, the address moves to n2, and HAProxy is started on n1 again. If n1
-/// stood aside for its minute, the address could not come back when HAProxy is stopped on n2. A
-/// check that succeeds all the time and differs from the health check proves no repair.
+/// stood aside for its minute, the address could not come back when HAProxy is stopped on n2. The
+/// check of --ready shows such a repair only if it has failed before, or is the health check too.
 void RunnerProcess::on_ready_changed(bool had_failed) {
   const bool proves_repair = had_failed || settings_.ready->command == settings_.job->job.health;
   if (ready_check_->is_ready() && proves_repair) driver_->forgive_health();
   on_lease_changed();
 }
 
-/// The note lets the next runner block the service too, if this one is killed before it has seen
-/// the stop.
+/// The marker lets the next runner block the service too, if this one ends before it has seen the
+/// stop. Otherwise a restart of the runner would let the service run twice.
 void RunnerProcess::note_owes_stop(bool owes_stop) {
   const auto noted = directory_->set_owes_stop(owes_stop);
   if (!noted) log_.warn("earlier_run", noted.error().message);
@@ -311,8 +311,6 @@ void RunnerProcess::resume_stopping() {
                            !driver_->supervisor().is_unkillable() &&
                            !driver_->supervisor().is_warm();  // the keeper ends the command later
   if (directory_ && is_all_dead) static_cast<void>(directory_->write_run_marker(""));
-  // An operator who stops the runner takes over the care for what may still run.
-  if (exit_.exit_code == exit_code::success && lease_source_->owes_stop()) note_owes_stop(false);
   const supervise::HookFailure hook =
       driver_ ? driver_->supervisor().last_hook().failure() : std::nullopt;
   if (exit_.exit_code == exit_code::success && hook) {

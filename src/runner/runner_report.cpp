@@ -27,7 +27,7 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
   return facts.unit.trouble.empty() ? facts.driver.address_trouble() : facts.unit.trouble;
 }
 
-/// Why the check of --ready keeps the service from this machine, as a clause. Empty: it does not.
+/// The reason for which --ready keeps the service from this machine, as a clause. Empty: none.
 std::string why_not_ready(const RunnerFacts& facts) {
   if (!facts.ready_check || facts.ready_check->is_ready()) return {};
   const auto& verdict = facts.ready_check->verdict();
@@ -75,7 +75,8 @@ names::Report report_of(const RunnerFacts& facts) {
                                                      : without_lease(facts, report.trouble, now);
   report.state = state;
   report.why = std::move(why);
-  report.unready = state == names::ServiceState::aside && !why_not_ready(facts).empty();
+  report.unready = state == names::ServiceState::aside && !why_not_ready(facts).empty() &&
+                   facts.driver.supervisor().is_clean();
   return report;
 }
 

@@ -87,10 +87,10 @@ class Directory {
   [[nodiscard]] std::expected<std::string, StoreError> run_marker() const;
   [[nodiscard]] std::expected<void, StoreError> write_run_marker(std::string_view text) const;
 
-  /// True if a runner has noted that its service may run, and has not taken that back. If the note
-  /// cannot be read, it counts as there.
+  /// True if the marker `unstopped` exists: a runner's service may still run. A marker that cannot
+  /// be read counts as there.
   [[nodiscard]] bool owes_stop() const;
-  /// Makes or removes that note. Like the run marker it need not survive a power cut.
+  /// Makes or removes the marker `unstopped`, which need not survive a power cut.
   [[nodiscard]] std::expected<void, StoreError> set_owes_stop(bool owes_stop) const;
 
   /// True if an operator has cordoned this host, so that it must not lead. The cordon outlives the

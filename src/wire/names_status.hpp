@@ -86,8 +86,8 @@ struct SharedName {
   std::vector<MachineState> machines{};
   /// The takeover delay of the name, which `free_in_ms` includes. None: the name has none.
   std::optional<std::uint64_t> delay_ms{};
-  /// The node whose machine has had the name and has not confirmed its stop. Set only while the
-  /// name has no holder.
+  /// The node whose machine has had the name and has not confirmed its stop. If another
+  /// machine has the name by now, the name cannot move.
   std::optional<WaitingNode> stopping{};
   bool operator==(const SharedName&) const = default;
 

@@ -36,8 +36,8 @@ using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResp
                                       const wire::HandoverRequest& request,
                                       const JudgeHandover& judge);
 
-/// How much longer a command waits for these services: their longest takeover delay, because a stop
-/// may need so long. 0: they have none, or the user has chosen a --timeout.
+/// The extra time for which a command waits for these services: their longest takeover delay,
+/// because a stop may need so long. 0: they have none, or the user has chosen a --timeout.
 [[nodiscard]] Duration extra_wait(const Values& values, std::span<const wire::SharedName> names);
 
 /// The time from now until `end`, in whole seconds: "35 s".
@@ -46,10 +46,14 @@ using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResp
 /// Checks whether the --on-duck hook has succeeded on the node at `address`, after that node has
 /// handed over `name` (or the leadership, if `name` is empty). A failed hook gives an error with
 /// exit code 1, because both machines may now hold the resource that the hook should have freed. An
-/// unreachable node gives no error. `has_delay`: the name has a takeover delay, so no other machine
-/// has begun.
+/// unreachable node gives no error.
 [[nodiscard]] Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
-                                                const std::string& name, bool has_delay = false);
+                                                const std::string& name);
+
+/// Gives an error with exit code 1 if one of these services cannot move, because a machine whose
+/// on-duck hook fails blocks it. Waiting for the move would be in vain.
+[[nodiscard]] Expected<void> check_blocks(const Values& values,
+                                          std::span<const wire::SharedName> names);
 
 /// Finds the node that `text` names, as node_meant() does. Asks the cluster for its members only if
 /// `text` is no whole id.

@@ -44,17 +44,6 @@ std::string still_there_text(const NameList& left) {
   return few_of(names) + (left.size() == 1 ? " is" : " are") + " still there";
 }
 
-/// A service with a takeover delay stays on a machine whose on-duck hook fails, so waiting is in
-/// vain.
-Expected<void> check_blocks(const Values& values, const NameList& left) {
-  for (const wire::SharedName& it : left) {
-    if (!it.stopping || !it.cause) continue;
-    auto undone = check_on_duck_hook(values, place_of(*it.stopping), it.name, true);
-    if (!undone) return undone;
-  }
-  return {};
-}
-
 std::string why_still_there(const TargetNode& asked, const NameList& names, NodeId node) {
   if (const auto why = why_no_names(names)) return *why;
   const auto status = ask_status(asked);

@@ -59,9 +59,9 @@ Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode 
     print_line(name + " has not stopped yet. This waits for that, up to " + time_until(end));
   }
   for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
-    if (!delayed.empty() && before.goose) {
-      const auto undone = check_on_duck_hook(values, place_of(*before.goose), name, true);
-      if (!undone) return std::unexpected(undone.error());
+    if (!delayed.empty()) {
+      const auto can = check_blocks(values, with_delay(asked, name));
+      if (!can) return std::unexpected(can.error());
     }
     const auto now = ask_status(asked, name);
     const bool is_over = now && now->status.goose && now->status.token > before.token;
@@ -94,19 +94,27 @@ std::string time_until(Clock::time_point end) {
 }
 
 Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
-                                  const std::string& name, bool has_delay) {
+                                  const std::string& name) {
   const auto there = ask_status_at(values, address, goose_query_timeout, name);
   if (!there || !there->status.on_duck_failure) return {};
-  if (has_delay) {
-    return refuse(exit_code::no,
-                  "the on-duck hook of {0} has failed on {1} ({2}), so no other machine gets {0}. "
-                  "`duckduckgoose status --name {0}` says what to do",
-                  name, address, *there->status.on_duck_failure);
-  }
   return refuse(exit_code::no,
                 "the on-duck hook {0}has failed on {1} ({2}), and the next machine has begun all "
                 "the same. What the hook undoes may be on both machines now: look at {1} at once",
                 name.empty() ? "" : "of " + name + " ", address, *there->status.on_duck_failure);
+}
+
+Expected<void> check_blocks(const Values& values, std::span<const wire::SharedName> names) {
+  for (const wire::SharedName& it : names) {
+    if (!it.stopping || it.free_in_ms) continue;
+    const std::string address = place_of(*it.stopping);
+    const auto there = ask_status_at(values, address, goose_query_timeout, it.name);
+    if (!there || !there->status.on_duck_failure) continue;
+    return refuse(exit_code::no,
+                  "the on-duck hook of {0} has failed on {1} ({2}), so no other machine gets {0}. "
+                  "`duckduckgoose status --name {0}` says what to do",
+                  it.name, address, *there->status.on_duck_failure);
+  }
+  return {};
 }
 
 Expected<int> run_handover(const ParsedCommand& call) {

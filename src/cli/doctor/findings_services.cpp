@@ -177,7 +177,7 @@ void find_other_services(const Evidence& it, Findings& found) {
 void note_services(const Members& members, Findings& found) {
   for (const auto& [name, runners] : with_settings(members)) {
     const auto [usual_node, usual] = usual_of(runners, std::identity{});
-    // Without a spare that waits, one that is not ready is a finding.
+    // If no spare waits, find_unready_spares() reports the machines that are not ready.
     const bool has_spare = std::ranges::any_of(runners, [](const Reported& it) {
       return it.second->state == names::ServiceState::waiting;
     });

@@ -20,7 +20,7 @@ const names::NameAllocator::View* find_view(const Views& views, std::string_view
 }
 
 /// A sentence about a machine that would wait for the service, but is not ready, with a blank
-/// before it. `only`: other machines do not count. Empty: there is no such machine.
+/// before it. With `only`, other machines do not count. Empty: there is no such machine.
 std::string unready_text(const wire::SharedName& name, std::optional<NodeId> only) {
   for (const wire::MachineState& it : name.machines) {
     if (!it.unready || only.value_or(it.id) != it.id) continue;

@@ -115,7 +115,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   Connection& runner = connections_.at(from);
   if (report != nullptr) return set_report(runner, *report);
   if (request == nullptr) return;
-  runner.is_clean = request->is == names::ClaimState::waits;
+  runner.is_clean = request->is == names::ClaimState::waits || runner.report.unready;
   runner.frees_vip = runner.frees_vip || request->frees_vip;
   listener_.on_request(from, *request);
 }
@@ -126,6 +126,7 @@ void RunnerServer::set_report(Connection& runner, names::Report report) const {
   const names::ServiceState state = runner.report.state;
   if (state != before && !(is_down(state) && is_down(before)))
     runner.state_since = net::Loop::now();
+  runner.is_clean = runner.is_clean || runner.report.unready;
   if (state != before && state == names::ServiceState::failing) ++runner.failures;
   listener_.on_report();
 }

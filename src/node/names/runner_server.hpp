@@ -110,8 +110,8 @@ class RunnerServer {
     bool has_hook = false;  ///< The runner has an on-duck hook, which must run after its turn.
     /// A descriptor of the runner's process. Open only if all its work ends with that process.
     Descriptor process{};
-    /// True if the runner's last request had the state `waits`. A runner sends that state only when
-    /// no process of an earlier run is left.
+    /// True if the runner's last request had the state `waits`, or its report `unready`. A runner
+    /// says both only when no process of an earlier run is left, and its hook has succeeded.
     bool is_clean = false;
     Instant ended{};  ///< When the connection ended during the runner's turn.
   };

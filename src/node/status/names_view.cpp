@@ -107,15 +107,16 @@ std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& 
          machine + "`";
 }
 
-/// Why no machine gets a name that the node `id` blocks, as the `cause` of a SharedName.
+/// The `cause` of a SharedName that the node `id` blocks.
 std::string why_blocked(const StatusInputs& facts, const wire::SharedName& name, NodeId id) {
   const std::string machine = shown_address_of(facts, id).value_or(wire::short_text(id));
   const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
-  if (state == name.machines.end() || !state->why) {
+  if (state == name.machines.end() || state->state != names::ServiceState::aside) {
     return "it is still stopping on " + machine + ", and the next machine waits for that";
   }
-  return machine + " has not confirmed its stop: " + *state->why +
-         ". Mend that, or end it there by hand and type `systemctl stop duckduckgoose@" +
+  return machine +
+         " has not confirmed its stop. Mend its on-duck hook, or end the service there and type "
+         "`systemctl stop duckduckgoose@" +
          name.name + "` there";
 }
 
@@ -141,10 +142,10 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
                   wire::to_text(promise) + ": type `duckduckgoose set promise " + most + "`";
   }
   if (view.delay > Duration{0}) shown.delay_ms = ms_of(view.delay);
+  if (const auto id = view.blocker ? view.blocker : view.stopping) {
+    shown.stopping = {.id = *id, .address = shown_address_of(facts, *id)};
+  }
   if (!view.holder || view.holder == view.blocker) {
-    if (const auto id = view.blocker ? view.blocker : view.stopping) {
-      shown.stopping = {.id = *id, .address = shown_address_of(facts, *id)};
-    }
     if (left > Duration{0} && !view.blocker) shown.free_in_ms = ms_of(left);
     add_machines(facts, shown, view.waiting, now);
     if (view.blocker) shown.cause = why_blocked(facts, shown, *view.blocker);

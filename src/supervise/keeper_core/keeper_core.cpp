@@ -134,13 +134,13 @@ Instant KeeperCore::work_limit() const {
   return work_ == Stage::runs ? last : std::min(work_limit_, last);
 }
 
-/// When a command whose lease is not renewed gets SIGTERM.
+/// The time at which a command whose lease is not renewed gets SIGTERM.
 Instant KeeperCore::sigterm_at() const {
   return work_may_live_until_ - kill_margin(promise_) - grace_;
 }
 
-/// Without an overtime the addresses go when the command is dead. With one they go when the command
-/// would otherwise have been killed, because this machine has no lease for them afterwards.
+/// Without an overtime the addresses go when the command is dead. With an overtime the addresses go
+/// when the command would otherwise have been killed, because the lease ends then.
 std::optional<Instant> KeeperCore::addresses_end_at() const {
   if (work_ != Stage::ends || overtime_ == Duration{0}) return {};
   return sigterm_at() + (last_hook_ ? grace_ / 2 : grace_);

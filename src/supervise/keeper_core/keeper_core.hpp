@@ -45,7 +45,7 @@ struct WorkBegan {
   /// working. So the keeper kills the command unless that hook succeeds before the lease ends.
   bool is_warm = false;
   /// The time by which the programs may outlive the lease while they stop, because the next machine
-  /// waits for a takeover delay. SIGTERM and the removal of the addresses do not come later for it.
+  /// waits for a takeover delay. SIGTERM and the removal of the addresses come as early as ever.
   Duration overtime{0};
   Duration hook_overtime{0};  ///< The part of `overtime` that is left for the last hook.
 };

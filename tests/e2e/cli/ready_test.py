@@ -69,6 +69,16 @@ class Ready(ServiceTest):
         self.file_of(self.a).touch()
         self.until_machines("running", "waiting")  # The limit of this wait is less than a minute.
 
+    def test_the_next_runner_frees_the_service_of_a_dead_one_although_it_is_not_ready(self):
+        self.file_of(self.a).touch()
+        first = self.run_ready(self.a, "--on-duck", "true")
+        self.started()
+        self.run_at(self.b.port)
+        self.file_of(self.a).unlink()
+        first.kill()
+        self.run_ready(self.a, "--on-duck", "true")
+        self.started(2)
+
     def test_a_check_that_hangs_has_failed_and_one_that_cannot_run_ends_the_runner(self):
         runner = self.run_at(self.a.port, "--ready", "sleep 1000", "--health-timeout", "100ms")
         self.assert_says(runner, "its DUCK_READY fails: it was too slow")

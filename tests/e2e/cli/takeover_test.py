@@ -96,16 +96,18 @@ class FailingHook(TakeoverTest):
         self.broken.unlink()
         self.started(2)
 
-    def test_blocks_after_a_crash_of_its_runner_until_an_operator_stops_that(self):
+    def test_blocks_after_each_restart_of_its_runner_and_not_while_that_is_stopped(self):
+        def restarted():
+            runner = self.run_at(self.b.port, "--takeover-delay", "1s", "--on-duck", "false")
+            self.assert_says(runner, "may still run here, and no other machine gets it")
+            return runner
         self.until_blocked()
         self.holder.kill()
-        again = self.run_at(self.b.port, "--takeover-delay", "1s", "--on-duck", "false")
-        self.assert_says(again, "may still run here, and no other machine gets it")
+        again = restarted()
         again.signal(signal.SIGTERM)
         self.started(2)
         again.wait()
-        last = self.run_at(self.b.port, "--takeover-delay", "1s", "--on-duck", "false")
-        self.assert_says(last, f"so this machine does not take {self.name}")
+        restarted()
 
 
 class Refusals(harness.ClusterTest):
