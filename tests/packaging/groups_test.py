@@ -17,6 +17,10 @@ echo "$(hostname) $1 $2 begins" >>steps
 while [ -e hold-$1-$2 ]; do sleep 0.05; done
 [ ! -e fail-$1-$2 ] && echo "$(hostname) $1 $2 ends" >>steps
 """
+SYSTEMCTL = """#!/bin/sh
+echo "$(hostname) $*" >>/shared/calls
+exec /bin/systemctl "$@"
+"""
 WITH_PROCESS = """[Service]
 ExecStartPre=/usr/local/bin/step %N start
 ExecStart=/bin/sleep infinity
@@ -51,6 +55,7 @@ class Groups(machines.MachinesTest):
         self.a, self.b, self.c = self.machines.values()
         self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
         (self.shared / "package/step").write_text(STEP)
+        (self.shared / "package/systemctl").write_text(SYSTEMCTL)
         for unit, text in UNITS.items():
             (self.shared / f"package/{unit}.service").write_text(text)
         self.on_each("install step /usr/local/bin; cp *.service /etc/systemd/system")
@@ -161,9 +166,12 @@ class Groups(machines.MachinesTest):
             (it for it in self.steps() if it.endswith("stack start begins")), None))
         slow = self.machines[line[0]]
         self.begin_move(slow, lambda: " stopping " in slow.call("duckduckgoose status")[1])
+        (self.shared / "calls").touch()
+        slow.run("install systemctl /usr/local/bin")
         slow.run("kill -KILL $(pgrep --parent $(systemctl show --value --property=MainPID "
                  "duckduckgoose@shop) ddg-runner)")
-        harness.until("the hook runs", lambda: slow.call("pgrep --full 'unit en[d] db'")[0] == 0)
+        harness.until("the hook has seen the start, and asks again", lambda: (
+            self.shared / "calls").read_text().count(f"{slow.name} show stack.service\n") > 2)
         self.forget_steps()
         (self.shared / "hold-stack-start").unlink()
         other = self.until_running()
