@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "cli/args/values.hpp"
+
 namespace duckduckgoose::cli {
 namespace {
 
