@@ -72,7 +72,7 @@ class UnitFollower {
       const bool has_answer = poll();
       if (has_answer && std::ranges::none_of(units_, &FollowedUnit::may_run)) return finish();
       if (has_new_sigterm()) continue;  // the signal hits systemctl too
-      if (!has_answer && populated_.empty() && !has_oneshot()) return report_silent_systemd();
+      if (!has_answer && !may_have_work()) return report_silent_systemd();
       if (has_answer && !is_stopping_) start_next();
       if (is_stopping_ && !stop_next()) break;
       wait(has_answer ? poll_interval() : unit_backoff_max);
@@ -85,6 +85,12 @@ class UnitFollower {
 
   [[nodiscard]] bool has_oneshot() const {
     return std::ranges::any_of(units_, [](const auto& it) { return it.unit.is_oneshot; });
+  }
+
+  /// True if a unit may have work now, whatever systemd would say.
+  [[nodiscard]] bool may_have_work() const {
+    return std::ranges::any_of(
+        units_, [](const auto& it) { return it.unit.is_oneshot || !it.group.is_empty(); });
   }
 
   bool start(FollowedUnit& it) {
