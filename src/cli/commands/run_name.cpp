@@ -117,6 +117,9 @@ CliError with_place(CliError why, const NameFile& file, const std::string& name)
 
 Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::string& name,
                                        std::optional<Elector>& elector) {
+  // This process starts first, because it would keep the sockets to the store's processes open.
+  const auto ready = start_ready_check(call, name);
+  if (!ready) return std::unexpected(ready.error());
   std::optional<runner::StoreSettings> store;
   if (elector) {
     auto started = elector->start();  // before job_in() chooses a containment
@@ -132,8 +135,6 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   if (!priority) return std::unexpected(priority.error());
   auto log = log_settings_in(call.values);
   if (!log) return std::unexpected(log.error());
-  const auto ready = start_ready_check(call, name);
-  if (!ready) return std::unexpected(ready.error());
   auto job = job_in(call);
   if (!job) return std::unexpected(job.error());
   if (!*job) {
