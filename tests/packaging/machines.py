@@ -94,7 +94,9 @@ class Machine:
              f"--network-namespace-path=/run/netns/{self.link}", "--capability=CAP_NET_ADMIN",
              *self.options, "--boot"],
             # As Debian starts systemd, also if this system has older control groups beside those.
-            env=os.environ | {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"},
+            env=os.environ | {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1",
+                              # `sysctl` may change the machine's own network namespace.
+                              "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network"},
             stdin=subprocess.DEVNULL, stdout=self.console, stderr=self.console,
             preexec_fn=self.enter_groups)
 

@@ -1,0 +1,89 @@
+"""HAProxy on two machines, and an address that moves between them. The test types the recipe of
+docs/address.md word for word, and then stops HAProxy on one machine and on both.
+
+usage: proxy_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
+"""
+
+import contextlib
+import urllib.request
+
+from tests.packaging import machines
+from tests.support import harness, pages
+
+ADDRESS = "10.0.0.7"
+STATUS = "duckduckgoose status --all"
+
+
+def is_served():
+    """Whether a client beside the machines reaches the application through the address."""
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with contextlib.suppress(OSError), direct.open(f"http://{ADDRESS}/hostname", timeout=1) as it:
+        return it.read() == b"c\n"
+    return False
+
+
+class Proxy(machines.MachinesTest):
+    def setUp(self):
+        super().setUp()
+        self.witness = self.machines["c"]
+        self.witness.run("systemd-run --quiet python3 -m http.server --directory /etc 8080")
+        self.follow(pages.section("address.md", "Two machines, and a small third one"))
+        # With a promise of 1 s, a goose on a busy machine may lose its lease.
+        self.witness.run(f"duckduckgoose wait; duckduckgoose set promise {harness.PROMISE}")
+
+    def holders(self):
+        return [it for it in self.machines.values() if f" {ADDRESS}/" in it.run("ip address")]
+
+    def until_well(self):
+        """Returns the machine that has the address, and the spare."""
+        harness.until("status is green", lambda: self.witness.call(STATUS)[0] == 0)
+        harness.until("clients are served", is_served)
+        holder, = self.holders()
+        return holder, self.machines["b" if holder.name == "a" else "a"]
+
+    def until_red(self, *parts):
+        def is_red():
+            code, text = self.witness.call(STATUS)
+            return code != 0 and all(it in " ".join(text.split()) for it in parts)
+        harness.until(f"status is not green, and says {parts}", is_red)
+
+    def until_only_on(self, machine):
+        harness.until(f"{machine.name} has the address", lambda: self.holders() == [machine])
+        harness.until("clients are served", is_served)
+
+    def test_address_stays_if_haproxy_stops_on_the_spare(self):
+        holder, spare = self.until_well()
+        for text in "systemctl stop haproxy", "systemctl restart duckduckgoose@proxy":
+            spare.run(text)
+            self.until_red(f"{spare.name}:4001 is not ready for proxy")
+            self.assertNotEqual(holder.call("duckduckgoose handover --name proxy")[0], 0)
+            self.assertEqual(self.holders(), [holder])
+            harness.until("clients are served", is_served)
+
+        spare.reboot()  # HAProxy starts at the boot, although its address is on the other machine.
+        self.assertEqual(self.until_well(), (holder, spare))
+
+    def test_address_moves_if_haproxy_stops_on_the_holder(self):
+        holder, spare = self.until_well()
+        holder.run("systemctl stop haproxy")
+        self.until_only_on(spare)
+
+        # The first machine is a spare again as soon as its HAProxy is back, not after a minute.
+        holder.run("systemctl start haproxy")
+        self.assertEqual(self.until_well(), (spare, holder))
+        spare.run("systemctl stop haproxy")
+        self.until_only_on(holder)
+
+    def test_address_goes_to_the_first_haproxy_that_is_back(self):
+        holder, spare = self.until_well()
+        spare.run("systemctl stop haproxy")
+        self.until_red(f"{spare.name}:4001 is not ready for proxy")
+        holder.run("systemctl stop haproxy")
+        self.until_red("proxy", f"{holder.name}:4001", "fail")
+        self.assertNotIn(spare, self.holders())
+        spare.run("systemctl start haproxy")
+        self.until_only_on(spare)
+
+
+if __name__ == "__main__":
+    machines.main()
