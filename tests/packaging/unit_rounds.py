@@ -8,30 +8,19 @@ lines are a table. Exit code 1: a service ran on two machines, or a machine with
 something left of it.
 """
 
-import argparse
 import collections
-import os
-import pathlib
 import random
 import re
-import signal
-import sys
-import threading
 import time
 
-PARSER = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-PARSER.add_argument("folder")
-PARSER.add_argument("--rounds", type=int, default=50)
-PARSER.add_argument("--seed", type=int, default=1)
-PARSER.add_argument("--faults", help="names of faults, with commas between; else all")
-OPTIONS = PARSER.parse_args()
-sys.argv[1:] = [OPTIONS.folder]
+from tests.packaging import round_options
+
+OPTIONS = round_options.parse(round_options.parser(__doc__))
 
 from tests.packaging import machines  # noqa: E402
-from tests.support import faults, harness, namespaces, pages  # noqa: E402
+from tests.packaging.unit_faults import Faults, Service, Watch, find_groups  # noqa: E402
+from tests.support import faults, harness, pages  # noqa: E402
 
-# The name, its unit, the folder of its control group, and the name of its processes.
-Service = collections.namedtuple("Service", "name unit group process")
 SERVICES = [
     Service("web", "nginx.service", "system.slice/nginx.service", "nginx"),
     Service("db", "postgresql@15-main.service",
@@ -40,145 +29,6 @@ UNITS = " ".join(it.unit for it in SERVICES)
 RUNNERS = " ".join(f"duckduckgoose@{it.name}" for it in SERVICES)
 LEFT_S = 10  # A service may move, or start, while this looks at it.
 PATIENCE_S = 120  # A machine where a service has failed three times gets it again after a minute.
-
-
-class Watch(threading.Thread):
-    """Looks at the processes of the services on all machines, again and again."""
-
-    def __init__(self, all_machines):
-        super().__init__(daemon=True)
-        self.machines, self.overlaps, self.looks = all_machines, [], 0
-
-    @staticmethod
-    def processes(machine, service, wanted=None):
-        """The living processes of a service on a machine, but not those that systemd prepares."""
-        try:
-            path = machine.groups_of_systemd / service.group / "cgroup.procs"
-            found = set()
-            for pid in path.read_text().split():
-                _, name, fields = pathlib.Path(f"/proc/{pid}/stat").read_text().replace(
-                    ")", "(").split("(", 2)
-                if name == (wanted or service.process) and fields.split()[0] not in "ZX":
-                    found.add(pid)
-            return found
-        except OSError:  # it ends just now
-            return set()
-
-    def places(self, service):
-        """The machines on which the same process lived before and after a look at all others."""
-        first, second = ([self.processes(it, service) for it in self.machines] for _ in range(2))
-        return [it for it, a, b in zip(self.machines, first, second) if a & b]
-
-    def run(self):
-        while True:
-            for service in SERVICES:
-                found = self.places(service)
-                if len(found) > 1:
-                    self.overlaps.append((service.name, [it.name for it in found]))
-            self.looks += 1
-            time.sleep(0.005)
-
-
-class Faults:
-    """Each public method is one fault on the machine that runs the service."""
-
-    def __init__(self, chance, all_machines):
-        self._chance, self._machines = chance, all_machines
-
-    def _wait(self, seconds):
-        """It waits for no event: the fault should come at a random moment."""
-        time.sleep(self._chance.random() * seconds)
-
-    def _start_elsewhere(self, victim, service):
-        for it in self._machines:
-            if it is not victim:
-                it.call(f"systemctl --no-block start {service.unit}")
-
-    def _move(self, victim, service):
-        """The service loses this machine, in one way or another."""
-        ways = self.handover, self.link_cut, self.node_stopped
-        self._chance.choice(ways)(victim, service)
-
-    def handover(self, victim, service):
-        victim.call(f"duckduckgoose handover --name {service.name}")
-
-    def runner_killed(self, victim, service):
-        victim.call(f"pkill --signal KILL --full 'ddg-runner run --name {service.name}'")
-
-    def keeper_killed(self, victim, service):
-        victim.call(f"systemctl kill --signal=KILL --kill-whom=main duckduckgoose@{service.name}")
-
-    def runner_and_keeper_killed(self, victim, service):
-        victim.call(f"systemctl kill --signal=KILL duckduckgoose@{service.name}")
-
-    def node_killed(self, victim, _):
-        victim.call("systemctl kill --signal=KILL duckduckgoose")
-
-    def node_stopped(self, victim, _):
-        victim.call("pkill --signal STOP ddg-node")
-        self._wait(5)
-        victim.call("pkill --signal CONT ddg-node")
-
-    def link_cut(self, victim, _):
-        namespaces.do(f"ip link set {victim.link} down")
-        self._wait(5)
-        namespaces.do(f"ip link set {victim.link} up")
-
-    def service_killed(self, victim, service):
-        victim.call(f"systemctl kill --signal=KILL {service.unit}")
-
-    def service_restarted(self, victim, service):
-        victim.call(f"systemctl --no-block restart {service.unit}")
-        self._wait(0.3)
-        self._move(victim, service)
-
-    def jobs_everywhere(self, victim, service):
-        self._start_elsewhere(victim, service)
-        self._move(victim, service)
-        self._start_elsewhere(None, service)
-
-    def systemd_hangs(self, victim, service):
-        os.kill(victim.first_process(), signal.SIGSTOP)
-        self._wait(2)
-        self._move(victim, service)
-        self._wait(5)
-        os.kill(victim.first_process(), signal.SIGCONT)
-
-    def systemd_hangs_in_a_start(self, victim, service):
-        """It has been told that the name is here, and goes on when the name is elsewhere."""
-        def is_asking():
-            """The question takes a few milliseconds, so this may miss it."""
-            victim.call(f"systemctl --no-block restart {service.unit}")
-            end = time.monotonic() + 2
-            while time.monotonic() < end:
-                if Watch.processes(victim, service, "duckduckgoose"):
-                    return True
-            return False
-        harness.until("systemd asks", is_asking)
-        os.kill(victim.first_process(), signal.SIGSTOP)
-        self.handover(victim, service)
-        os.kill(victim.first_process(), signal.SIGCONT)
-
-    def late_job(self, victim, service):
-        """systemd reads the job when the service is on another machine."""
-        os.kill(victim.first_process(), signal.SIGSTOP)
-        victim.call(f"timeout 1 systemctl --no-block restart {service.unit}")
-        self._move(victim, service)
-        os.kill(victim.first_process(), signal.SIGCONT)
-
-    def reboot(self, victim, _):
-        victim.cut_power()
-        self._wait(3)
-        victim.start()
-        victim.until_up()
-        find_groups(victim)
-
-
-def find_groups(machine):
-    mounted = next(it for it in machines.GROUPS if (it / "cgroup.controllers").exists())
-    line = next(it for it in pathlib.Path(f"/proc/{machine.first_process()}/cgroup").read_text()
-                .splitlines() if it.startswith("0::"))
-    machine.groups_of_systemd = mounted / line.removeprefix("0::/").removesuffix("/init.scope")
 
 
 class Rounds(machines.MachinesTest):
@@ -192,7 +42,7 @@ class Rounds(machines.MachinesTest):
             for service in SERVICES:
                 it.run(f"echo UNIT={service.unit} >/etc/duckduckgoose/names.d/{service.name}")
             it.run(f"systemctl enable --now {RUNNERS}")
-        self.watch = Watch(list(self.machines.values()))
+        self.watch = Watch(list(self.machines.values()), SERVICES)
         self.watch.start()
 
     def settle(self, after):
