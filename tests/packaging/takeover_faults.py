@@ -1,0 +1,209 @@
+"""The faults of takeover_rounds.py. Each hits the machine that runs all services, the victim."""
+
+import concurrent.futures
+import contextlib
+import time
+
+from tests.packaging import takeover_services, unit_faults
+from tests.support import harness, namespaces
+
+PATIENCE_S = 120  # A machine where a service has failed three times gets it again after a minute.
+# After these faults no program may have been killed: each has had the time to shut down cleanly.
+GENTLE = {"cut_with_the_goose", "cut_without_the_goose", "short_cuts", "all_cut",
+          "cut_then_new_goose", "cut_then_goose_cut", "cut_then_handover", "handover_then_cut",
+          "next_machine_cut", "handover", "cordon", "reboot", "slow_restart_of_the_node",
+          "stop_fails", "stop_fails_at_a_new_goose", "stop_fails_then_restart"}
+
+
+def at_once(action, things):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(action, things))
+
+
+@contextlib.contextmanager
+def cut_off(*victims):
+    """The link stays up, so a machine learns of the cut only from the silence."""
+    for it in victims:
+        namespaces.do(f"ip link set {it.link} nomaster")
+    yield
+    for it in victims:
+        namespaces.do(f"ip link set {it.link} master net0")
+
+
+class Faults:
+    """Each public method is one fault, with its repair."""
+
+    def __init__(self, chance, watch, delay_s):
+        self._chance, self._watch, self._delay_s = chance, watch, delay_s
+        self._services = watch.services
+        self._for_one = unit_faults.Faults(chance, watch.machines)
+
+    def _wait(self, least_s, most_s):
+        """It waits for no event: the next step should come at a random moment."""
+        time.sleep(self._chance.uniform(least_s, most_s))
+
+    def _wait_in_the_delay(self):
+        self._wait(2, self._delay_s)
+
+    def _other(self, *these):
+        return self._chance.choice([it for it in self._watch.machines if it not in these])
+
+    def _until_elsewhere(self, victim):
+        harness.until(f"all services run without {victim.name}", lambda: all(
+            self._watch.home(it, victim) for it in self._services), PATIENCE_S)
+
+    @staticmethod
+    def _make_goose(machine):
+        harness.until(f"{machine.name} is the goose", lambda: machine.call(
+            f"duckduckgoose only -E 1 -- true || duckduckgoose handover --to {machine.name}"
+        )[0] == 0)
+
+    def _begin_handover(self, asked, to=None):
+        """Does not wait for the answers, which come when the services have stopped."""
+        target = f"--to {to.name}" if to else ""
+        asked.run("".join(f"duckduckgoose handover --name {it.name} {target} &>/dev/null &\n"
+                          for it in self._services))
+
+    def _for_each(self, fault, victim):
+        at_once(lambda it: fault(victim, it), self._services)
+
+    def _kill_in_any_way(self, victim):
+        self._chance.choice((self.runners_killed, self.keepers_killed,
+                             self.runners_and_keepers_killed))(victim)
+
+    def cut_with_the_goose(self, victim):
+        self._make_goose(victim)
+        with cut_off(victim):
+            self._until_elsewhere(victim)
+
+    def cut_without_the_goose(self, victim):
+        self._make_goose(self._other(victim))
+        with cut_off(victim):
+            self._until_elsewhere(victim)
+
+    def short_cuts(self, victim):
+        """The victim comes back while its services still stop."""
+        for _ in range(2):
+            with cut_off(victim):
+                self._wait(1, 4)
+            self._wait(0, 4)
+
+    def all_cut(self, victim):
+        with cut_off(victim):
+            with cut_off(self._other(victim)):
+                self._wait(1, 4)
+            self._until_elsewhere(victim)
+
+    def cut_then_new_goose(self, victim):
+        goose = self._other(victim)
+        self._make_goose(goose)
+        with cut_off(victim):
+            self._wait(1, 4)
+            goose.call(self._chance.choice((
+                "duckduckgoose handover", "systemctl restart duckduckgoose",
+                "systemctl kill --signal=KILL duckduckgoose")))
+            self._until_elsewhere(victim)
+
+    def cut_then_goose_cut(self, victim):
+        """The victim is needed for the majority while its services still stop."""
+        goose = self._other(victim)
+        self._make_goose(goose)
+        with cut_off(victim):
+            self._wait(1, 4)
+        with cut_off(goose):
+            self._until_elsewhere(goose)
+
+    def cut_then_handover(self, victim):
+        """An operator tries to shorten the delay, by two more moves."""
+        first = self._other(victim)
+        second = self._other(victim, first)
+        with cut_off(victim):
+            self._wait(1, 3)
+            self._begin_handover(first, first)
+            self._wait(0, 1)
+            first.call("timeout 1 duckduckgoose cordon")
+            self._begin_handover(second, second)
+            self._until_elsewhere(victim)
+        first.run("duckduckgoose uncordon")
+
+    def handover_then_cut(self, victim):
+        self._begin_handover(victim)
+        self._wait(0, 3)
+        with cut_off(victim):
+            self._until_elsewhere(victim)
+
+    def next_machine_cut(self, victim):
+        """The next machine has got some of the services, and the victim still stops the others."""
+        successor = self._other(victim)
+        self._begin_handover(victim, successor)
+        self._wait(1, 6)
+        with cut_off(successor):
+            self._until_elsewhere(successor)
+
+    def handover(self, victim):
+        self._for_each(self._for_one.handover, victim)
+
+    def cordon(self, victim):
+        victim.call("duckduckgoose cordon")
+        self._until_elsewhere(victim)
+        victim.run("duckduckgoose uncordon")
+
+    def reboot(self, victim):
+        victim.reboot()
+
+    def power_cut(self, victim):
+        self._for_one.reboot(victim, None)
+
+    def cut_then_power_cut(self, victim):
+        """The victim boots during the delay, and knows nothing of its services."""
+        with cut_off(victim):
+            self._wait(1, 4)
+            self.power_cut(victim)
+
+    def runners_killed(self, victim):
+        self._for_each(self._for_one.runner_killed, victim)
+
+    def keepers_killed(self, victim):
+        self._for_each(self._for_one.keeper_killed, victim)
+
+    def runners_and_keepers_killed(self, victim):
+        self._for_each(self._for_one.runner_and_keeper_killed, victim)
+
+    def killed_while_they_stop(self, victim):
+        with cut_off(victim):
+            self._wait(1, 3)
+            self._kill_in_any_way(victim)
+            self._until_elsewhere(victim)
+
+    def slow_restart_of_the_node(self, victim):
+        """The node is away for longer than a grant lasts."""
+        victim.run("systemctl kill --signal=STOP duckduckgoose")
+        self._wait(2, 6)
+        victim.run("systemctl kill --signal=KILL duckduckgoose")
+
+    def stop_fails(self, victim, meanwhile=None):
+        """The stop fails for longer than the delay. The victim stays in the cluster, because the
+        others would take over from a silent machine after the delay.
+        """
+        victim.run(f"touch {takeover_services.OBSTACLE}")
+        self._begin_handover(victim)
+        if meanwhile:
+            self._wait_in_the_delay()
+            meanwhile()
+        self._wait(self._delay_s + 6, self._delay_s + 9)
+        # The hook is repeated. ExecStop= is not, so an operator has to end the container.
+        victim.run(f"rm {takeover_services.OBSTACLE}; if systemctl --quiet is-failed stack; then "
+                   "systemctl stop container; systemctl reset-failed stack; fi")
+
+    def stop_fails_at_a_new_goose(self, victim):
+        self.stop_fails(victim, lambda: victim.call("duckduckgoose handover"))
+
+    def stop_fails_then_restart(self, victim):
+        runners = takeover_services.runners(self._services)
+        self.stop_fails(victim, lambda: victim.run(f"systemctl restart {runners}"))
+
+    def stop_fails_then_killed(self, victim):
+        self.stop_fails(victim, lambda: self._kill_in_any_way(victim))
+
+
+NAMES = [it for it in vars(Faults) if not it.startswith("_")]
