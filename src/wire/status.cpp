@@ -54,6 +54,8 @@ template <>
 inline constexpr bool mostly_usual<&Figures::foreign_names> = true;
 template <>
 inline constexpr bool mostly_usual<&Figures::disk_full> = true;
+template <>
+inline constexpr bool mostly_usual<&Figures::delays> = true;
 
 }  // namespace json
 

@@ -74,9 +74,11 @@ class RecordCommandsTest(RunTest):
 
     def test_tries_a_script(self):
         compare = SCRIPT.partition("  flock 9\n")[2].partition("\n")[0]
+        # Two swaps that wait equally long may write at once, and then only one sees its record.
+        uneven = 'mkdir "$STORE.turn" && sleep 0.3 || { rmdir "$STORE.turn"; sleep 1; }'
         for code, sentence, old, new in [
                 (0, "can be used", "", ""),
-                (1, "in one step", f"  flock 9\n{compare}", f"{compare}\n  sleep 0.5"),
+                (1, "in one step", f"  flock 9\n{compare}", f"{compare}\n  {uneven}"),
                 (1, "only if it is still OLD", "|| exit 0", ""),
                 (1, "the record and nothing else", "read) ", "read) echo connected; "),
                 (1, "does not replace the record", "swap)", "swap) exit 0"),
