@@ -99,6 +99,7 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
       if (machine.agent && !runner.until()) link(machine, now, name);
       if (!machine.is_linked.at(name)) continue;
     }
+    if (world_.stops_silently && runner.until() && now >= *runner.until()) continue;
     runner.read(machine.agent->ask(now, line_of(machine, name), runner.ask(now)));
     runner.set_owes_stop(world_.delay > 0 && runner.until());
   }

@@ -35,6 +35,8 @@ struct HolderWorld {
   /// The takeover delay in steps of time. A command then outlives its lease for so long, unless it
   /// ends before.
   std::uint8_t delay = 0;
+  /// A runner says nothing while its command outlives the lease, so no block covers up a fault.
+  bool stops_silently = false;
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
 
