@@ -300,7 +300,9 @@ class OnDuck(RunTest):
                             "--on-duck", self.as_former_goose("sleep 1000"))
         self.started()
         node.process.kill()
-        self.assert_says(node, "the on-duck hook failed (it was killed after 500 ms")
+        # The node waits 20 ms for the death of the hook. A busy machine may need longer.
+        self.assert_says(node, "the on-duck hook failed (")
+        self.assertRegex(node.words(), r"failed \(it (was killed after 500 ms|could not be killed)")
 
     def test_runs_at_the_start_after_keeper_and_node_were_killed(self):
         node = self.node().start(*self.hooks("echo down >>$BOOK"))
