@@ -88,7 +88,7 @@ class Node {
                       .cluster_id = cluster,
                       .left = left});
   }
-  /// What the node tells the goose. "-": nothing.
+  /// The claims that the node sends to the goose, in words. "-": it sends none.
   std::string ask(Duration now, Term goose = term) {
     question = agent.question(at(now), goose, Transport::heartbeat);
     if (!question) return "-";
