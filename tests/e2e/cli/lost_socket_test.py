@@ -30,14 +30,15 @@ class LostSocketTest(RunnersTest):
         self.until_line(name)
 
     def replace(self, listens):
-        self.path.unlink()
+        """In one step, because the node would take the path back if it were free for a moment."""
         other = socket.socket(socket.AF_UNIX)
-        other.bind(str(self.path))
+        other.bind(str(FOLDER / "other"))
         if listens:
             other.listen()
             self.addCleanup(other.close)
         else:
             other.close()
+        (FOLDER / "other").rename(self.path)
 
     def test_comes_back(self):
         self.assertTrue(self.path.is_socket())
@@ -60,7 +61,7 @@ class LostSocketTest(RunnersTest):
         self.assert_found("mail")
         os.unlink(self.path)
         harness.until("it is at its place again", self.path.is_socket)
-        self.assertFalse(elsewhere.exists())
+        harness.until("it has left the data directory", lambda: not elsewhere.exists())
         self.assert_found("web")
 
 
