@@ -1,8 +1,8 @@
 # Lowest layer first: a folder links only to folders above it in this list.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-foreach(layer base raft membership names os store wire trust net log elector supervise node runner
-    cli)
+foreach(layer base raft membership names os store wire trust net log elector supervise kubernetes
+    node runner cli)
   ddg_add_folder(${layer})
 endforeach()
 
@@ -20,7 +20,7 @@ endforeach()
 # All but cli, which has options of its own, are compiled alike.
 ddg_precompile(ddg_raft)
 foreach(layer base membership names os processes store disk wire trust http net log elector
-    elector_script keeper_core keeper keeper_process supervise node runner)
+    elector_script keeper_core keeper keeper_process supervise kubernetes node runner)
   ddg_precompile(ddg_${layer} FROM ddg_raft)
 endforeach()
 ddg_precompile(ddg_cli)

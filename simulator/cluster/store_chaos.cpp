@@ -31,6 +31,8 @@ Duration holder_after(Duration wait) { return wait * 3 / 2 + seconds{3}; }
 StoreChaos::StoreChaos(std::uint64_t seed)
     : prng_{seed * 0x9e3779b97f4a7c15U + 1},
       wait_{waits.at(prng_.below(waits.size()))},
+      request_time_{seed % 2 == 0 ? elector::request_time(wait_)
+                                  : elector::api_request_time(wait_)},
       store_{cluster_.world, Prng{prng_.next()}},
       cluster_{prng_.next()} {
   cluster_.on_program = [this](const fake::Program& program) { see(program); };
@@ -54,7 +56,7 @@ void StoreChaos::add_runner(std::size_t place) {
       .wait = wait_,
       .open =
           [this](net::Loop& loop, const elector::StoreListener& /*listener*/) {
-            return store_.open(loop, elector::request_time(wait_));
+            return store_.open(loop, request_time_);
           },
       .mailbox = SimKeeper::mailbox};
   runners_.push_back(&runner);
@@ -209,13 +211,12 @@ void StoreChaos::expect_peace() {
   }
 }
 
-/// If the store is away for half of the wait, nothing changes. With a short wait a request may take
-/// a larger part of it.
+/// If the store is away for half of the wait, nothing changes.
 void StoreChaos::expect_patience() {
   const std::size_t turns = turns_;
   cluster_.tell("the store is away for a while");
   store_.faults.is_away = true;
-  cluster_.run_for(wait_ * 7 / 10 - 2 * elector::request_time(wait_));
+  cluster_.run_for(wait_ / 2);
   store_.come_back();
   cluster_.run_for(2 * wait_);
   if (turns_ != turns || commands_.size() != 1) violate("patience", "the command has ended");

@@ -47,6 +47,7 @@ class StoreChaos {
 
   Prng prng_;
   Duration wait_;
+  Duration request_time_;  ///< The timeout of a request: that of a script, or that of Kubernetes.
   ClusterChecker checker_;
   std::vector<SimCluster::Runner*> runners_;
   std::map<pid_t, fake::MachineIndex> commands_;  ///< The commands that run, and their machines.

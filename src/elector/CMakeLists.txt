@@ -4,6 +4,3 @@ target_link_libraries(ddg_elector PUBLIC ddg_raft)
 
 add_library(ddg_elector_script STATIC script.cpp)
 target_link_libraries(ddg_elector_script PUBLIC ddg_elector ddg_net ddg_processes)
-
-add_library(ddg_elector_lease STATIC kubernetes.cpp)
-target_link_libraries(ddg_elector_lease PUBLIC ddg_elector ddg_wire PRIVATE ddg_net ddg_trust)

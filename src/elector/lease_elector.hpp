@@ -20,11 +20,14 @@ namespace duckduckgoose::elector {
 inline constexpr Duration wait_default = std::chrono::seconds{60};
 inline constexpr Duration wait_min = std::chrono::seconds{5};
 inline constexpr Duration wait_max = std::chrono::minutes{10};
-/// The timeout of a request to the store, for the lease duration `wait`.
+/// The timeout of a call of the script, for the lease duration `wait`.
 [[nodiscard]] constexpr Duration request_time(Duration wait) {
   constexpr Duration shortest = std::chrono::seconds{1};
   return std::max<Duration>(wait / 10, shortest);
 }
+/// The timeout of a request to Kubernetes. A late answer still counts, because rule E2 counts from
+/// the sending. The rest of the lease is enough for another try over a new connection.
+[[nodiscard]] constexpr Duration api_request_time(Duration wait) { return wait / 5; }
 /// The time for which a released record is reserved for the successor that its holder has chosen
 /// (LeaseRecord::heir).
 inline constexpr Duration heirs_time = std::chrono::seconds{5};

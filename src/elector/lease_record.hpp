@@ -14,7 +14,8 @@
 /// compare-and-swap.
 /// - LeaseRecord: the record in the store, and its text.
 /// - LeaseElector: the rules, as a value. Each runner has one.
-/// - Store: reads and replaces the record. Script does this with a script of the user.
+/// - Store: reads and replaces the record. Script does this with a script of the user, and
+///   kubernetes::LeaseStore in a Lease.
 namespace duckduckgoose::elector {
 
 /// The content of the store. Its text:

@@ -59,6 +59,10 @@ class Store {
   virtual void watch(std::function<void()> on_change) = 0;
   /// True if the store reports changes now. Otherwise the caller has to read more often.
   [[nodiscard]] virtual bool is_watched() const = 0;
+
+  /// Why the store refuses this machine now, as a sentence: a token, a right or a setting is wrong.
+  /// Empty: the store takes the requests, or gives no answer, or cannot tell these cases apart.
+  [[nodiscard]] virtual std::string refusal() const { return {}; }
 };
 
 }  // namespace duckduckgoose::elector

@@ -15,133 +15,191 @@ namespace duckduckgoose::net {
 namespace {
 
 using Error = boost::system::error_code;
-using Result = std::expected<ClientResponse, DialError>;
 
 constexpr std::size_t reply_bytes_first = 4096;
 
-/// A server that is no node would send chunks to a client with HTTP/1.1, and ResponseParser refuses
-/// them.
+/// TCP would repeat a lost SYN after 1, 3, 7 and 15 s, and so find a server late that is back.
+constexpr Duration connect_interval = std::chrono::seconds{1};
+
 std::string request_text(const ClientRequest& call) {
   std::string text =
-      fmt::format("{} {} HTTP/1.{}\r\nHost: {}\r\nConnection: close\r\n", call.method, call.target,
-                  call.token.empty() ? 1 : 0, call.address);
+      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", call.method, call.target, call.address);
+  if (!call.keeps_connection) text += "Connection: close\r\n";
   if (!call.token.empty()) {
     text += fmt::format("User-Agent: duckduckgoose\r\nAuthorization: Bearer {}\r\n", call.token);
   }
   if (call.method == "POST" || !call.body.empty()) {
-    fmt::format_to(std::back_inserter(text),
-                   "Content-Type: application/{}json\r\nContent-Length: {}\r\n",
-                   call.method == "PATCH" ? "merge-patch+" : "", call.body.size());
+    text += fmt::format("Content-Type: {}\r\nContent-Length: {}\r\n", call.content_type,
+                        call.body.size());
   }
   text += "\r\n";
   text += call.body;
   return text;
 }
 
-/// One exchange on a loop of its own. run() returns when it is over.
-class Exchange {
+DialOptions dial_options(const ClientRequest& call, Duration limit) {
+  DialOptions options;
+  if (call.credentials != nullptr) options.credentials = *call.credentials;
+  options.lookup_time = options.connect_time = call.connect_limit.value_or(limit);
+  options.link.handshake_time = limit;
+  if (call.keeps_connection) options.repeat_after = connect_interval;
+  return options;
+}
+
+}  // namespace
+
+/// One request and its response. Each pending operation on the socket shares the ownership, because
+/// Asio completes it also after the HttpClient has ended.
+class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
  public:
-  Exchange(const ClientRequest& call, Duration limit)
-      : address_{call.address},
+  Exchange(Loop& loop, const ClientRequest& call, Duration limit, OnResult on_result)
+      : loop_{loop},
+        address_{call.address},
+        options_{dial_options(call, limit)},
         limit_{limit},
+        keeps_connection_{call.keeps_connection},
+        may_repeat_{call.method == "GET"},
         on_part_{call.on_part},
-        request_{request_text(call)},
-        parser_{wire::answer_bytes_max} {
-    set_timer();
-    DialOptions options;
-    if (call.credentials != nullptr) options.credentials = *call.credentials;
-    options.lookup_time = options.connect_time = call.connect_limit.value_or(limit);
-    options.link.handshake_time = limit;
-    connect_.emplace(loop_, call.address, std::move(options),
-                     [this](std::expected<Connected, DialError> connected) {
-                       if (connected) return send(std::move(connected->stream));
-                       finish(std::unexpected{std::move(connected.error())});
-                     });
+        on_result_{std::move(on_result)},
+        request_{request_text(call)} {}
+
+  /// Sends the request over the connection that `previous` has kept, or else over a new one.
+  void start(Exchange* previous) {
+    set_timeout();
+    if (previous == nullptr || !previous->is_reusable_) return connect();
+    send(*std::exchange(previous->stream_, std::nullopt));
   }
 
-  Result run() {
-    loop_.run();
-    return std::move(*result_);
+  void cancel() {
+    is_over_ = true;
+    timer_.cancel();
+    connect_.reset();
+    if (stream_) stream_->close();
   }
 
  private:
-  void set_timer() {
+  void set_timeout() {
     timer_ = loop_.timer_at(Loop::now() + limit_, [this] {
       fail(DialError::Kind::timeout,
            fmt::format("gave no whole answer within {} ms", limit_ / std::chrono::milliseconds{1}));
     });
   }
 
+  void connect() {
+    may_repeat_ = false;
+    connect_.emplace(loop_, address_, options_, [this](std::expected<Connected, DialError> made) {
+      if (is_over_) return;
+      if (made) return send(std::move(made->stream));
+      finish(std::unexpected{std::move(made.error())});
+    });
+  }
+
   void send(Stream stream) {
     stream_.emplace(std::move(stream));
-    asio::async_write(*stream_, asio::buffer(request_), [this](const Error&, std::size_t) {
-      // A node that refuses a request may answer before it has read all of it. The rest cannot be
-      // written then, but the answer counts.
-      receive();
-    });
+    // A node that refuses a request may answer before it has read all of it. The rest cannot be
+    // written then, but the answer counts.
+    asio::async_write(*stream_, asio::buffer(request_),
+                      [self = shared_from_this()](const Error&, std::size_t) {
+                        if (!self->is_over_) self->receive();
+                      });
   }
 
   void receive() {
     if (in_.size() - end_ < reply_bytes_first) in_.resize(in_.size() + reply_bytes_first);
     stream_->async_read_some(asio::buffer(in_.data() + end_, in_.size() - end_),
-                             [this](const Error& error, std::size_t bytes) {
-                               if (!result_) received(error, bytes);
+                             [self = shared_from_this()](const Error& error, std::size_t bytes) {
+                               if (!self->is_over_) self->received(error, bytes);
                              });
   }
 
   void received(const Error& error, std::size_t bytes) {
+    if (error && may_repeat_) return connect();
+    may_repeat_ = false;
     end_ += bytes;
-    if (!stream_->trouble().empty()) {
-      return fail(DialError::Kind::not_a_peer, stream_->trouble());
-    }
+    if (!stream_->trouble().empty()) return fail(DialError::Kind::not_a_peer, stream_->trouble());
     if (error) {
       const auto complete = parser_.put_end();
       if (complete) return succeed();
       return fail(DialError::Kind::cut_off, "gave no whole HTTP answer: " + complete.error());
     }
     const auto taken = parser_.put({in_.data(), end_});
-    if (!taken) {
-      return fail(DialError::Kind::not_a_peer, "gave no HTTP answer: " + taken.error());
-    }
+    if (!taken) return fail(DialError::Kind::not_a_peer, "gave no HTTP answer: " + taken.error());
     in_.erase(0, *taken);
     end_ -= *taken;
     if (on_part_ && parser_.status() == 200 && !parser_.body().empty()) {
+      set_timeout();
       on_part_(std::exchange(parser_.body(), {}));
-      set_timer();
     }
-    if (parser_.done()) return succeed();
-    receive();
+    if (!is_over_) parser_.done() ? succeed() : receive();
   }
 
-  void succeed() { finish(ClientResponse{parser_.status(), std::move(parser_.body())}); }
+  void succeed() {
+    is_reusable_ = keeps_connection_ && parser_.keeps_connection() && end_ == 0;
+    Error ignored;  // The address stays unspecified then.
+    finish(ClientResponse{
+        .status = parser_.status(),
+        .body = std::move(parser_.body()),
+        .own_address = stream_->socket().local_endpoint(ignored).address().to_string()});
+  }
 
   void fail(DialError::Kind kind, std::string_view clause) {
     const bool has_other_secret = stream_ && stream_->has_other_secret();
     finish(std::unexpected{DialError{kind, address_, std::string{clause}, has_other_secret}});
   }
 
+  /// The callback comes from the loop, because it may begin the next request, which ends this
+  /// object and its Connect.
   void finish(Result result) {
-    if (result_) return;
-    result_ = std::move(result);
-    loop_.stop();
+    is_over_ = true;
+    if (stream_ && !is_reusable_) stream_->close();
+    timer_ = loop_.timer_at(Loop::now(), [this, result = std::move(result)]() mutable {
+      connect_.reset();
+      std::exchange(on_result_, nullptr)(std::move(result));
+    });
   }
 
-  Loop loop_;
+  Loop& loop_;
   std::string address_;
+  DialOptions options_;
   Duration limit_;
-  Timer timer_;
+  bool keeps_connection_;
+  /// The request changes nothing, has left over a kept connection, and no byte has come back. If
+  /// that connection ends now, the server has closed it as idle, and the request is sent again.
+  bool may_repeat_;
+  bool is_over_ = false;      ///< The result is known, or the request was cancelled.
+  bool is_reusable_ = false;  ///< The response is complete, and the next request may use `stream_`.
   std::function<void(std::string_view)> on_part_;
+  OnResult on_result_;
   std::string request_;
-  ResponseParser parser_;
+  ResponseParser parser_{wire::answer_bytes_max};
+  Timer timer_;  ///< Ends the request at its timeout, and later calls `on_result_`.
   std::optional<Connect> connect_;
   std::optional<Stream> stream_;
   std::string in_;
   std::size_t end_ = 0;  ///< How many bytes of in_ were received.
-  std::optional<Result> result_;
 };
 
-}  // namespace
+HttpClient::~HttpClient() {
+  if (last_) last_->cancel();
+}
 
-Result exchange(const ClientRequest& call, Duration limit) { return Exchange{call, limit}.run(); }
+void HttpClient::send(const ClientRequest& call, Duration limit, OnResult on_result) {
+  const auto previous =
+      std::exchange(last_, std::make_shared<Exchange>(loop_, call, limit, std::move(on_result)));
+  last_->start(previous.get());
+  if (previous) previous->cancel();
+}
+
+HttpClient::Result exchange(const ClientRequest& call, Duration limit) {
+  Loop loop;
+  HttpClient client{loop};
+  HttpClient::Result result;
+  client.send(call, limit, [&](HttpClient::Result it) {
+    result = std::move(it);
+    loop.stop();
+  });
+  loop.run();
+  return result;
+}
 
 }  // namespace duckduckgoose::net

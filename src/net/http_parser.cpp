@@ -128,7 +128,7 @@ class RequestReader final : public http::basic_parser<true> {
     return part.size();
   }
 
-  // put() refuses chunks before Beast sees them: Beast 1.81 asserts if a trailer is cut off.
+  // on_field_impl() has refused a request with chunks.
   void on_chunk_header_impl(std::uint64_t, beast::string_view, Error&) override {}
   std::size_t on_chunk_body_impl(std::uint64_t, beast::string_view, Error&) override { return 0; }
   // NOLINTNEXTLINE(*-use-override): only a newer Beast has this function
@@ -163,14 +163,14 @@ Rejection rejection_of(const Error& error, RequestReader& reader, const RequestB
 /// Gives the reader as many bytes as it takes.
 template <class Reader>
 std::size_t feed(Reader& reader, std::string_view bytes, Error& error) {
+  // Beast 1.81 asserts if it gets less than the shortest end of a body in chunks.
+  constexpr std::size_t last_chunk_bytes = std::string_view{"0\r\n\r\n"}.size();
+  const auto bytes_min = [&] { return reader.chunked() ? last_chunk_bytes : 1; };
   std::size_t taken = 0;
   // One call takes either the whole header, or a part of the body.
-  while (!reader.is_done() && taken < bytes.size()) {
+  while (!reader.is_done() && bytes.size() - taken >= bytes_min()) {
     taken +=
         reader.put(boost::asio::const_buffer{bytes.data() + taken, bytes.size() - taken}, error);
-    // Refuses chunks (RequestReader says why). Nodes never send them: each of their answers has a
-    // length.
-    if (!error && reader.chunked()) error = http::error::bad_transfer_encoding;
     if (error) break;
   }
   if (error == http::error::need_more) error = {};
@@ -223,6 +223,9 @@ ResponseParser::~ResponseParser() = default;
 std::expected<std::size_t, std::string> ResponseParser::put(std::string_view bytes) {
   Error error;
   const std::size_t taken = feed(impl_->reader, bytes, error);
+  // Beast has no limit for the line before a chunk, and none for the trailer.
+  constexpr std::size_t line_bytes_max = 8192;
+  if (!error && !done() && bytes.size() - taken > line_bytes_max) error = http::error::header_limit;
   if (error) return std::unexpected{error.message()};
   return taken;
 }
@@ -237,6 +240,7 @@ std::expected<void, std::string> ResponseParser::put_end() {
 
 bool ResponseParser::done() const { return impl_->reader.is_done(); }
 unsigned ResponseParser::status() const { return impl_->reader.get().result_int(); }
+bool ResponseParser::keeps_connection() const { return impl_->reader.keep_alive(); }
 std::string& ResponseParser::body() { return impl_->reader.get().body(); }
 
 }  // namespace duckduckgoose::net

@@ -87,6 +87,8 @@ class ResponseParser {
 
   [[nodiscard]] bool done() const;
   [[nodiscard]] unsigned status() const;
+  /// True if the server takes another request on this connection. Meaningful only when done().
+  [[nodiscard]] bool keeps_connection() const;
   [[nodiscard]] std::string& body();
 
  private:

@@ -16,6 +16,7 @@
 #include "net/http.hpp"
 #include "net/link.hpp"
 #include "net/loop.hpp"
+#include "os/exit_code.hpp"
 #include "trust/tls.hpp"
 #include "wire/address.hpp"
 #include "wire/limits.hpp"
@@ -78,6 +79,13 @@ struct ListenError {
   enum class Kind : std::uint8_t { in_use, not_permitted, no_such_address, other };
   Kind kind = Kind::other;
   std::string text;  ///< One sentence that says what failed at which address, why, and what to do.
+
+  /// The exit code of a process that cannot go on without the port. While a machine boots, the
+  /// address may still be missing, so all other kinds ask for another try.
+  [[nodiscard]] int exit_code() const {
+    if (kind == Kind::in_use) return exit_code::in_use;
+    return kind == Kind::not_permitted ? exit_code::configuration : exit_code::try_again;
+  }
 };
 
 /// The one port of a node. It hands HTTP/1.1 requests to a handler, and makes links of WebSockets

@@ -138,7 +138,7 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
 std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const {
   const auto until = runner_.until();
   if (!until || net::Loop::now() < restart_at_) return std::nullopt;
-  WorkLease lease{.until = *until};
+  WorkLease lease{.until = *until, .token = runner_.token().value_or(Token{})};
   const ReleaseReason move_reason = on_answer_ ? offer_reason_ : ReleaseReason::handover;
   if (ends_ || runner_.must_end()) lease.end = revocation(ends_.value_or(move_reason));
   return lease;

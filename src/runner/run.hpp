@@ -13,6 +13,7 @@ namespace duckduckgoose::runner {
 ///
 /// The other exit codes:
 /// - the exit code of the command, with --once or --on-exit `stop`;
+/// - 73 if another process listens on --probe-port;
 /// - 74 if the runner cannot create its folder, or a socket in that folder;
 /// - 75 if the keeper or the store's helper processes are dead, if the on-duck hook has failed at
 ///   the stop, or if a command of --once was stopped or never ran;

@@ -59,6 +59,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
 
   /// Why this runner cannot get or renew a lease now, in a sentence. Empty: it can.
   [[nodiscard]] virtual std::string trouble() const = 0;
+  /// Since when the store has refused this runner without a break. None: it does not refuse it.
+  [[nodiscard]] virtual std::optional<Instant> refused_since() const { return std::nullopt; }
   /// The state of a runner that waits without trouble, in a sentence: "waits for mail".
   [[nodiscard]] virtual std::string waits_for() const = 0;
   /// Passes the state of the work on to the node, which shows it in `status`.

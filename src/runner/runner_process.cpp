@@ -6,7 +6,6 @@
 #include "os/exit_code.hpp"
 #include "os/process/orphan_reaper.hpp"
 #include "runner/name_lease_source.hpp"
-#include "runner/runner_report.hpp"
 #include "runner/store_lease_source.hpp"
 #include "store/version.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
@@ -68,6 +67,12 @@ void RunnerProcess::start() {
                          " while that service is on this machine");
   log_.info("containment", "processes that it starts are contained by " +
                                std::string{os::to_text(settings_.job->job.containment.level())});
+  if (const auto port = settings_.store ? settings_.store->probe_port : std::nullopt) {
+    probes_.emplace(settings_.name, [this] { return probe_state(); });
+    const auto listens = probes_->listen(loop_, *port);
+    if (!listens)
+      return end({listens.error().exit_code(), "--probe-port: " + listens.error().text});
+  }
   lock_directory();
 }
 
@@ -125,6 +130,7 @@ void RunnerProcess::begin() {
                                .log = log_,
                                .keeper = keeper_,
                                .job = settings_.job,
+                               .make_publisher = settings_.make_publisher,
                                .directory = *directory_,
                                .began = began_,
                                .words = words()},
@@ -236,20 +242,28 @@ void RunnerProcess::report_state() {
   if (driver_->supervisor().is_clean() && !lease_source_->has_lease()) {
     lease_source_->set_owes_stop(false);
   }
-  const RunnerFacts facts{.settings = settings_,
-                          .lease_source = *lease_source_,
-                          .driver = *driver_,
-                          .unit = unit_problems_,
-                          .ready_check = ready_check_,
-                          .waits_for_library = library_ && !library_->has_program(),
-                          .waits_for_unit = active_socket_ && !active_socket_->is_active(),
-                          .is_stopping = is_stopping_};
-  const names::Report report = report_of(facts);
+  const names::Report report = report_of(facts());
   const supervise::StandAside& aside = driver_->supervisor().aside();
   lease_source_->set_failures(aside.kept(net::Loop::now()) != nullptr, aside.distrust().until);
   lease_source_->report(report);
   const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
-  show(sentence_of(facts, report.trouble), needs_detail ? "; " + report.why : "");
+  show(sentence_of(facts(), report.trouble), needs_detail ? "; " + report.why : "");
+}
+
+RunnerFacts RunnerProcess::facts() const {
+  return {.settings = settings_,
+          .lease_source = *lease_source_,
+          .driver = *driver_,
+          .unit = unit_problems_,
+          .ready_check = ready_check_,
+          .waits_for_library = library_ && !library_->has_program(),
+          .waits_for_unit = active_socket_ && !active_socket_->is_active(),
+          .is_stopping = is_stopping_};
+}
+
+ProbeState RunnerProcess::probe_state() const {
+  if (driver_) return probe_state_of(facts());
+  return {.why_unready = "another runner for " + settings_.name + " runs on this machine"};
 }
 
 /// The first sentence tells the service manager that this service is ready. The log does not get

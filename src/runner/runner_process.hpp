@@ -11,8 +11,10 @@
 #include "net/loop.hpp"
 #include "runner/active_socket.hpp"
 #include "runner/library_channel.hpp"
+#include "runner/probe_server.hpp"
 #include "runner/ready_check.hpp"
 #include "runner/runner_lease_source.hpp"
+#include "runner/runner_report.hpp"
 #include "runner/settings.hpp"
 #include "runner/start_socket.hpp"
 #include "store/directory.hpp"
@@ -50,6 +52,8 @@ class RunnerProcess {
   void publish_soon();
   void publish_state();
   void report_state();
+  [[nodiscard]] RunnerFacts facts() const;
+  [[nodiscard]] ProbeState probe_state() const;
   void show(const std::string& sentence, const std::string& detail);
   [[nodiscard]] supervise::LogVocabulary words() const;
   [[nodiscard]] std::vector<std::string> environment() const;
@@ -75,6 +79,7 @@ class RunnerProcess {
   std::optional<StartSocket> start_socket_;            ///< Set if the command is a unit of systemd.
   std::optional<ActiveSocket> active_socket_;          ///< Set if the command is a unit of systemd.
   std::optional<ReadyCheck> ready_check_;              ///< Set if the service has --ready.
+  std::optional<ProbeServer> probes_;                  ///< Set if the runner has --probe-port.
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string logged_state_;    ///< The last sentence about the state in the log.
   std::string shown_state_;     ///< The last sentence about the state for `systemctl status`.

@@ -60,6 +60,29 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   return {waiting, "it has failed here within the last 10 min: " + failure.why()};
 }
 
+/// Why the runner is not healthy. Kubernetes then restarts its container, which people can see. A
+/// store that is only away is no reason, because all pods would restart at once.
+std::string why_unhealthy(const RunnerFacts& facts, Instant now) {
+  const RunnerLeaseSource& source = facts.lease_source;
+  const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  const auto refused = source.refused_since();
+  if (refused && now - *refused >= source.promise()) return source.trouble();
+  if (const auto* const moved = supervisor.aside().moved(now)) return moved->why();
+  if (facts.driver.is_up() || (!source.has_lease() && !supervisor.is_warm())) return {};
+  const auto* const kept = supervisor.aside().kept(now);
+  return kept != nullptr && source.has_lease() ? kept->why() : supervisor.service().crash_loop(now);
+}
+
+/// Why the runner is not ready. A pod that waits is ready, because a rollout would hang otherwise.
+std::string why_unready(const RunnerFacts& facts, const names::Report& report) {
+  if (facts.driver.is_up()) return facts.driver.address_trouble();
+  const bool would_take_over = report.state == names::ServiceState::waiting &&
+                               report.trouble.empty() && facts.lease_source.trouble().empty();
+  if (would_take_over) return {};
+  const bool has_reason = report.trouble.empty() && !report.why.empty();
+  return sentence_of(facts, report.trouble) + (has_reason ? "; " + report.why : "");
+}
+
 }  // namespace
 
 names::Report report_of(const RunnerFacts& facts) {
@@ -99,6 +122,19 @@ std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   const std::string not_ready = why_not_ready(facts);
   if (not_ready.empty()) return facts.lease_source.waits_for();
   return "this machine does not take " + facts.settings.name + ", because " + not_ready;
+}
+
+ProbeState probe_state_of(const RunnerFacts& facts) {
+  const names::Report report = report_of(facts);
+  return {.why_unhealthy = why_unhealthy(facts, net::Loop::now()),
+          .why_unready = why_unready(facts, report),
+          .state = report.state,
+          .has_lease = facts.lease_source.has_lease(),
+          .is_running = facts.driver.is_up(),
+          .has_trouble = !report.trouble.empty(),
+          .store_works = facts.lease_source.trouble().empty(),
+          .store_refuses = facts.lease_source.refused_since().has_value(),
+          .failures = facts.driver.supervisor().service().counts().exits.at("failure")};
 }
 
 }  // namespace duckduckgoose::runner

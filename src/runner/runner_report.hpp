@@ -4,12 +4,13 @@
 #include <string>
 
 #include "names/runner_protocol.hpp"
+#include "runner/probe_server.hpp"
 #include "runner/ready_check.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/settings.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
 
-/// The state of a runner in words: for its node, its log and `systemctl status`.
+/// The state of a runner in words: for its node, its log, `systemctl status` and its probes.
 namespace duckduckgoose::runner {
 
 /// The parts of a runner that has begun its work, from which its state is read.
@@ -27,5 +28,6 @@ struct RunnerFacts {
 [[nodiscard]] names::Report report_of(const RunnerFacts& facts);
 /// One sentence about this machine: "waits for mail". `trouble` is names::Report::trouble.
 [[nodiscard]] std::string sentence_of(const RunnerFacts& facts, const std::string& trouble);
+[[nodiscard]] ProbeState probe_state_of(const RunnerFacts& facts);
 
 }  // namespace duckduckgoose::runner

@@ -13,6 +13,7 @@
 #include "names/messages.hpp"
 #include "net/loop.hpp"
 #include "os/liveness.hpp"
+#include "supervise/driver/endpoint_publisher.hpp"
 #include "supervise/supervisor/job_settings.hpp"
 
 namespace duckduckgoose::runner {
@@ -31,6 +32,7 @@ struct StoreSettings {
   /// runner dies, its keeper connects to this address when all programs of the runner are dead.
   /// That connection starts a FreeRecord.
   std::string mailbox;
+  std::optional<std::uint16_t> probe_port{};  ///< The port of the ProbeServer. None: there is none.
 };
 
 /// The check of --ready, which says whether this machine is fit to take the service.
@@ -77,6 +79,7 @@ struct Settings {
   /// The programs to run, and their timeouts. The value is always set. A job without a command only
   /// holds the name.
   std::optional<supervise::JobSettings> job;
+  supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The descriptor of the socket to the keeper. None: there is no keeper.
   std::optional<int> keeper;
   os::SharedLiveness liveness{};  ///< The memory that this process shares with its keeper.

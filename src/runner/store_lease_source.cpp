@@ -46,6 +46,7 @@ StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& se
       store_{store_settings_.open(
           loop, {.say =
                      [this](const std::string& message) {
+                       if (message == store_->refusal()) return;  // trouble() has it
                        log_.repeat(LogLevel::warn, "store", "store", message, net::Loop::now());
                      },
                  .on_dead =
@@ -80,6 +81,11 @@ void StoreLeaseSource::reconcile() {
 
 void StoreLeaseSource::on_read(bool has_answered) {
   is_answered_ = has_answered;
+  if (store_->refusal().empty()) {
+    refused_since_.reset();
+  } else if (!refused_since_) {
+    refused_since_ = net::Loop::now();
+  }
   if (has_lease() && !had_lease_) set_addresses_free(elector_->is_late(), promise());
   had_lease_ = has_lease();
   if (has_lease() && !ends_) seek_heir();
@@ -118,7 +124,7 @@ void StoreLeaseSource::end_with(ReleaseReason why) {
 
 std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const {
   if (!has_lease()) return std::nullopt;
-  WorkLease lease{.until = *elector_->until()};
+  WorkLease lease{.until = *elector_->until(), .token = elector_->token()};
   if (ends_) lease.end = revocation(*ends_);
   return lease;
 }
@@ -190,6 +196,7 @@ void StoreLeaseSource::arm() {
 
 std::string StoreLeaseSource::trouble() const {
   if (!poller_) return {};
+  if (std::string refusal = store_->refusal(); !refusal.empty()) return refusal;
   const std::string& place = store_settings_.place;
   if (!is_answered_) {
     return has_lease() ? place + " does not answer" : "waits for an answer from " + place;

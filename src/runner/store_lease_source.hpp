@@ -31,6 +31,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] Duration release_timeout() const override;
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
+  [[nodiscard]] std::optional<Instant> refused_since() const override { return refused_since_; }
   [[nodiscard]] std::string waits_for() const override;
   void set_failures(bool is_failing, Instant failed_until) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
@@ -66,8 +67,9 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   std::optional<StorePoller> poller_;
   bool is_answered_ = false;  ///< The last read has shown the record.
   bool had_lease_ = false;    ///< This runner had the lease after the last read.
-  net::Timer heir_timer_;     ///< Ends the search for a successor.
-  net::Timer timer_;          ///< Expires at the end of the lease, or at `aside_until_`.
+  std::optional<Instant> refused_since_;
+  net::Timer heir_timer_;  ///< Ends the search for a successor.
+  net::Timer timer_;       ///< Expires at the end of the lease, or at `aside_until_`.
 };
 
 }  // namespace duckduckgoose::runner

@@ -123,8 +123,10 @@ std::optional<Credentials> Credentials::of_stranger(const std::string& authoriti
   X509_VERIFY_PARAM* rules = SSL_CTX_get0_param(it);
   // The file may name an authority that another one has signed.
   X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
-  ensure(X509_VERIFY_PARAM_set1_ip_asc(rules, host.c_str()) == 1 ||
-         X509_VERIFY_PARAM_set1_host(rules, host.data(), host.size()) == 1);
+  if (X509_VERIFY_PARAM_set1_ip_asc(rules, host.c_str()) != 1) {
+    ensure(X509_VERIFY_PARAM_set1_host(rules, host.data(), host.size()) == 1);
+    made->server_name = host;
+  }
   return Credentials{std::move(made)};
 }
 

@@ -28,6 +28,9 @@ struct Credentials::Impl {
   std::vector<std::string> names;  ///< The host names and numeric addresses in the certificate.
   /// The number of entries in `names` before add_host() added any.
   std::size_t first_names = 0;
+  /// The host name that a client sends in its hello, by which a gateway finds the server (SNI, RFC
+  /// 6066). Empty: the client sends none.
+  std::string server_name{};
 
   void certify() const;
   /// Reissues the certificate if it lacks the IP address `host`, to which a client has connected.

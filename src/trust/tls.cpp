@@ -184,6 +184,11 @@ Tls::Tls(const Credentials& credentials, int socket, Side side) : impl_{std::mak
     SSL_set_accept_state(ssl);
   } else {
     SSL_set_connect_state(ssl);
+    // This is SSL_set_tlsext_host_name(), whose macro has a cast of C.
+    std::string& name = impl_->credentials->server_name;
+    if (!name.empty()) {
+      SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
+    }
   }
 }
 

@@ -24,6 +24,7 @@ RANKS = {
     "net": 30,
     "log": 35, "elector": 35,
     "supervise": 38,
+    "kubernetes": 39,
     "node": 40, "runner": 40,
     "cli": 50,
     "fake": 60,

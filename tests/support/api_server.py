@@ -1,5 +1,5 @@
 """A real API server of Kubernetes with its etcd, in namespaces of this process. The process
-is like a pod there: it has the service account of packaging/kubernetes-lease.yml.
+is like a pod there: it has the service account of packaging/kubernetes-account.yml.
 
 It needs root, and the programs PROGRAMS. Debian has only etcd. micromamba installs the others.
 """
@@ -14,7 +14,7 @@ import tempfile
 from . import ROOT, harness
 
 PROGRAMS = "etcd", "kube-apiserver", "kubectl"
-MANIFEST = ROOT / "packaging/kubernetes-lease.yml"
+MANIFESTS = [ROOT / f"packaging/kubernetes-{it}.yml" for it in ("account", "service")]
 INSTALLED = ROOT / "build/kubernetes"
 ACCOUNT = pathlib.Path("/run/secrets/kubernetes.io/serviceaccount")
 ADDRESS, PORT = "10.0.0.1", "6443"  # The API server refuses a loopback address.
@@ -65,7 +65,8 @@ class ApiServer:
                       lambda: self.kubectl("get", "--raw", "/readyz", check=False) == "ok", 200)
         ACCOUNT.mkdir(parents=True)
         shutil.copy(keys / "apiserver.crt", ACCOUNT / "ca.crt")
-        self.kubectl("apply", f"--filename={MANIFEST}")
+        (ACCOUNT / "namespace").write_text("default", encoding="utf-8")
+        self.kubectl("apply", *(f"--filename={it}" for it in MANIFESTS))
         (ACCOUNT / "token").write_text(self.kubectl("create", "token", "mail"), encoding="utf-8")
 
     def start(self, name, *words):

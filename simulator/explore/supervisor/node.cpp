@@ -88,10 +88,12 @@ void SupervisedNode::begin() {
     deliver(packet);
   };
   run.directory.emplace(*store::Directory::open(run.files, "/data"));
+  static const supervise::MakePublisher no_publisher;
   run.driver.emplace(supervise::DriverContext{*loop,
                                               run.log,
                                               run.channel,
                                               job_,
+                                              no_publisher,
                                               *run.directory,
                                               net::Loop::now(),
                                               {"this node", "the goose", "lead", "it stands aside",

@@ -97,12 +97,17 @@ constexpr auto table = std::to_array<OptionSpec>({
      "run CMD on all machines all the time; the hooks, or the library, tell it when it is its "
      "turn"},
     {Opt::elector, "--elector", "DUCK_ELECTOR", "WHERE",
-     "kubernetes:NAMESPACE/LEASE or script:FILE: a record there says which machine runs CMD, and "
-     "no node runs"},
+     "kubernetes:LEASE, kubernetes:NAMESPACE/LEASE or script:FILE: a record there says which "
+     "machine runs CMD, and no node runs"},
     {Opt::lease, "--lease", "DUCK_LEASE", "TIME",
      "how long the others wait for a silent machine with --elector, 5s to 10m; the same on all "
      "machines",
      "60s"},
+    {Opt::probe_port, "--probe-port", "DUCK_PROBE_PORT", "PORT",
+     "with --elector: answer /healthz, /readyz and /metrics on this port, on all addresses"},
+    {Opt::kubernetes_service, "--kubernetes-service", "DUCK_KUBERNETES_SERVICE", "NAME:PORT,...",
+     "a Service without a selector that is to lead to this port of the pod that runs CMD, like "
+     "mail:8080 or mail:http=8080,dns=53/udp"},
     {Opt::unit, "--unit", "", "UNIT,...",
      "services of systemd to run in place of CMD; they start in this order, and stop in the "
      "reverse order"},
@@ -143,8 +148,8 @@ constexpr auto of_the_node = std::to_array<Opt>(
 constexpr auto of_work = std::to_array<Opt>(
     {Opt::vip, Opt::on_goose, Opt::on_duck, Opt::health, Opt::health_timeout, Opt::on_change,
      Opt::grace, Opt::stop_timeout, Opt::start_timeout, Opt::kill_mode, Opt::contain});
-constexpr auto of_run =
-    std::to_array<Opt>({Opt::on_exit, Opt::once, Opt::warm, Opt::elector, Opt::lease});
+constexpr auto of_run = std::to_array<Opt>({Opt::on_exit, Opt::once, Opt::warm, Opt::elector,
+                                            Opt::lease, Opt::probe_port, Opt::kubernetes_service});
 constexpr auto of_service = std::to_array<Opt>({Opt::unit, Opt::takeover_delay, Opt::ready});
 constexpr auto hooks =
     std::to_array<Opt>({Opt::on_goose, Opt::on_duck, Opt::on_change, Opt::health, Opt::ready});

@@ -46,6 +46,8 @@ enum class Opt : std::uint8_t {
   warm,
   elector,
   lease,
+  probe_port,
+  kubernetes_service,
   unit,
   takeover_delay,
   ready,

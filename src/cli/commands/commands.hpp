@@ -35,6 +35,7 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<int> run_recover(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_secret(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_record(const ParsedCommand& call);
+[[nodiscard]] Expected<int> run_copy_to(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_store(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_try_elector(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_demo(const ParsedCommand& call);

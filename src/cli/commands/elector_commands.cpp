@@ -15,8 +15,9 @@
 #include "cli/args/terminal.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/config/elector_store.hpp"
+#include "cli/config/kubernetes.hpp"
 #include "cli/config/unit_record.hpp"
-#include "elector/kubernetes.hpp"
+#include "kubernetes/lease_script.hpp"
 #include "net/loop.hpp"
 #include "store/fresh.hpp"
 #include "wire/duration.hpp"
@@ -243,27 +244,6 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
          wire::format_duration(took);
 }
 
-Expected<elector::LeasePlace> lease_in(const ParsedCommand& call) {
-  const std::string& store = call.arguments.front();
-  auto lease = elector::parse_lease_place(store);
-  if (!lease) {
-    return refuse(exit_code::usage,
-                  "{} is no store: type kubernetes:NAMESPACE/NAME, such as kubernetes:default/mail",
-                  wire::quoted(store));
-  }
-  const Environment& environment = call.values.environment();
-  const auto host = environment.find("KUBERNETES_SERVICE_HOST");
-  const auto port = wire::parse_port(environment.find("KUBERNETES_SERVICE_PORT").value_or(""));
-  if (!host || !port) {
-    return refuse(exit_code::configuration,
-                  "this is no pod of Kubernetes: KUBERNETES_SERVICE_HOST and "
-                  "KUBERNETES_SERVICE_PORT do not name its API server");
-  }
-  lease->server = {.host = *host, .port = *port};
-  lease->account = "/var/run/secrets/kubernetes.io/serviceaccount";
-  return *std::move(lease);
-}
-
 }  // namespace
 
 std::string record_text(const std::string& name, const elector::ReadResult& read_result) {
@@ -338,18 +318,25 @@ Expected<int> run_try_elector(const ParsedCommand& call) {
 }
 
 Expected<int> run_store(const ParsedCommand& call) {
-  const auto place = lease_in(call);
-  if (!place) return std::unexpected(place.error());
+  const auto lease = lease_in(call.arguments.front());
+  if (!lease) return std::unexpected(lease.error());
+  if (!*lease) {
+    return refuse(exit_code::usage,
+                  "{} is no store: type kubernetes:NAME or kubernetes:NAMESPACE/NAME, such as "
+                  "kubernetes:mail",
+                  wire::quoted(call.arguments.front()));
+  }
+  const kubernetes::ApiAccess access = api_access_in(call.values.environment());
   const std::string& what = call.arguments.at(1);
-  std::expected<void, elector::LeaseError> done;
+  std::expected<void, kubernetes::ApiError> done;
   if (what == "read") {
-    const auto record = elector::read_lease(*place);
+    const auto record = kubernetes::read_lease(access, **lease);
     if (record) print_line(*record);
     if (!record) done = std::unexpected(record.error());
   } else if (what == "swap") {
-    done = elector::swap_lease(*place, call.arguments.at(2), call.arguments.at(3));
+    done = kubernetes::swap_lease(access, **lease, call.arguments.at(2), call.arguments.at(3));
   } else if (what == "watch") {
-    done = std::unexpected(elector::watch_lease(*place, [] { print_line("changed"); }));
+    done = std::unexpected(kubernetes::watch_lease(access, **lease, [] { print_line("changed"); }));
   } else {
     return refuse(exit_code::usage, "{} is none of read, swap and watch", wire::quoted(what));
   }

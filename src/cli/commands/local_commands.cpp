@@ -2,7 +2,9 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "cli/args/terminal.hpp"
@@ -123,6 +125,29 @@ Expected<int> run_record(const ParsedCommand& call) {
     return exit_code::success;
   }
   print_line(wire::to_json(*found->record));
+  return exit_code::success;
+}
+
+/// The copy gets its name in one step, so a container never starts half a program, and a program
+/// that runs from an earlier copy goes on.
+Expected<int> run_copy_to(const ParsedCommand& call) {
+  namespace fs = std::filesystem;
+  const fs::path folder = call.arguments.front();
+  const fs::path copy = folder / "duckduckgoose";
+  const fs::path unfinished = folder / ".duckduckgoose.new";
+  constexpr auto for_all_users = static_cast<fs::perms>(0755);
+  std::error_code error;
+  std::error_code ignored;
+  fs::remove(unfinished, ignored);
+  fs::copy_file("/proc/self/exe", unfinished, error);
+  if (!error) fs::permissions(unfinished, for_all_users, error);
+  if (!error) fs::rename(unfinished, copy, error);
+  if (error) {
+    fs::remove(unfinished, ignored);
+    return refuse(exit_code::disk, "cannot copy this program into the folder {}: {}",
+                  wire::quoted(folder.string()), error.message());
+  }
+  print_line("this program is now also " + copy.string());
   return exit_code::success;
 }
 

@@ -16,6 +16,7 @@
 #include "cli/client/installed_node.hpp"
 #include "cli/config/elector_store.hpp"
 #include "cli/config/job.hpp"
+#include "cli/config/kubernetes.hpp"
 #include "cli/config/marks.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
@@ -117,6 +118,11 @@ CliError with_place(CliError why, const NameFile& file, const std::string& name)
 
 Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::string& name,
                                        std::optional<Elector>& elector) {
+  if (auto can = elector ? Expected<void>{} : check_no_probe_port(call.values); !can) {
+    return std::unexpected(can.error());
+  }
+  auto make_publisher = publisher_in(call.values);
+  if (!make_publisher) return std::unexpected(make_publisher.error());
   // This process starts first, because it would keep the sockets to the store's processes open.
   const auto ready = start_ready_check(call, name);
   if (!ready) return std::unexpected(ready.error());
@@ -168,6 +174,7 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
       .ready = *ready,
       .uses_library = (*job)->job.warm && !call.values.find(Opt::on_goose),
       .job = *std::move(job),
+      .make_publisher = *std::move(make_publisher),
       .keeper = {},
       .ignore = {},
       .log = *std::move(log)};

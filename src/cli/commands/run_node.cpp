@@ -8,8 +8,10 @@
 #include "cli/args/terminal.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/config/elector_store.hpp"
 #include "cli/config/ignored_settings.hpp"
 #include "cli/config/job.hpp"
+#include "cli/config/kubernetes.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
 #include "cli/config/unit_record.hpp"
@@ -75,6 +77,12 @@ Expected<int> run_node(const ParsedCommand& call) {
   if (auto can = check_no_service_options(call); !can) return std::unexpected(can.error());
   auto settings = node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
+  if (call.command.takes_program) {
+    for (const auto& done : {check_no_probe_port(call.values),
+                             put(publisher_in(call.values), settings->make_publisher)}) {
+      if (!done) return std::unexpected(done.error());
+    }
+  }
   const auto has_no_keeper = call.values.is_on(Opt::no_keeper);
   if (!has_no_keeper) return std::unexpected(has_no_keeper.error());
   if (*has_no_keeper && wants_job(call)) {

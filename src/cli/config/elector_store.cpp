@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "cli/config/job.hpp"
-#include "elector/kubernetes.hpp"
+#include "cli/config/kubernetes.hpp"
 #include "os/process/program.hpp"
 #include "runner/free_record.hpp"
 #include "store/fresh.hpp"
@@ -68,13 +68,16 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   const auto name = call.values.find(Opt::name);
   Elector it;
   it.place_ = given->text;
-  if (const auto lease = elector::parse_lease_place(given->text)) {
-    it.file_.name = lease->name;
+  const auto lease = lease_in(given->text);
+  if (!lease) return std::unexpected(lease.error());
+  if (*lease) {
+    it.file_.name = (*lease)->name;
     if (name && name->text != it.file_.name) {
       return refuse(exit_code::usage, "--name " + name->text + " does not go with " + it.place_ +
                                           ", because the name is that of the Lease: leave it out");
     }
-    it.file_.words = {"/proc/self/exe", "store", it.place_};
+    it.kubernetes_ = {.access = {}, .lease = **lease, .may_create = call.command.takes_program};
+    it.environment_ = call.values.environment();
   } else if (given->text.starts_with(script)) {
     const std::string path = given->text.substr(script.size());
     if (const std::string flaw = flaw_in_path(path); !flaw.empty()) {
@@ -91,23 +94,31 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   } else {
     return refuse_value(
         *given,
-        "is no place for a record: write kubernetes:NAMESPACE/LEASE, or script:FILE for any other "
-        "store");
+        "is no place for a record: write kubernetes:LEASE or kubernetes:NAMESPACE/LEASE, or "
+        "script:FILE for any other store");
   }
   const auto wait = lease_time_in(call.values);
   if (!wait) return std::unexpected(wait.error());
   it.lease_ = *wait;
   it.file_.limit = elector::request_time(*wait);
   it.file_.main_words = call.main_words;
+  if (call.command.takes(Opt::probe_port) && call.values.find(Opt::probe_port)) {
+    const auto port = call.values.number(Opt::probe_port, 1, UINT16_MAX, 0,
+                                         "is no port: a whole number from 1 to 65535");
+    if (!port) return std::unexpected(port.error());
+    it.probe_port_ = static_cast<std::uint16_t>(*port);
+  }
   return it;
 }
 
 void Elector::add_variables_of(const NamedStore& store) {
   if (store.place != place_) return;
   for (const auto& [name, value] : store.variables) os::set_variable(file_.variables, name, value);
+  environment_ = environment_.changed({}, {store.variables.begin(), store.variables.end()});
 }
 
 Expected<void> Elector::start_script() {
+  if (kubernetes_) return {};
   const auto run_id = store::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   file_.run_id = wire::hex_text(*run_id);
@@ -119,19 +130,29 @@ Expected<void> Elector::start_script() {
 
 Expected<runner::StoreSettings> Elector::start() {
   if (auto started = start_script(); !started) return std::unexpected(started.error());
-  runner::StoreSettings store{.place = place_,
-                              .machine = name_of_machine(),
-                              .wait = lease_,
-                              .open =
-                                  [this](net::Loop& loop, elector::StoreListener listener) {
-                                    return std::make_unique<elector::Script>(
-                                        loop, std::move(channels_), file_.limit,
-                                        std::move(listener));
-                                  },
-                              .mailbox = {}};
+  if (kubernetes_) {
+    kubernetes_->access = api_access_in(environment_);
+    kubernetes_->timeout = elector::api_request_time(lease_);
+  }
+  runner::StoreSettings store{
+      .place = kubernetes_ ? "kubernetes:" + kubernetes_->lease.text() : place_,
+      .machine = name_of_machine(),
+      .wait = lease_,
+      .open = std::bind_front(&Elector::open_store, this),
+      .mailbox = {},
+      .probe_port = probe_port_};
   mailbox_ = make_mailbox(store.mailbox);
   if (!mailbox_.is_open()) return refuse(exit_code::system, os::last_error("socket"));
   return store;
+}
+
+std::unique_ptr<elector::Store> Elector::open_store(net::Loop& loop,
+                                                    elector::StoreListener listener) {
+  if (kubernetes_) {
+    return std::make_unique<kubernetes::LeaseStore>(loop, *kubernetes_, std::move(listener));
+  }
+  return std::make_unique<elector::Script>(loop, std::move(channels_), file_.limit,
+                                           std::move(listener));
 }
 
 std::function<bool()> Elector::lock_in(std::vector<std::string>& folders) {
@@ -161,6 +182,14 @@ void Elector::free_record(const runner::StoreSettings& store, const std::string&
   loop.on_signal([&loop](int /*signal*/) { loop.stop(); });
   const runner::FreeRecord free{loop, store, run_id, log_error, [&loop] { loop.stop(); }};
   loop.run();
+}
+
+Expected<void> check_no_probe_port(const Values& values) {
+  const auto given = values.find(Opt::probe_port);
+  if (!given) return {};
+  return bad_value(
+      *given,
+      "it goes with --elector. A node answers /healthz, /readyz and /metrics on its own port");
 }
 
 std::string find_store(ParsedCommand& call) {

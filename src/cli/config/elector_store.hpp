@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -8,18 +10,20 @@
 #include "cli/args/command.hpp"
 #include "cli/config/name_file.hpp"
 #include "elector/script.hpp"
+#include "kubernetes/lease_store.hpp"
 #include "os/descriptor.hpp"
 #include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {
 
-/// This machine's access to the external store of --elector. Helper processes run the store's
-/// script for the runner. If the runner dies, its keeper starts new helper processes to free the
-/// record in the store.
+/// This machine's access to the external store of --elector. The runner asks Kubernetes itself, and
+/// helper processes run a script for it. If the runner dies, its keeper frees the record in the
+/// store, with new helper processes.
 class Elector {
  public:
-  /// Reads --elector, --name and --lease. None: --elector is not given. Exit codes of the errors: 2
-  /// for a bad value; 126 and 127 for a script that is not executable, or not found.
+  /// Reads --elector, --name, --lease and --probe-port. None: --elector is not given. Exit codes of
+  /// the errors: 2 for a bad value; 78 for a Lease without a namespace outside of a pod; 126 and
+  /// 127 for a script that is not executable, or not found.
   [[nodiscard]] static Expected<std::optional<Elector>> in(const ParsedCommand& call);
 
   /// The name of the record in the store: the name of the Kubernetes Lease, or else --name.
@@ -48,16 +52,24 @@ class Elector {
  private:
   Elector() = default;
   [[nodiscard]] Expected<void> start_script();
+  [[nodiscard]] std::unique_ptr<elector::Store> open_store(net::Loop& loop,
+                                                           elector::StoreListener listener);
 
   std::string place_;  ///< The value of --elector.
   Duration lease_{0};  ///< The value of --lease: how long the others wait for a silent machine.
-  elector::ScriptFile file_;          ///< The script, and how to run it.
-  elector::ScriptChannels channels_;  ///< The sockets to the helper processes.
+  std::optional<std::uint16_t> probe_port_;
+  Environment environment_{{}};  ///< The variables in which the address of the API server stands.
+  std::optional<kubernetes::LeaseSettings> kubernetes_;  ///< None: the store is a script.
+  elector::ScriptFile file_;                             ///< The script, and how to run it.
+  elector::ScriptChannels channels_;                     ///< The sockets to the helper processes.
   /// A listening socket that records the runner's death. The keeper connects to it when the runner
   /// has died. free_record() frees the record only if such a connection is pending.
   Descriptor mailbox_;
   Descriptor lock_;  ///< The lock file that lock_in() has opened.
 };
+
+/// Refuses --probe-port for a command that has no --elector.
+[[nodiscard]] Expected<void> check_no_probe_port(const Values& values);
 
 /// Points `status --name` and `handover --name` at the external store that the name's file in
 /// names.d sets, unless the user has named a store or a node. Returns "", or the reason why that

@@ -70,7 +70,7 @@ const std::vector<Command> command_table{
                    "a shell only where you ask for one"},
                   {"duckduckgoose run --name mail -- mailer --queue mail",
                    "on one of the machines whose node runs already"},
-                  {"duckduckgoose run --elector kubernetes:default/mail -- mailer",
+                  {"duckduckgoose run --elector kubernetes:mail -- mailer",
                    "on one of the pods that share this Lease"}},
      .run = run_node},
     {.name = "only",
@@ -121,7 +121,7 @@ const std::vector<Command> command_table{
                   {"duckduckgoose status b", "asks the node on the host b"},
                   {"duckduckgoose status --node localhost:4002 --json", ""},
                   {"duckduckgoose status --name mail", "where is mail, and which machines wait?"},
-                  {"duckduckgoose status --elector kubernetes:default/mail", "which pod has mail?"},
+                  {"duckduckgoose status --elector kubernetes:mail", "which pod has mail?"},
                   {"duckduckgoose status --quiet && echo 'This is the goose.'",
                    "a job for the goose is safer with `duckduckgoose only`"}},
      .timeout = query_timeout,
@@ -184,7 +184,7 @@ const std::vector<Command> command_table{
      .examples = {{"duckduckgoose handover", ""},
                   {"duckduckgoose handover --to localhost:4003 --because upgrade", ""},
                   {"duckduckgoose handover --name mail b", "mail moves to the machine b"},
-                  {"duckduckgoose handover --elector kubernetes:default/mail", ""}},
+                  {"duckduckgoose handover --elector kubernetes:mail", ""}},
      .timeout = change_timeout,
      .run = run_handover},
     {.name = "spread",
@@ -348,16 +348,22 @@ const std::vector<Command> command_table{
                    {.name = "NEW", .is_optional = true}},
      .summary = "read or replace the record of `run --elector` in a Lease of Kubernetes",
      .details =
-         "STORE is kubernetes:NAMESPACE/NAME. This works in a pod whose service account may get,\n"
-         "watch and patch that Lease. It does the same as a script of your own for another "
-         "store:\n"
+         "STORE is kubernetes:NAME or kubernetes:NAMESPACE/NAME. This works in a pod that may "
+         "get,\n"
+         "watch and patch that Lease. It does the same as a script of your own for another store:\n"
          "  read   prints the record\n"
          "  swap   replaces it by NEW, but only if it is still OLD, as `read` has printed it. "
          "The\n"
          "         exit code does not say if it was: read again\n"
          "  watch  prints a line whenever the record may have changed",
-     .examples = {{"duckduckgoose store kubernetes:default/mail read", "who has mail?"}},
+     .examples = {{"duckduckgoose store kubernetes:mail read", "who has mail?"}},
      .run = run_store},
+    {.name = "copy-to",
+     .arguments = {{"DIR"}},
+     .summary = "copy this program into a folder; for an init container",
+     .details = "Writes DIR/duckduckgoose. So the image of your application needs no change.",
+     .examples = {{"duckduckgoose copy-to /program", "into a volume of the pod"}},
+     .run = run_copy_to},
     {.name = "demo",
      .summary = "show a cluster in this terminal",
      .details =

@@ -30,19 +30,7 @@ ProcessExit failure_of(const store::StoreError& error) {
   std::unreachable();
 }
 
-ProcessExit failure_of(const net::ListenError& error) {
-  using Kind = net::ListenError::Kind;
-  switch (error.kind) {
-    case Kind::in_use:
-      return {exit_code::in_use, error.text};
-    case Kind::not_permitted:
-      return {exit_code::configuration, error.text};
-    case Kind::no_such_address:  // while the machine boots, it may still be missing
-    case Kind::other:
-      return {exit_code::try_again, error.text};
-  }
-  std::unreachable();
-}
+ProcessExit failure_of(const net::ListenError& error) { return {error.exit_code(), error.text}; }
 
 ProcessExit failure_of(const membership::Refuse& refuse) {
   using Reason = membership::RefuseReason;

@@ -10,6 +10,7 @@
 #include "log/settings.hpp"
 #include "membership/profile.hpp"
 #include "os/liveness.hpp"
+#include "supervise/driver/endpoint_publisher.hpp"
 #include "supervise/supervisor/job_settings.hpp"
 #include "wire/address.hpp"
 
@@ -70,6 +71,7 @@ struct Settings {
   os::SharedLiveness liveness{};  ///< Memory in which the node shows its keeper that it lives.
   /// The command, the hooks and the addresses of the goose. None: the node runs nothing.
   std::optional<supervise::JobSettings> job;
+  supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The descriptor through which the node triggers its on-change hook (os::start_change_hook()).
   /// None: there is no such hook.
   std::optional<int> on_change;

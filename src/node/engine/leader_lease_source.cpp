@@ -25,7 +25,8 @@ void LeaderLeaseSource::on_core_step() {
 std::optional<supervise::LeaseSource::WorkLease> LeaderLeaseSource::lease() const {
   const Leader* const leader = engine_.raft().leader();
   if (leader == nullptr) return std::nullopt;
-  WorkLease lease{.until = *engine_.raft().lease_end()};
+  WorkLease lease{.until = *engine_.raft().lease_end(),
+                  .token = engine_.config().token(engine_.record().term)};
   if (leader->drain) {
     const bool may_go_on = leader->drain->reason == ReleaseReason::handover;
     lease.end = Revocation{.why = leader->drain->reason,
@@ -72,6 +73,7 @@ supervise::DriverContext driver_context_of(const Context& context) {
           .log = context.log,
           .keeper = context.keeper,
           .job = context.settings.job,
+          .make_publisher = context.settings.make_publisher,
           .directory = context.directory,
           .began = context.began,
           .words = {.self = "this node",

@@ -22,8 +22,10 @@ void show_state(wire::MetricsWriter& out, const wire::Status& status, Duration l
   if (status.has_vip) {
     out.gauge("duckduckgoose_has_vip", "1: this machine has the addresses of --vip.")
         .add(*status.has_vip);
+  }
+  if (status.has_vip || status.vip_trouble) {
     out.gauge("duckduckgoose_vip_trouble",
-              "1: clients may not reach the goose at an address of --vip.")
+              "1: clients may not reach the goose at an address of --vip, or through its Service.")
         .add(status.vip_trouble.has_value());
   }
   if (status.goose) {

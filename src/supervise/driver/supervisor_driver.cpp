@@ -27,6 +27,9 @@ SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_sou
   if (!context_.job) return;
   fallback_.emplace(context_.loop, context_.log, *context_.job, context_.words.owner,
                     [this](const Supervisor::Event& event) { post(event); });
+  if (context_.make_publisher) {
+    publisher_ = context_.make_publisher(context_.loop, context_.log, listener_.on_change);
+  }
   if (context_.job->job.addresses.empty()) return;
   addresses_.emplace(context_.loop, context_.log, *context_.job,
                      VipMonitor::Listener{
@@ -147,9 +150,27 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
       post(Supervisor::OfferAnswered{*cause, is_taken});
     });
   }
+  if (publisher_) publish_endpoint();
   if (effects.status_changed) listener_.on_change();
   if (effects.exit) listener_.on_done(effects.exit->code, effects.exit->why);
   if (effects.reconcile) reconcile();
+}
+
+void SupervisorDriver::publish_endpoint() {
+  const auto lease = lease_source_.lease();
+  if (!lease || !supervisor_.service().is_active()) return publisher_->follow(std::nullopt);
+  publisher_->follow(EndpointPublisher::Turn{.token = lease->token, .is_up = is_up()});
+}
+
+bool SupervisorDriver::is_up() const {
+  const Service& service = supervisor_.service();
+  return service.is_active() &&
+         service.condition(net::Loop::now(), *context_.job).state == names::ServiceState::running;
+}
+
+std::string SupervisorDriver::address_trouble() const {
+  const std::string trouble = addresses_ ? addresses_->trouble() : "";
+  return trouble.empty() && publisher_ ? publisher_->trouble() : trouble;
 }
 
 void SupervisorDriver::write(const Effects::LogEntry& entry) {

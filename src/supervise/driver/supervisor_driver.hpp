@@ -11,6 +11,7 @@
 #include "net/loop.hpp"
 #include "os/process/orphan_reaper.hpp"
 #include "store/directory.hpp"
+#include "supervise/driver/endpoint_publisher.hpp"
 #include "supervise/driver/keeper_channel.hpp"
 #include "supervise/driver/keeper_fallback.hpp"
 #include "supervise/driver/vip_monitor.hpp"
@@ -24,6 +25,7 @@ struct DriverContext {
   Log& log;
   KeeperChannel& keeper;
   const std::optional<JobSettings>& job;  ///< None: this process runs no programs.
+  const MakePublisher& make_publisher;    ///< Empty: there is no --kubernetes-service.
   const store::Directory& directory;      ///< The directory that holds the os::RunMarker.
   Instant began;                          ///< When this process has started.
   LogVocabulary words;
@@ -73,11 +75,11 @@ class SupervisorDriver {
   [[nodiscard]] std::optional<bool> has_addresses() const {
     return addresses_ ? std::optional{supervisor_.service().has_addresses()} : std::nullopt;
   }
-  /// Why clients may not reach this machine at an address of --vip, in a sentence. Empty: no such
-  /// reason is known.
-  [[nodiscard]] std::string address_trouble() const {
-    return addresses_ ? addresses_->trouble() : "";
-  }
+  /// Why clients may not reach this machine at an address of --vip, or through the Service of
+  /// --kubernetes-service, in a sentence. Empty: no such reason is known.
+  [[nodiscard]] std::string address_trouble() const;
+  /// True if the job runs under a lease, and its health check has succeeded.
+  [[nodiscard]] bool is_up() const;
   /// The reason why this machine may not take a lease yet, such as an on-duck hook that is due. The
   /// text completes a sentence that begins with "this node ".
   [[nodiscard]] std::string cleanup_text() const;
@@ -91,16 +93,18 @@ class SupervisorDriver {
   [[nodiscard]] bool take_addresses();
   [[nodiscard]] std::vector<std::string> environment_without_lease() const;
   void mark_this_run();
+  void publish_endpoint();
   void poll_orphans();
 
   DriverContext context_;
   LeaseSource& lease_source_;
   Listener listener_;
   Supervisor supervisor_;
-  std::deque<Supervisor::Event> events_;     ///< The events that wait for their step.
-  bool is_processing_ = false;               ///< A call of post() works through `events_`.
-  std::optional<KeeperFallback> fallback_;   ///< None: there is no job.
-  std::optional<VipMonitor> addresses_;      ///< None: the job has no addresses.
+  std::deque<Supervisor::Event> events_;          ///< The events that wait for their step.
+  bool is_processing_ = false;                    ///< A call of post() works through `events_`.
+  std::optional<KeeperFallback> fallback_;        ///< None: there is no job.
+  std::optional<VipMonitor> addresses_;           ///< None: the job has no addresses.
+  std::unique_ptr<EndpointPublisher> publisher_;  ///< Null: there is no --kubernetes-service.
   std::optional<os::OrphanReaper> orphans_;  ///< Set while programs of an earlier run may live.
   std::vector<std::string> environment_;     ///< The variables of the present work, or of the last.
   std::string why_it_ends_;                  ///< The reason in the last keeper::BeginWork.

@@ -32,6 +32,7 @@ class LeaseSource {
     Instant until{};
     /// The order to give the lease back. None: the lease is not revoked.
     std::optional<Revocation> end{};
+    Token token{};  ///< The fencing token, which the programs get as DUCK_TOKEN.
   };
   /// The present lease of this machine. None: this machine has no lease.
   [[nodiscard]] virtual std::optional<WorkLease> lease() const = 0;

@@ -146,7 +146,7 @@ class ElectorTest(RunTest):
         for code, words, what in [
                 (harness.USAGE, ["--elector", script], "--name"),
                 (harness.USAGE, ["--elector", "etcd:mail", "--name", "mail"], "script:FILE"),
-                (harness.USAGE, ["--elector", "kubernetes:mail"], "kubernetes:NAMESPACE/LEASE"),
+                (harness.USAGE, ["--elector", "kubernetes:Mail"], "kubernetes:NAMESPACE/LEASE"),
                 (harness.USAGE, ["--elector", "kubernetes:a/mail", "--name", "web"],
                  "of the Lease"),
                 (harness.USAGE, ["--elector", script, "--name", "mail", "--join", "b:4001"],

@@ -92,7 +92,7 @@ class Docs(harness.ClusterTest):
     # Only a node with --vip has these, and --vip needs root.
     WITH_VIP = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} gauge\n{PREFIX}{it} 0\n"
                        for it in ("has_vip", "vip_trouble"))
-    # Only a cluster with names has these.
+    # Only a cluster with names has these, and only a runner with a store the last two.
     WITH_NAMES = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} {kind}\n"
                          f'{PREFIX}{it}{end}{{name="mail"}} 0\n'
                          for it, kind, end in (("name_is_goose", "gauge", ""),
@@ -102,7 +102,9 @@ class Docs(harness.ClusterTest):
                                                ("name_state", "gauge", ""),
                                                ("name_settings", "gauge", ""),
                                                ("name_failures", "counter", "_total"),
-                                               ("name_changes", "counter", "_total")))
+                                               ("name_changes", "counter", "_total"),
+                                               ("store_up", "gauge", ""),
+                                               ("store_refuses", "gauge", "")))
 
     def setUp(self):
         super().setUp()

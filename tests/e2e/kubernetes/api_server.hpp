@@ -12,12 +12,12 @@
 #include <string>
 #include <thread>
 
-#include "elector/kubernetes.hpp"
+#include "kubernetes/api_client.hpp"
 #include "os/descriptor.hpp"
 #include "trust/pem.hpp"
 #include "trust/tls.hpp"
 
-namespace duckduckgoose::elector::test {
+namespace duckduckgoose::kubernetes::test {
 
 inline std::string text_of(const std::string& path) {
   std::ostringstream text;
@@ -46,11 +46,8 @@ class ApiServer {
   ApiServer(const ApiServer&) = delete;
   ApiServer& operator=(const ApiServer&) = delete;
 
-  [[nodiscard]] LeasePlace place(const std::string& host = "127.0.0.1") const {
-    return {.space = "default",
-            .name = "mail",
-            .server = {.host = host, .port = port_},
-            .account = folder_};
+  [[nodiscard]] ApiAccess access(const std::string& host = "127.0.0.1") const {
+    return {.server = wire::Address{host, port_}, .account = folder_};
   }
   [[nodiscard]] const std::string& folder() const { return folder_; }
   [[nodiscard]] const std::string& request() const { return request_; }
@@ -59,7 +56,7 @@ class ApiServer {
   template <class Ask>
   auto answering(const std::string& answer, Ask ask) {
     const std::jthread server{[&] { serve(answer); }};
-    return ask(place());
+    return ask(access(), ObjectName{"default", "mail"});
   }
 
  private:
@@ -91,4 +88,4 @@ class ApiServer {
   std::string request_;
 };
 
-}  // namespace duckduckgoose::elector::test
+}  // namespace duckduckgoose::kubernetes::test

@@ -3,9 +3,10 @@
 #include <regex>
 
 #include "api_server.hpp"
-#include "os/exit_code.hpp"
+#include "kubernetes/lease_client.hpp"
+#include "kubernetes/lease_script.hpp"
 
-namespace duckduckgoose::elector {
+namespace duckduckgoose::kubernetes {
 namespace {
 
 using test::ApiServer;
@@ -25,12 +26,12 @@ std::string recorded(const std::string& name) {
 
 class Lease : public testing::Test {
  protected:
-  std::expected<std::string, LeaseError> read(const std::string& answer) {
+  std::expected<std::string, ApiError> read(const std::string& answer) {
     return server_.answering(answer, read_lease);
   }
-  std::expected<void, LeaseError> swap(const std::string& answer, const std::string& after) {
-    return server_.answering(answer, [&](const LeasePlace& place) {
-      return swap_lease(place, record + ",version=315", after);
+  std::expected<void, ApiError> swap(const std::string& answer, const std::string& after) {
+    return server_.answering(answer, [&](const ApiAccess& access, const ObjectName& lease) {
+      return swap_lease(access, lease, record + ",version=315", after);
     });
   }
   /// The spec of the Lease in the last request.
@@ -42,13 +43,12 @@ class Lease : public testing::Test {
   ApiServer server_;
 };
 
-TEST(LeasePlace, has_names_as_kubernetes_permits_them) {
-  const auto place = parse_lease_place("kubernetes:default/mail-1.a");
-  ASSERT_TRUE(place);
-  EXPECT_EQ(place->space + " " + place->name, "default mail-1.a");
-  for (const char* const it : {"default/mail", "kubernetes:mail", "kubernetes:/mail",
+TEST(LeaseName, has_names_as_kubernetes_permits_them) {
+  EXPECT_EQ(parse_lease_name("kubernetes:default/mail-1.a").value().text(), "default/mail-1.a");
+  EXPECT_EQ(parse_lease_name("kubernetes:mail").value().text(), "/mail");
+  for (const char* const it : {"default/mail", "kubernetes:", "kubernetes:/mail",
                                "kubernetes:default/-mail", "kubernetes:a/b/c", "kubernetes:a/B"}) {
-    EXPECT_FALSE(parse_lease_place(it)) << it;
+    EXPECT_FALSE(parse_lease_name(it)) << it;
   }
 }
 
@@ -56,7 +56,7 @@ TEST_F(Lease, has_no_record_when_it_is_new) {
   EXPECT_THAT(*read(recorded("new")), testing::MatchesRegex("version=[0-9]+"));
   EXPECT_THAT(server_.request(),
               testing::StartsWith(
-                  "GET /apis/coordination.k8s.io/v1/namespaces/default/leases/mail HTTP/1.0\r\n"));
+                  "GET /apis/coordination.k8s.io/v1/namespaces/default/leases/mail HTTP/1.1\r\n"));
 }
 
 TEST_F(Lease, shows_its_record_and_its_version) {
@@ -134,9 +134,10 @@ TEST_F(Lease, gives_no_record_if_the_answer_is_cut_wrong_or_too_long) {
 
 TEST_F(Lease, reports_changes_until_the_server_stops_it) {
   int changes = 0;
-  const LeaseError end = server_.answering(recorded("watch"), [&](const LeasePlace& place) {
-    return watch_lease(place, [&] { ++changes; });
-  });
+  const ApiError end =
+      server_.answering(recorded("watch"), [&](const ApiAccess& access, const ObjectName& lease) {
+        return watch_lease(access, lease, [&] { ++changes; });
+      });
   EXPECT_GE(changes, 1);
   EXPECT_EQ(end.exit_code, exit_code::try_again);
   EXPECT_THAT(server_.request(), HasSubstr("fieldSelector=metadata.name%3Dmail "));
@@ -147,14 +148,17 @@ TEST_F(Lease, is_asked_with_the_present_token) {
   ASSERT_TRUE(read(recorded("held")));
   EXPECT_THAT(server_.request(), HasSubstr("Bearer secret-2\r\n"));
   std::filesystem::remove(server_.folder() + "/token");
-  EXPECT_EQ(read_lease(server_.place()).error().exit_code, exit_code::configuration);
+  EXPECT_EQ(read_lease(server_.access(), {"default", "mail"}).error().exit_code,
+            exit_code::configuration);
 }
 
 TEST_F(Lease, is_only_read_from_a_server_with_the_right_certificate) {
   const auto why = [this](const std::string& host) {
     return server_
         .answering(recorded("held"),
-                   [&](const LeasePlace&) { return read_lease(server_.place(host)); })
+                   [&](const ApiAccess&, const ObjectName& lease) {
+                     return read_lease(server_.access(host), lease);
+                   })
         .error()
         .message;
   };
@@ -166,4 +170,4 @@ TEST_F(Lease, is_only_read_from_a_server_with_the_right_certificate) {
 }
 
 }  // namespace
-}  // namespace duckduckgoose::elector
+}  // namespace duckduckgoose::kubernetes

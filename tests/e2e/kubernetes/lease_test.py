@@ -1,14 +1,19 @@
-"""`duckduckgoose store` with a real API server, and only with the rights of the manifest.
+"""`duckduckgoose store` and `run` with a real API server, with the rights of the manifests.
 
 usage: lease_test.py PROGRAM; api_server.py says what it needs.
 """
 
+import json
+import pathlib
 import subprocess
 import threading
 import unittest
 
 from tests.support import api_server, harness
 from tests.support.fake_store import held_record
+from tests.support.probes import until_probe
+from tests.support.run_fixture import RunTest
+from tests.support.runner_fixture import Runner
 
 ROUNDS = 20
 
@@ -19,11 +24,14 @@ def call(*words, name="mail"):
 
 class Lease(unittest.TestCase):
     def setUp(self):
-        SERVER.kubectl("delete", "lease", "mail")
+        SERVER.kubectl("delete", "lease", "mail", "--ignore-not-found")
         self.apply()
 
     def apply(self):
-        SERVER.kubectl("apply", f"--filename={api_server.MANIFEST}")
+        manifest = pathlib.Path(SERVER.folder, "lease.yml")
+        manifest.write_text("{apiVersion: coordination.k8s.io/v1, kind: Lease, "
+                            "metadata: {name: mail}}", encoding="utf-8")
+        SERVER.kubectl("apply", f"--filename={manifest}")
 
     def read(self):
         code, text, errors = call("read")
@@ -76,6 +84,44 @@ class Lease(unittest.TestCase):
             code, text, errors = call(*what, name="other")
             self.assertEqual((code, text), (77, ""))
             self.assertIn("needs a Role with the verbs get, watch and patch", errors)
+
+
+class Pods(RunTest):
+    def pod(self):
+        it = self.node(Runner)
+        return it.start_as([harness.PROGRAM, "run", "--elector", "kubernetes:mail", "--lease", "5s",
+                            "--kubernetes-service", "mail:8080", "--", *self.stays()],
+                           DUCK_DATA=it.data, DUCK_PROBE_PORT=it.port)
+
+    def until_published(self, times):
+        self.started(times)
+        token = [it.split()[1] for it in self.lines() if it.startswith("start ")][times - 1]
+
+        def is_published():
+            found = json.loads(SERVER.kubectl("get", "endpointslice", "mail", "--output=json",
+                                              check=False) or "{}")
+            return (found.get("metadata", {}).get("annotations") == {"duckduckgoose/token": token}
+                    and found["endpoints"] == [{"addresses": [api_server.ADDRESS],
+                                                "conditions": {"ready": True}}])
+        harness.until("the EndpointSlice has the pod", is_published)
+
+    def test_make_the_lease_and_the_endpoint_slice_and_hand_both_on(self):
+        SERVER.kubectl("delete", "lease", "mail", "--ignore-not-found")
+        first = self.pod()
+        self.until_published(1)
+        until_probe(self.pod(), "/readyz", 200)
+        SERVER.kubectl("delete", "lease,endpointslice", "mail")
+        self.until_published(1)
+        first.process.terminate()
+        self.until_published(2)
+
+    def test_manifests_fit_the_profile_restricted(self):
+        SERVER.kubectl("create", "namespace", "strict")
+        SERVER.kubectl("label", "namespace", "strict", "pod-security.kubernetes.io/warn=restricted")
+        for name in "kubernetes.yml", "kubernetes-lease.yml":
+            self.assertIn("created", SERVER.kubectl(
+                "apply", "--namespace=strict", "--warnings-as-errors",
+                f"--filename={api_server.ROOT}/packaging/{name}"))
 
 
 if __name__ == "__main__":

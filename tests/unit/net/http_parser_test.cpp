@@ -147,10 +147,26 @@ TEST(ResponseParser, refuses_half_a_response) {
   EXPECT_FALSE(nothing.put_end().has_value());
 }
 
-TEST(ResponseParser, refuses_chunks) {
+constexpr std::string_view head_of_chunks = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+
+TEST(ResponseParser, takes_chunks_that_come_byte_by_byte) {
+  for (const auto& [chunks, body] :
+       {std::pair{"0\r\n\r\n", ""}, {"2\r\nab\r\n1\r\nc\r\n0\r\nX: y\r\n\r\n", "abc"}}) {
+    ResponseParser parser{64};
+    std::string in;
+    for (const char byte : std::string{head_of_chunks} + chunks) {
+      in += byte;
+      in.erase(0, parser.put(in).value());
+    }
+    ASSERT_TRUE(parser.done());
+    EXPECT_EQ(parser.body(), body);
+    EXPECT_TRUE(parser.keeps_connection());
+  }
+}
+
+TEST(ResponseParser, refuses_an_endless_line_before_a_chunk) {
   ResponseParser parser{64};
-  EXPECT_FALSE(
-      parser.put("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n").has_value());
+  EXPECT_FALSE(parser.put(std::string{head_of_chunks} + std::string(9000, '0')).has_value());
 }
 
 TEST(ResponseParser, refuses_more_than_its_bound) {

@@ -1,0 +1,91 @@
+#include "cli/config/kubernetes.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "kubernetes/lease_client.hpp"
+#include "kubernetes/slice_publisher.hpp"
+#include "wire/input.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// Reads "8080", "http=8080" or "dns=53/udp". None: the text has another form.
+std::optional<wire::SlicePort> parse_slice_port(std::string_view text) {
+  wire::SlicePort port{.protocol = "TCP"};
+  if (const auto mark = text.find('='); mark != std::string_view::npos) {
+    port.name = text.substr(0, mark);
+    text.remove_prefix(mark + 1);
+    if (!kubernetes::is_object_name(port.name)) return std::nullopt;
+  }
+  if (const auto mark = text.find('/'); mark != std::string_view::npos) {
+    port.protocol = wire::to_upper(std::string{text.substr(mark + 1)});
+    text = text.substr(0, mark);
+  }
+  const auto number = wire::parse_port(text);
+  const bool is_known = port.protocol == "TCP" || port.protocol == "UDP" || port.protocol == "SCTP";
+  if (!number || !is_known) return std::nullopt;
+  port.number = *number;
+  return port;
+}
+
+/// Empty: an item is no port, or two items have the same name.
+std::vector<wire::SlicePort> parse_slice_ports(std::string_view list) {
+  std::vector<wire::SlicePort> ports;
+  for (const std::string& item : wire::items_in(list)) {
+    const auto port = parse_slice_port(item);
+    if (!port || std::ranges::count(ports, port->name, &wire::SlicePort::name) > 0) return {};
+    ports.push_back(*port);
+  }
+  return ports;
+}
+
+}  // namespace
+
+kubernetes::ApiAccess api_access_in(const Environment& environment) {
+  const auto host = environment.find("KUBERNETES_SERVICE_HOST");
+  const auto port = wire::parse_port(environment.find("KUBERNETES_SERVICE_PORT").value_or(""));
+  if (!host || !port) return {};
+  return {.server = wire::Address{*host, *port}};
+}
+
+Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text) {
+  auto lease = kubernetes::parse_lease_name(text);
+  if (!lease || !lease->space.empty()) return lease;
+  const auto space = kubernetes::own_namespace({});
+  if (!space) {
+    return refuse(exit_code::configuration,
+                  "{} means the namespace of the pod, but this is no pod with a service account: "
+                  "there is no {}/namespace",
+                  text, kubernetes::ApiAccess{}.account);
+  }
+  lease->space = *space;
+  return lease;
+}
+
+Expected<supervise::MakePublisher> publisher_in(const Values& values) {
+  const auto given = values.find(Opt::kubernetes_service);
+  if (!given) return {};
+  const auto colon = std::min(given->text.find(':'), given->text.size());
+  const std::string name = given->text.substr(0, colon);
+  auto ports = parse_slice_ports(given->text.substr(std::min(colon + 1, given->text.size())));
+  if (!kubernetes::is_object_name(name) || ports.empty()) {
+    return refuse_value(*given,
+                        "is no Service with the port of your application: write mail:8080, or "
+                        "mail:http=8080,dns=53/udp if the ports of the Service have names");
+  }
+  kubernetes::ApiAccess access = api_access_in(values.environment());
+  const auto space = kubernetes::own_namespace(access);
+  if (!access.server || !space) {
+    return refuse(exit_code::configuration,
+                  "{} works only in a pod of Kubernetes that has a service account", given->source);
+  }
+  const kubernetes::ServiceSettings settings{std::move(access), {*space, name}, std::move(ports)};
+  return [settings](net::Loop& loop, Log& log, std::function<void()> on_change) {
+    return std::make_unique<kubernetes::SlicePublisher>(loop, log, settings, std::move(on_change));
+  };
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,98 @@
+#include "kubernetes/api_client.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "os/text_file.hpp"
+#include "wire/kubernetes.hpp"
+
+namespace duckduckgoose::kubernetes {
+
+namespace {
+
+std::string first_line_of(const std::string& path) {
+  const std::string text = os::text_of_file(path, os::settings_bytes_max);
+  return text.substr(0, text.find('\n'));
+}
+
+}  // namespace
+
+bool is_object_name(std::string_view text) {
+  constexpr std::size_t bytes_max = 253;
+  constexpr std::string_view permitted = "abcdefghijklmnopqrstuvwxyz0123456789-.";
+  return !text.empty() && text.size() <= bytes_max && text.front() != '.' && text.front() != '-' &&
+         text.find_first_not_of(permitted) == std::string_view::npos;
+}
+
+std::optional<std::string> own_namespace(const ApiAccess& access) {
+  std::string space = first_line_of(access.account + "/namespace");
+  return is_object_name(space) ? std::optional{std::move(space)} : std::nullopt;
+}
+
+ApiError error_of(const net::ClientResponse& response, const Attempt& attempt) {
+  std::string message = wire::message_in(response.body);
+  if (message.empty()) message = "status " + std::to_string(response.status);
+  switch (response.status) {
+    case 401:
+      return {exit_code::unauthorised,
+              "the API server refuses the token of this pod; if this lasts, delete the pod"};
+    case 403:
+      return {exit_code::unauthorised,
+              fmt::format("this pod may not {} the {}: its service account needs a Role with the "
+                          "verbs {} for it: {}",
+                          attempt.verb, attempt.object, attempt.rights, message)};
+    case 404:
+      return {exit_code::configuration,
+              "there is no " + attempt.object + ": apply the manifest that has it"};
+    default:
+      return {exit_code::try_again, fmt::format("the API server does not {} the {}: {}",
+                                                attempt.verb, attempt.object, message)};
+  }
+}
+
+void ApiClient::send(net::ClientRequest request, std::function<void(Result)> on_result) {
+  const auto token = read_account();
+  if (!token) {
+    error_timer_ =
+        loop_.timer_at(net::Loop::now(), [on_result = std::move(on_result), why = token.error()] {
+          on_result(std::unexpected{why});
+        });
+    return;
+  }
+  const std::string address = wire::to_text(*access_.server);
+  request.address = address;
+  request.credentials = &*credentials_;
+  request.token = *token;
+  request.keeps_connection = true;
+  http_.send(request, timeout_, [on_result = std::move(on_result)](net::HttpClient::Result result) {
+    if (result) return on_result(*std::move(result));
+    on_result(
+        std::unexpected{ApiError{exit_code::try_again, "the API server " + result.error().text()}});
+  });
+}
+
+/// Returns the token, and brings `credentials_` up to date.
+std::expected<std::string, ApiError> ApiClient::read_account() {
+  const auto fail = [](std::string message) {
+    return std::unexpected{ApiError{exit_code::configuration, std::move(message)}};
+  };
+  if (!access_.server) {
+    return fail(
+        "this is no pod of Kubernetes: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT do not "
+        "name its API server");
+  }
+  const std::string token_file = access_.account + "/token";
+  const std::string authority_file = access_.account + "/ca.crt";
+  std::string token = first_line_of(token_file);
+  std::string authority = os::text_of_file(authority_file, os::settings_bytes_max);
+  if (!credentials_ || authority != authority_) {
+    credentials_ = trust::Credentials::of_stranger(authority_file, access_.server->host);
+    authority_ = std::move(authority);
+  }
+  if (!token.empty() && credentials_) return token;
+  return fail("this pod has no service account: there is no " +
+              (token.empty() ? token_file : authority_file));
+}
+
+}  // namespace duckduckgoose::kubernetes

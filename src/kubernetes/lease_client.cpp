@@ -1,0 +1,150 @@
+#include "kubernetes/lease_client.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "wire/kubernetes.hpp"
+
+namespace duckduckgoose::kubernetes {
+
+namespace {
+
+using elector::LeaseRecord;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+/// The holderIdentity that belongs to a record. Other electors take a Lease whose holder is empty.
+std::string holder_of(const LeaseRecord& record) {
+  return record.holder.empty() && record.wait > Duration{0} ? "nobody" : record.holder;
+}
+
+/// None: the Lease is new.
+std::optional<LeaseRecord> record_in(const wire::Lease& lease) {
+  std::optional<LeaseRecord> record = elector::parse_record(lease.record);
+  if (record && lease.holder == holder_of(*record)) return record;
+  LeaseRecord others{
+      .holder = elector::word_of(lease.holder),
+      .wait = std::min(lease.duration, std::chrono::floor<seconds>(elector::record_wait_max))};
+  if (record) {
+    others.token = record->token;
+    others.wait = std::max(others.wait, record->wait);
+  }
+  return others.wait > Duration{0} ? std::optional{others} : std::nullopt;
+}
+
+wire::Lease lease_with(const LeaseRecord& record, const std::string& text) {
+  return {.record = text,
+          .holder = holder_of(record),
+          .duration = std::max(seconds{1}, std::chrono::ceil<seconds>(record.wait))};
+}
+
+/// A token is at least the wall clock at the start of its turn, in microseconds.
+wire::WallTime acquired_at(const LeaseRecord& record) {
+  return wire::WallTime{milliseconds{record.token.value / 1000}};
+}
+
+wire::WallTime time_of_day() { return wire::WallTime{milliseconds{net::Loop::unix_ms()}}; }
+
+std::string leases_in(const std::string& space) {
+  return "/apis/coordination.k8s.io/v1/namespaces/" + space + "/leases";
+}
+
+std::string path_of(const ObjectName& lease) { return leases_in(lease.space) + "/" + lease.name; }
+
+}  // namespace
+
+std::optional<ObjectName> parse_lease_name(std::string_view text) {
+  constexpr std::string_view scheme = "kubernetes:";
+  if (!text.starts_with(scheme)) return std::nullopt;
+  text.remove_prefix(scheme.size());
+  ObjectName lease;
+  if (const std::size_t slash = text.find('/'); slash != std::string_view::npos) {
+    lease.space = text.substr(0, slash);
+    text.remove_prefix(slash + 1);
+    if (!is_object_name(lease.space)) return std::nullopt;
+  }
+  lease.name = text;
+  return is_object_name(text) ? std::optional{lease} : std::nullopt;
+}
+
+void LeaseClient::read(OnRead on_read) {
+  const std::string target = path_of(lease_);
+  api_.send({.target = target}, [this, on_read = std::move(on_read)](ApiClient::Result response) {
+    on_read(response ? result_of(*response) : std::unexpected{response.error()});
+  });
+}
+
+std::expected<elector::ReadResult, ApiError> LeaseClient::result_of(
+    const net::ClientResponse& response) const {
+  if (response.status == 404) return {};
+  if (response.status != 200) return std::unexpected{error_of(response, attempt("get"))};
+  const auto lease = wire::parse_lease(response.body);
+  if (!lease) {
+    return std::unexpected{ApiError{
+        exit_code::try_again, "the API server answers with no Lease: " + lease.error().reason}};
+  }
+  if (!lease->strategy.empty()) {
+    return std::unexpected{
+        ApiError{exit_code::configuration, "Kubernetes itself chooses the holder of the Lease " +
+                                               lease_.text() +
+                                               ": remove its spec.strategy, or use another Lease"}};
+  }
+  return elector::ReadResult{.version = lease->version, .record = record_in(*lease)};
+}
+
+/// A PUT would make a Lease again that was deleted, with the holder of an old record. A PATCH
+/// cannot.
+void LeaseClient::swap(const std::string& version, const std::string& record, OnEnd on_end) {
+  const LeaseRecord parsed = elector::parse_record(record).value();
+  wire::Lease lease = lease_with(parsed, record);
+  lease.version = version;
+  const std::string target = path_of(lease_);
+  const std::string patch = patch_of(lease, acquired_at(parsed), time_of_day());
+  api_.send({.method = "PATCH", .target = target, .body = patch, .content_type = wire::merge_patch},
+            [this, on_end = std::move(on_end)](const ApiClient::Result& response) {
+              if (!response) return on_end(response.error());
+              const bool has_lost_race = response->status == 409;
+              if (response->status == 200 || has_lost_race) return on_end(std::nullopt);
+              on_end(error_of(*response, attempt("patch")));
+            });
+}
+
+/// A Role can limit a PUT to one name. A POST would need `create` for all Leases of the namespace.
+void LeaseClient::create(const LeaseRecord& record, OnEnd on_end) {
+  const std::string target = path_of(lease_);
+  const std::string lease = wire::new_lease(lease_.name, lease_with(record, to_text(record)),
+                                            acquired_at(record), time_of_day());
+  api_.send({.method = "PUT", .target = target, .body = lease},
+            [this, on_end = std::move(on_end)](const ApiClient::Result& response) {
+              if (!response) return on_end(response.error());
+              const bool exists = response->status == 409 || response->status == 422;
+              if (response->status == 201 || exists) return on_end(std::nullopt);
+              if (response->status != 403) return on_end(error_of(*response, attempt("create")));
+              ApiError error = missing();
+              error.message += ", or add the verbs update and create to the Role of this pod";
+              on_end(std::move(error));
+            });
+}
+
+void LeaseClient::watch(std::function<void()> on_change, std::function<void(ApiError)> on_failure) {
+  const std::string target = leases_in(lease_.space) +
+                             "?watch=1&timeoutSeconds=50&fieldSelector=metadata.name%3D" +
+                             lease_.name;
+  const auto on_part = [on_change](std::string_view /*events*/) { on_change(); };
+  api_.send(
+      {.target = target, .on_part = on_part},
+      [this, began = net::Loop::now(), on_change = std::move(on_change),
+       on_failure = std::move(on_failure)](const ApiClient::Result& response) {
+        if (!response) return on_failure(response.error());
+        if (response->status != 200) return on_failure(error_of(*response, attempt("watch")));
+        if (net::Loop::now() - began >= seconds{1}) return watch(on_change, on_failure);
+        on_failure({exit_code::try_again, "the API server does not report changes of the Lease"});
+      });
+}
+
+Attempt LeaseClient::attempt(std::string_view verb) const {
+  return {verb, "Lease " + lease_.text(), "get, watch and patch"};
+}
+
+}  // namespace duckduckgoose::kubernetes

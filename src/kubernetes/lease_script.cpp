@@ -1,0 +1,69 @@
+#include "kubernetes/lease_script.hpp"
+
+#include <utility>
+
+#include "kubernetes/lease_client.hpp"
+
+namespace duckduckgoose::kubernetes {
+
+namespace {
+
+constexpr std::string_view version_key = "version=";
+
+/// A LeaseClient on a loop of its own.
+struct BlockingClient {
+  /// The API server itself gives up a read or a write after the timeout of a watch.
+  BlockingClient(const ApiAccess& access, const ObjectName& lease)
+      : client{loop, access, lease, LeaseClient::watch_timeout} {}
+
+  /// Makes the callback that stores the result of a request, and ends loop.run().
+  template <class Result>
+  auto into(Result& result) {
+    return [this, &result](Result it) {
+      result = std::move(it);
+      loop.stop();
+    };
+  }
+
+  net::Loop loop;
+  LeaseClient client;
+};
+
+}  // namespace
+
+std::expected<std::string, ApiError> read_lease(const ApiAccess& access, const ObjectName& lease) {
+  BlockingClient it{access, lease};
+  std::expected<elector::ReadResult, ApiError> read;
+  it.client.read(it.into(read));
+  it.loop.run();
+  if (!read) return std::unexpected{read.error()};
+  if (read->version.empty()) return std::unexpected{it.client.missing()};
+  return (read->record ? to_text(*read->record) + "," : "") + std::string{version_key} +
+         read->version;
+}
+
+std::expected<void, ApiError> swap_lease(const ApiAccess& access, const ObjectName& lease,
+                                         std::string_view before, const std::string& after) {
+  const std::size_t version = before.rfind(version_key);
+  if (version == std::string_view::npos || !elector::parse_record(after)) {
+    return std::unexpected{
+        ApiError{exit_code::usage, "OLD is what `read` has printed, and NEW is a record"}};
+  }
+  BlockingClient it{access, lease};
+  std::optional<ApiError> error;
+  it.client.swap(std::string{before.substr(version + version_key.size())}, after, it.into(error));
+  it.loop.run();
+  if (error) return std::unexpected{*error};
+  return {};
+}
+
+ApiError watch_lease(const ApiAccess& access, const ObjectName& lease,
+                     std::function<void()> on_change) {
+  BlockingClient it{access, lease};
+  ApiError error;
+  it.client.watch(std::move(on_change), it.into(error));
+  it.loop.run();
+  return error;
+}
+
+}  // namespace duckduckgoose::kubernetes

@@ -1,0 +1,134 @@
+#include "kubernetes/slice_publisher.hpp"
+
+#include <utility>
+
+namespace duckduckgoose::kubernetes {
+
+namespace {
+
+constexpr Duration request_timeout = std::chrono::seconds{5};
+constexpr Duration check_interval = std::chrono::seconds{5};
+constexpr Duration retry_interval = std::chrono::seconds{1};
+/// So many writes follow each other without a pause: one makes the EndpointSlice, one may lose a
+/// race, one has the address, and one says that the command is up.
+constexpr int quick_writes_max = 4;
+
+}  // namespace
+
+SlicePublisher::SlicePublisher(net::Loop& loop, Log& log, ServiceSettings settings,
+                               std::function<void()> on_change)
+    : loop_{loop},
+      log_{log},
+      settings_{std::move(settings)},
+      on_change_{std::move(on_change)},
+      path_{"/apis/discovery.k8s.io/v1/namespaces/" + settings_.service.space + "/endpointslices/" +
+            settings_.service.name},
+      api_{loop, settings_.access, request_timeout} {}
+
+void SlicePublisher::follow(const std::optional<Turn>& turn) {
+  const bool is_same_turn = turn && turn_ && turn->token == turn_->token;
+  if (is_same_turn ? turn_->is_up || !turn->is_up : !turn && !turn_) return;
+  turn_ = turn;
+  is_published_ = false;
+  writes_ = 0;
+  if (!is_same_turn) set_trouble({});
+  if (!is_busy_) read_after(Duration{0});
+}
+
+void SlicePublisher::read() {
+  if (!turn_) return;
+  is_busy_ = true;
+  api_.send({.target = path_}, [this](const ApiClient::Result& response) {
+    is_busy_ = false;
+    if (turn_) response ? on_read(*response) : fail(response.error().message);
+  });
+}
+
+/// The address of this pod is the one from which it reaches the API server.
+void SlicePublisher::on_read(const net::ClientResponse& response) {
+  if (response.status == 404) return create(response.own_address);
+  if (response.status != 200) return fail(error_in(response, "get").message);
+  const auto found = wire::parse_endpoint_slice(response.body);
+  if (!found) return fail("the API server answers with no EndpointSlice: " + found.error().reason);
+  const wire::EndpointSlice wanted{.version = found->version,
+                                   .service = settings_.service.name,
+                                   .token = turn_->token,
+                                   .addresses = {response.own_address},
+                                   .is_ready = turn_->is_up,
+                                   .ports = settings_.ports};
+  const bool was_published = std::exchange(is_published_, *found == wanted);
+  if (is_published_) {
+    if (!was_published && wanted.is_ready) {
+      log_.info("endpoint", "the Service " + settings_.service.text() + " leads to this pod, " +
+                                response.own_address);
+    }
+    writes_ = 0;
+    read_after(check_interval);
+    return set_trouble({});
+  }
+  if (found->token > wanted.token) {
+    return fail(
+        "its EndpointSlice has a higher token. If no other pod runs the command, type `kubectl "
+        "delete endpointslice " +
+        settings_.service.name + "`");
+  }
+  const std::string patch = wire::patch_of(wanted);
+  write({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
+        "patch");
+}
+
+/// A server-side apply has no version, so it may arrive after a later pod has written. Without
+/// endpoints and token it changes nothing then. A POST would need `create` for all names.
+void SlicePublisher::create(const std::string& own_address) {
+  is_published_ = false;
+  const std::string target = path_ + "?fieldManager=duckduckgoose";
+  const std::string slice = wire::empty_endpoint_slice(settings_.service.name, own_address);
+  write({.method = "PATCH", .target = target, .body = slice, .content_type = wire::apply_patch},
+        "create");
+}
+
+void SlicePublisher::write(const net::ClientRequest& request, std::string_view verb) {
+  is_busy_ = true;
+  api_.send(request, [this, verb](const ApiClient::Result& response) {
+    is_busy_ = false;
+    if (!turn_) return;
+    if (!response) return fail(response.error().message);
+    const bool has_lost_race = response->status == 409;
+    if (response->status / 100 != 2 && !has_lost_race) {
+      return fail(error_in(*response, verb).message);
+    }
+    if (writes_ == quick_writes_max)
+      return fail("another program keeps changing its EndpointSlice");
+    ++writes_;
+    read_after(Duration{0});
+  });
+}
+
+/// A Service that leads to this pod goes on to do so while the API server fails.
+void SlicePublisher::fail(const std::string& why) {
+  read_after(is_published_ ? check_interval : retry_interval);
+  if (is_published_) return;
+  std::string trouble =
+      "the Service " + settings_.service.text() + " may not lead to this pod: " + why;
+  log_.repeat(LogLevel::warn, "endpoint", "endpoint", trouble);
+  set_trouble(std::move(trouble));
+}
+
+/// The callback comes from the loop, because follow() is called in a step of the supervisor.
+void SlicePublisher::set_trouble(std::string trouble) {
+  if (trouble == trouble_) return;
+  trouble_ = std::move(trouble);
+  change_timer_ = loop_.timer_at(net::Loop::now(), [this] { on_change_(); });
+}
+
+void SlicePublisher::read_after(Duration pause) {
+  timer_ = loop_.timer_at(net::Loop::now() + pause, [this] { read(); });
+}
+
+ApiError SlicePublisher::error_in(const net::ClientResponse& response,
+                                  std::string_view verb) const {
+  return error_of(response,
+                  {verb, "EndpointSlice " + settings_.service.text(), "get, patch and create"});
+}
+
+}  // namespace duckduckgoose::kubernetes

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "kubernetes/api_client.hpp"
+#include "supervise/driver/endpoint_publisher.hpp"
+#include "wire/kubernetes.hpp"
+
+namespace duckduckgoose::kubernetes {
+
+/// A Service without a selector, which is to lead to the pod that runs the command.
+struct ServiceSettings {
+  ApiAccess access;
+  ObjectName service;  ///< The name of the Service, and of its EndpointSlice.
+  std::vector<wire::SlicePort> ports;
+};
+
+/// Writes the address of this pod into the EndpointSlice of a Service while the command runs here.
+///
+/// Each write has the fencing token, and replaces only the version that was read last, and never a
+/// higher token. So a late request of the previous pod changes nothing. The publisher reads again
+/// and again, because somebody may delete or edit the EndpointSlice.
+class SlicePublisher final : public supervise::EndpointPublisher {
+ public:
+  SlicePublisher(net::Loop& loop, Log& log, ServiceSettings settings,
+                 std::function<void()> on_change);
+
+  void follow(const std::optional<Turn>& turn) override;
+  [[nodiscard]] std::string trouble() const override { return trouble_; }
+
+ private:
+  void read();
+  void on_read(const net::ClientResponse& response);
+  void create(const std::string& own_address);
+  void write(const net::ClientRequest& request, std::string_view verb);
+  void fail(const std::string& why);
+  void set_trouble(std::string trouble);
+  void read_after(Duration pause);
+  [[nodiscard]] ApiError error_in(const net::ClientResponse& response, std::string_view verb) const;
+
+  net::Loop& loop_;
+  Log& log_;
+  ServiceSettings settings_;
+  std::function<void()> on_change_;
+  std::string path_;  ///< The URL path of the EndpointSlice.
+  ApiClient api_;
+  /// The present turn. `is_up` stays true once it was, because no other pod could take the clients
+  /// of a command that restarts or fails a check.
+  std::optional<Turn> turn_;
+  bool is_busy_ = false;       ///< A request is under way.
+  bool is_published_ = false;  ///< The last read of this turn has shown what this pod has written.
+  int writes_ = 0;             ///< The writes since a read has last shown the wanted content.
+  std::string trouble_;
+  net::Timer timer_;         ///< Begins the next read.
+  net::Timer change_timer_;  ///< Calls `on_change_`.
+};
+
+}  // namespace duckduckgoose::kubernetes

@@ -1,0 +1,80 @@
+#include "runner/probe_server.hpp"
+
+#include <utility>
+
+#include "store/version.hpp"
+#include "wire/runner_status.hpp"
+
+namespace duckduckgoose::runner {
+
+namespace {
+
+/// Enough for the kubelet and some Prometheus servers. At the limit the oldest idle one is closed.
+constexpr std::size_t probe_connections_max = 64;
+
+net::Response no_such_path() {
+  return net::problem_answer(404, "not_found", "No such path",
+                             "A runner has /healthz, /readyz and /metrics.");
+}
+
+net::Response verdict(const std::string& good, std::string_view type, const std::string& why_not) {
+  if (why_not.empty()) return {.body = good + "\n", .content_type = "text/plain; charset=utf-8"};
+  return net::problem_answer(503, type, "This runner is not " + good, why_not);
+}
+
+}  // namespace
+
+std::expected<void, net::ListenError> ProbeServer::listen(net::Loop& loop, std::uint16_t port) {
+  auto server = net::Server::listen(
+      loop, {.host = "::", .port = port, .limits = {.connections_max = probe_connections_max}});
+  if (!server) return std::unexpected{std::move(server.error())};
+  server_ = *std::move(server);
+  server_->serve([this](const net::Request& request,
+                        net::Responder responder) { responder.answer(answer(request)); },
+                 {}, [](const net::Request& /*upgrade*/) { return no_such_path(); });
+  return {};
+}
+
+net::Response ProbeServer::answer(const net::Request& request) const {
+  if (request.method != net::Method::get && request.method != net::Method::head) {
+    net::Response refusal = net::problem_answer(
+        405, "method_not_allowed", "The path takes other methods", "A runner takes GET and HEAD.");
+    refusal.headers.emplace_back("Allow", "GET, HEAD");
+    return refusal;
+  }
+  if (request.path() == "/healthz")
+    return verdict("healthy", "not_healthy", state_().why_unhealthy);
+  if (request.path() == "/readyz") return verdict("ready", "not_ready", state_().why_unready);
+  if (request.path() != "/metrics") return no_such_path();
+  using enum wire::MetricsFormat;
+  const wire::MetricsFormat format = request.takes_openmetrics ? openmetrics : prometheus;
+  return {.body = metrics(format), .content_type = content_type_of(format)};
+}
+
+/// The metrics about the service have the names that a node gives them, so both share their alerts.
+std::string ProbeServer::metrics(wire::MetricsFormat format) const {
+  const ProbeState it = state_();
+  wire::MetricsWriter out{format};
+  const auto gauge = [&](std::string_view metric, std::string_view help, bool value) {
+    out.gauge(metric, help).add(value, {{"name", name_}});
+  };
+  out.gauge("duckduckgoose_build_info", "The version of the program; always 1.")
+      .add(1, {{"version", store::program_version}});
+  gauge("duckduckgoose_name_is_goose", "1: this machine has the service.", it.has_lease);
+  gauge("duckduckgoose_name_healthy", "0: this machine may not do the work of the service.",
+        !it.has_trouble);
+  gauge("duckduckgoose_name_running", "1: the service runs here, and its check has succeeded.",
+        it.is_running);
+  gauge("duckduckgoose_name_spare", "1: this machine would take the service.",
+        !it.has_lease && it.why_unready.empty());
+  out.gauge("duckduckgoose_name_state", "The state of the service on this machine; always 1.")
+      .add(1, {{"name", name_}, {"state", wire::word_of(it.state)}});
+  out.counter("duckduckgoose_name_failures_total", "How often the command has failed here.")
+      .add(it.failures, {{"name", name_}});
+  gauge("duckduckgoose_store_up", "1: the store answers, and takes writes.", it.store_works);
+  gauge("duckduckgoose_store_refuses", "1: a token, a right or the Lease is missing.",
+        it.store_refuses);
+  return std::move(out).finish();
+}
+
+}  // namespace duckduckgoose::runner

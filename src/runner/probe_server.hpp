@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "names/runner_protocol.hpp"
+#include "net/server.hpp"
+
+namespace duckduckgoose::runner {
+
+/// The state of a runner with a store, as probes and Prometheus are told it.
+struct ProbeState {
+  std::string
+      why_unhealthy{};        ///< Why the container should restart, as a sentence. Empty: no need.
+  std::string why_unready{};  ///< Why this machine neither works nor could take over. Or empty.
+  names::ServiceState state = names::ServiceState::starting;
+  bool has_lease = false;
+  bool is_running = false;     ///< The command runs here, and its check has succeeded.
+  bool has_trouble = false;    ///< This machine may not do the work: names::Report::trouble.
+  bool store_works = false;    ///< The store answers this runner, and takes its writes.
+  bool store_refuses = false;  ///< The store has refused the last request.
+  std::uint64_t failures = 0;  ///< How often the command has ended with an error.
+};
+
+/// The HTTP server of --probe-port. It answers /healthz, /readyz and /metrics on all addresses, and
+/// changes nothing.
+class ProbeServer {
+ public:
+  /// `name` is the name of the service. `state` is called for each request.
+  ProbeServer(std::string name, std::function<ProbeState()> state)
+      : name_{std::move(name)}, state_{std::move(state)} {}
+  ProbeServer(const ProbeServer&) = delete;
+  ProbeServer& operator=(const ProbeServer&) = delete;
+
+  [[nodiscard]] std::expected<void, net::ListenError> listen(net::Loop& loop, std::uint16_t port);
+
+ private:
+  [[nodiscard]] net::Response answer(const net::Request& request) const;
+  [[nodiscard]] std::string metrics(wire::MetricsFormat format) const;
+
+  std::string name_;
+  std::function<ProbeState()> state_;
+  std::optional<net::Server> server_;
+};
+
+}  // namespace duckduckgoose::runner

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "wire/duration.hpp"
+#include "wire/error.hpp"
+
+/// The JSON of the objects of Kubernetes that this program reads and writes.
+namespace duckduckgoose::wire {
+
+/// The media types of a JSON merge patch (RFC 7396), and of a server-side apply.
+inline constexpr std::string_view merge_patch = "application/merge-patch+json";
+inline constexpr std::string_view apply_patch = "application/apply-patch+yaml";
+
+/// The fields of a Lease of Kubernetes (coordination.k8s.io/v1) that this program reads. Empty or
+/// 0: the Lease does not have the field.
+struct Lease {
+  std::string version{};             ///< The resourceVersion, which differs after each write.
+  std::string record{};              ///< The annotation `duckduckgoose/record`.
+  std::string holder{};              ///< The field spec.holderIdentity.
+  std::chrono::seconds duration{0};  ///< The field spec.leaseDurationSeconds.
+  std::string strategy{};            ///< The field spec.strategy.
+  bool operator==(const Lease&) const = default;
+};
+
+[[nodiscard]] std::expected<Lease, WireError> parse_lease(std::string_view json);
+
+/// A merge patch that writes `lease`. The API server applies the patch only if the
+/// stored Lease still has `lease.version`.
+[[nodiscard]] std::string patch_of(const Lease& lease, WallTime acquired, WallTime renewed);
+
+/// A whole Lease with this name, and without a version. A PUT of it makes a missing Lease, and is
+/// refused with 422 if the Lease exists.
+[[nodiscard]] std::string new_lease(const std::string& name, const Lease& lease, WallTime acquired,
+                                    WallTime renewed);
+
+/// A port of the pods behind a Service.
+struct SlicePort {
+  std::string name{};  ///< The name of the port in the Service. Empty: it has none.
+  std::uint16_t number = 0;
+  std::string protocol{};  ///< "TCP", "UDP" or "SCTP".
+  bool operator==(const SlicePort&) const = default;
+};
+
+/// The fields of an EndpointSlice (discovery.k8s.io/v1) that this program reads and writes.
+struct EndpointSlice {
+  std::string version{};  ///< The resourceVersion, which differs after each write.
+  std::string service{};  ///< The label `kubernetes.io/service-name`.
+  Token token{};          ///< The annotation `duckduckgoose/token`. 0: there is none.
+  std::vector<std::string> addresses{};  ///< The first address of each endpoint.
+  bool is_ready = false;                 ///< The first endpoint is ready.
+  std::vector<SlicePort> ports{};
+  bool operator==(const EndpointSlice&) const = default;
+};
+
+[[nodiscard]] std::expected<EndpointSlice, WireError> parse_endpoint_slice(std::string_view json);
+
+/// A merge patch that writes `slice`, which must have one address. The API server applies the patch
+/// only if the stored EndpointSlice still has `slice.version`.
+[[nodiscard]] std::string patch_of(const EndpointSlice& slice);
+
+/// An EndpointSlice without endpoints for a Service, with its name, for addresses of the same
+/// family as `address`.
+[[nodiscard]] std::string empty_endpoint_slice(const std::string& service,
+                                               std::string_view address);
+
+/// Extracts the error message from a response of the Kubernetes API server. Empty: `json` has no
+/// message.
+[[nodiscard]] std::string message_in(std::string_view json);
+
+}  // namespace duckduckgoose::wire

@@ -1,0 +1,233 @@
+"""`run --elector kubernetes:`, `--kubernetes-service` and `copy-to` with a fake API server."""
+
+import os
+import pathlib
+import signal
+import subprocess
+
+from tests.support import harness, sandbox
+from tests.support.fake_api_server import ACCOUNT, LEASE, RECORD, SLICE, FakeApiServer
+from tests.support.probes import metrics_of, probe, until_probe
+from tests.support.processes import alive, kill
+from tests.support.run_fixture import RunTest
+from tests.support.runner_fixture import Runner
+
+TOKEN = "duckduckgoose/token"
+
+
+class PodTest(RunTest):
+    def setUp(self):
+        super().setUp()
+        self.api = FakeApiServer()
+
+    def pod(self, *options, lease="60s"):
+        it = self.node(Runner)
+        return it.start_as([harness.PROGRAM, "run", "--elector", "kubernetes:mail", "--lease",
+                            lease, *options, "--", *self.stays()],
+                           DUCK_DATA=it.data, DUCK_PROBE_PORT=it.port, **self.api.variables)
+
+    def token(self):
+        """The token of the last start of the command."""
+        return [it.split()[1] for it in self.lines() if it.startswith("start ")][-1]
+
+    def until_requests(self, method, path, count):
+        """Waits for so many more requests."""
+        wanted = len(self.api.bodies(method, path)) + count
+        harness.until(f"{count} times {method}",
+                      lambda: len(self.api.bodies(method, path)) >= wanted)
+
+
+class LeaseTest(PodTest):
+    def test_missing_lease_is_made_with_a_record_that_makes_all_wait(self):
+        self.pod(lease="10s")
+        self.started()
+        made = self.api.bodies("PUT", LEASE)[0]
+        self.assertNotIn("resourceVersion", made["metadata"])
+        self.assertRegex(made["metadata"]["annotations"][RECORD], "^holder=,token=0,wait_ms=10000,")
+        self.assertEqual(made["spec"]["holderIdentity"], "nobody")
+        self.assertEqual(self.api.server_names, {"localhost"})
+
+    def test_holder_makes_a_deleted_lease_again_and_goes_on(self):
+        self.api.free_lease()
+        self.pod()
+        command, _ = self.started()
+        with self.api.changed:
+            del self.api.objects[LEASE]
+        harness.until("it has the Lease again", lambda: "." in self.api.objects.get(
+            LEASE, {}).get("spec", {}).get("holderIdentity", ""))
+        self.assertEqual(self.api.bodies("PUT", LEASE)[0]["spec"]["holderIdentity"], "nobody")
+        self.assertTrue(alive(command))
+
+    def test_command_moves_at_once_after_a_stop_or_a_crash(self):
+        self.api.free_lease()
+        first = self.pod(lease="10m")
+        self.started()
+        ends = [lambda it: it.signal(signal.SIGTERM), lambda it: kill(it.pid())]
+        for number, end in enumerate(ends, 2):
+            second = self.pod(lease="10m")
+            until_probe(second, "/readyz", 200)
+            end(first)
+            self.started(number)
+            first = second
+
+    def test_connection_is_kept_until_it_is_silent(self):
+        self.api.free_lease()
+        runner = self.pod(lease="30s")
+        command, _ = self.started()
+        self.until_requests("PATCH", LEASE, 1)
+        ports = {it[0] for it in self.api.requests}
+        self.assertEqual(len(ports), 1)
+        self.api.silent_ports = ports
+        harness.until("it gives up", lambda: "no whole answer within 6000 ms" in runner.words())
+        self.until_requests("PATCH", LEASE, 1)
+        self.assertTrue(alive(command))
+
+    def test_connection_that_the_server_has_closed_is_no_failure(self):
+        self.api.free_lease()
+        self.api.hangs_up = True
+        runner = self.pod()
+        self.started()
+        self.assertNotIn("level=warn", runner.words())
+
+    def test_pod_that_is_refused_for_a_lease_is_not_healthy(self):
+        def dead_token():
+            self.api.token = "other"
+
+        def no_lease():
+            self.api.forbidden = {("PUT", LEASE)}
+
+        def only_reads():
+            self.api.free_lease()
+            self.api.forbidden = {("PATCH", LEASE)}
+
+        for fault, why in ((dead_token, "refuses the token"), (only_reads, "may not patch"),
+                           (no_lease, "there is no Lease shop/mail")):
+            with self.subTest(why):
+                self.api = FakeApiServer()
+                fault()
+                runner = self.pod(lease="10s")
+                until_probe(runner, "/readyz", 503, why)
+                until_probe(runner, "/healthz", 503, why)
+                self.assertIn(why, runner.words())
+                harness.until("the metric is 1", lambda it=runner: metrics_of(it)[
+                    "duckduckgoose_store_refuses{name=mail}"] == 1)
+                self.api.is_away = True
+                until_probe(runner, "/healthz", 200)
+                runner.kill()
+
+    def test_pod_is_healthy_in_the_first_lease_of_a_refusal_and_reads_a_new_token(self):
+        self.api.free_lease()
+        self.api.token = "new"
+        runner = self.pod(lease="10m")
+        until_probe(runner, "/readyz", 503, "refuses the token")
+        self.assertEqual(probe(runner, "/healthz")[0], 200)
+        (ACCOUNT / "token").write_text("new\n")
+        self.started()
+
+    def test_status_makes_no_lease(self):
+        code, _, errors = harness.call("status", "--elector", "kubernetes:mail",
+                                       env=harness.environment(**self.api.variables))
+        self.assertEqual(code, harness.NOBODY)
+        self.assertIn("there is no Lease shop/mail", errors)
+        self.assertEqual(self.api.objects, {})
+
+    def test_lease_needs_a_namespace_outside_of_a_pod(self):
+        (ACCOUNT / "namespace").unlink()
+        code, _, errors = harness.call("run", "--elector", "kubernetes:mail", "--", "true")
+        self.assertEqual(code, harness.CONFIGURATION)
+        self.assertIn("means the namespace of the pod", errors)
+
+
+class ServiceTest(PodTest):
+    def setUp(self):
+        super().setUp()
+        self.api.free_lease()
+
+    def until_published(self, is_ready=True):
+        wanted = [{"addresses": ["127.0.0.1"], "conditions": {"ready": is_ready}}]
+
+        def published():
+            it = self.api.objects.get(SLICE, {})
+            has_token = it.get("metadata", {}).get("annotations") == {TOKEN: self.token()}
+            return it if has_token and it.get("endpoints") == wanted else None
+        return harness.until("the EndpointSlice leads here", published)
+
+    def test_holder_makes_the_slice_without_endpoints_and_then_writes_itself_in(self):
+        self.pod("--kubernetes-service", "mail:http=8080, dns=53/udp")
+        self.started()
+        written = self.until_published()
+        self.assertEqual(written["ports"], [{"name": "http", "port": 8080, "protocol": "TCP"},
+                                            {"name": "dns", "port": 53, "protocol": "UDP"}])
+        self.assertEqual(written["metadata"]["labels"]["kubernetes.io/service-name"], "mail")
+        made = self.api.bodies("PATCH", SLICE)[0]
+        self.assertEqual((set(made), set(made["metadata"])), (
+            {"apiVersion", "kind", "addressType", "metadata"}, {"name", "labels"}))
+        with self.api.changed:
+            del self.api.objects[SLICE]
+        self.until_published()
+
+    def test_goose_of_own_nodes_writes_itself_in(self):
+        self.run_one("--kubernetes-service", "mail:8080", **self.api.variables)
+        self.started()
+        self.until_published()
+
+    def test_endpoint_is_ready_when_the_check_has_succeeded(self):
+        up = pathlib.Path(self.folder, "up")
+        self.pod("--kubernetes-service", "mail:8080", "--health", f"test -e {up}",
+                 "--start-timeout", "10m")
+        self.started()
+        self.until_published(is_ready=False)
+        up.touch()
+        self.until_published()
+
+    def test_higher_token_stays_also_if_it_comes_between_read_and_write(self):
+        later = {"metadata": {"annotations": {TOKEN: str(2 ** 53)}}, "endpoints": []}
+        self.api.put(SLICE, {})
+        self.api.before_patch[SLICE] = lambda: self.api.put(SLICE, later)
+        runner = self.pod("--kubernetes-service", "mail:8080")
+        until_probe(runner, "/readyz", 503, "has a higher token")
+        self.until_requests("GET", SLICE, 2)
+        self.assertEqual(self.api.objects[SLICE]["endpoints"], [])
+
+    def test_pod_is_not_ready_until_it_may_write_the_slice(self):
+        self.api.forbidden = {("PATCH", SLICE)}
+        runner = self.pod("--kubernetes-service", "mail:8080")
+        until_probe(runner, "/readyz", 503, "the verbs get, patch and create")
+        self.api.forbidden = set()
+        harness.until("it says so", lambda: "shop/mail leads to this pod" in runner.words())
+        self.api.token = "other"
+        self.until_requests("GET", SLICE, 2)
+        self.assertEqual(probe(runner, "/readyz")[0], 200)
+        self.api.token = "good"  # Otherwise the keeper would try for a lease to free the record.
+
+    def test_refuses_what_is_no_service_with_ports(self):
+        for text in "mail", "mail:", "Mail:80", "mail:0", "mail:80,81", "mail:80/x", "a/b:80":
+            with self.subTest(text):
+                code, _, errors = harness.call("run", "--kubernetes-service", text, "--", "true")
+                self.assertEqual(code, harness.USAGE)
+                self.assertIn("write mail:8080", errors)
+        code, _, errors = harness.call("run", "--kubernetes-service", "mail:80", "--", "true")
+        self.assertEqual(code, harness.CONFIGURATION)
+        self.assertIn("only in a pod", errors)
+
+
+class CopyTest(harness.ClusterTest):
+    def test_copy_is_a_program_for_all_users_and_replaces_one_that_runs(self):
+        copy = pathlib.Path(self.folder, "duckduckgoose")
+        self.assertEqual(harness.call("copy-to", self.folder)[0], 0)
+        self.assertEqual((os.listdir(self.folder), copy.stat().st_mode & 0o777),
+                         ([copy.name], 0o755))
+        node = self.node()
+        node.start_as([copy], DUCK_PORT=node.port, DUCK_DATA=node.data)
+        harness.until("it is the goose", node.is_goose)
+        subprocess.run([copy, "copy-to", self.folder], check=True, stdout=subprocess.DEVNULL)
+        self.assertEqual(copy.read_bytes(), pathlib.Path(harness.PROGRAM).read_bytes())
+
+    def test_names_a_folder_that_is_missing(self):
+        code, _, errors = harness.call("copy-to", f"{self.folder}/none")
+        self.assertEqual(code, harness.DISK)
+        self.assertIn("No such file or directory", errors)
+
+
+if __name__ == "__main__":
+    sandbox.main()

@@ -1,0 +1,100 @@
+"""`duckduckgoose run --probe-port`: what Kubernetes and Prometheus see of a runner with a store."""
+
+import pathlib
+import socket
+
+from tests.support import fake_store, harness
+from tests.support.probes import metrics_of, probe, until_probe
+from tests.support.run_fixture import RunTest
+from tests.support.runner_fixture import Runner
+
+
+class ProbesTest(RunTest):
+    def setUp(self):
+        super().setUp()
+        self.store = fake_store.FakeStore(self.folder)
+
+    def runner(self, *options, cmd=None):
+        it = self.node(Runner)
+        return it.start_as([harness.PROGRAM, "run", "--elector", self.store.elector, "--name",
+                            "mail", *options, "--", *(cmd or self.stays())],
+                           DUCK_DATA=it.data, DUCK_PROBE_PORT=it.port)
+
+    def figures(self, runner, *names):
+        metrics = metrics_of(runner)
+        return [metrics[f"duckduckgoose_{it}{{name=mail}}"] for it in names]
+
+    def test_holder_is_ready_without_the_store_and_a_spare_only_with_it(self):
+        holder = self.runner()
+        self.started()
+        spare = self.runner()
+        for it in holder, spare:
+            until_probe(it, "/readyz", 200)
+        names = "name_is_goose", "name_running", "name_spare", "store_up"
+        self.assertEqual(self.figures(holder, *names), [1, 1, 0, 1])
+        self.assertEqual(self.figures(spare, *names), [0, 0, 1, 1])
+
+        self.store.is_away = True
+        until_probe(spare, "/readyz", 503, "waits for an answer")
+        harness.until("the holder knows", lambda: self.figures(holder, "store_up") == [0])
+        self.assertEqual(probe(holder, "/readyz"), (200, "ready\n"))
+        self.assertEqual(self.figures(spare, "name_spare", "store_refuses"), [0, 0])
+        for it in holder, spare:
+            self.assertEqual(probe(it, "/healthz"), (200, "healthy\n"))
+        self.store.is_away = False
+        until_probe(spare, "/readyz", 200)
+
+    def test_command_that_keeps_failing_is_not_healthy_until_it_runs(self):
+        repaired = pathlib.Path(self.folder, "repaired")
+        runner = self.runner(cmd=self.script(f"[ -e {repaired} ] && exec sleep 1000; exit 3"))
+        until_probe(runner, "/healthz", 503, "its command")
+        self.assertEqual(probe(runner, "/readyz")[0], 503)
+        self.assertGreaterEqual(self.figures(runner, "name_failures_total"), [2])
+        repaired.touch()
+        harness.until("it is healthy", lambda: probe(runner, "/healthz")[0] == 200,
+                      2 * harness.LIMIT)
+        self.assertEqual(probe(runner, "/readyz")[0], 200)
+
+    def test_runner_whose_failing_command_has_moved_is_not_healthy(self):
+        broken = self.runner(cmd=self.script("echo tried >>$BOOK; exit 3"))
+        self.until_line("tried")
+        good = self.runner()
+        self.started()
+        until_probe(broken, "/healthz", 503, "again and again")
+        self.assertEqual(probe(broken, "/readyz")[0], 503)
+        until_probe(good, "/readyz", 200)
+
+    def test_holder_is_ready_when_its_check_has_succeeded(self):
+        up = pathlib.Path(self.folder, "up")
+        runner = self.runner("--health", f"test -e {up}", "--start-timeout", "10m")
+        self.started()
+        until_probe(runner, "/readyz", 503, "its check has not succeeded yet")
+        self.assertEqual(probe(runner, "/healthz")[0], 200)
+        up.touch()
+        until_probe(runner, "/readyz", 200)
+
+    def test_port_only_shows(self):
+        runner = self.runner()
+        until_probe(runner, "/status", 404, "/readyz")
+        self.assertEqual(harness.code_of(runner, "DELETE", "/healthz"), 405)
+        self.assertEqual(harness.code_of(runner, "GET", "/peer", Connection="Upgrade",
+                                         Upgrade="websocket", Sec_WebSocket_Version="13",
+                                         Sec_WebSocket_Key="A" * 22 + "=="), 404)
+
+    def test_refuses_a_port_that_it_cannot_have(self):
+        store = "--elector", self.store.elector, "--name", "mail", "--data", self.folder
+        with socket.create_server(("127.0.0.1", harness.free_port())) as other:
+            taken = other.getsockname()[1]
+            for code, words, what in [
+                    (harness.IN_USE, [*store, "--probe-port", taken], "another process"),
+                    (harness.USAGE, [*store, "--probe-port", "0"], "1 to 65535"),
+                    (harness.USAGE, ["--name", "mail", "--probe-port", "4002"], "--elector"),
+                    (harness.USAGE, ["--probe-port", "4002"], "--elector")]:
+                with self.subTest(words):
+                    done = harness.call("run", *words, "--", "true")
+                    self.assertEqual(done[0], code, done)
+                    self.assertIn(what, done[2])
+
+
+if __name__ == "__main__":
+    harness.main()

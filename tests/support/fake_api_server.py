@@ -1,0 +1,139 @@
+"""An API server of Kubernetes that has only Leases and EndpointSlices, and the service account of a
+pod. It answers as the real one does in tests/e2e/kubernetes/lease_test.py. Use it in a sandbox.
+"""
+
+import contextlib
+import copy
+import http.server
+import json
+import pathlib
+import ssl
+import subprocess
+import threading
+
+ACCOUNT = pathlib.Path("/run/secrets/kubernetes.io/serviceaccount")
+NAMESPACE = "shop"
+LEASE = f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases/mail"
+SLICE = f"/apis/discovery.k8s.io/v1/namespaces/{NAMESPACE}/endpointslices/mail"
+RECORD = "duckduckgoose/record"
+FREE = "holder=,token=7,wait_ms=0,nonce=0000000000000001"
+
+
+def merged(old, patch):
+    """RFC 7396, without null."""
+    if not isinstance(old, dict) or not isinstance(patch, dict):
+        return patch
+    return old | {key: merged(old.get(key), value) for key, value in patch.items()}
+
+
+class FakeApiServer(http.server.ThreadingHTTPServer):
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Request)
+        ACCOUNT.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a",
+                        "-addext", "subjectAltName=DNS:localhost", "-keyout", ACCOUNT / "key",
+                        "-out", ACCOUNT / "ca.crt"], check=True, stderr=subprocess.DEVNULL)
+        (ACCOUNT / "token").write_text("good")
+        (ACCOUNT / "namespace").write_text(NAMESPACE)
+        self.server_names = set()  # The names in the hellos of TLS.
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(ACCOUNT / "ca.crt", ACCOUNT / "key")
+        tls.sni_callback = lambda _, name, __: self.server_names.add(name)
+        self.socket = tls.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        self.variables = {"KUBERNETES_SERVICE_HOST": "localhost",
+                          "KUBERNETES_SERVICE_PORT": self.server_address[1]}
+        self.objects, self.version = {}, 0
+        self.changed = threading.Condition()
+        self.requests = []  # Each as (port of the client, method, path, body), without watches.
+        self.token = "good"
+        self.forbidden = set()  # Each as (method, path).
+        self.is_away = False  # Connections are closed without an answer.
+        self.hangs_up = False  # A connection is closed after each write, without a word about it.
+        self.silent_ports = set()  # The connections from these ports get no answer.
+        self.before_patch = {}  # For a path: a function that runs once before the next PATCH.
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        """Clients are killed in the middle of a request."""
+
+    def put(self, path, content):
+        with self.changed:
+            self.version += 1
+            self.objects[path] = merged(content,
+                                        {"metadata": {"resourceVersion": str(self.version)}})
+            self.changed.notify_all()
+
+    def free_lease(self):
+        self.put(LEASE, {"metadata": {"annotations": {RECORD: FREE}}})
+
+    def bodies(self, method, path):
+        return [it[3] for it in self.requests if it[1:3] == (method, path)]
+
+    def perform(self, method, path, body, is_apply):
+        """Returns the status."""
+        old = self.objects.get(path)
+        if method == "GET":
+            return 200 if old else 404
+        if method == "PUT" and old:
+            return 422
+        if method == "PATCH" and not is_apply:
+            if not old:
+                return 404
+            if body["metadata"]["resourceVersion"] != old["metadata"]["resourceVersion"]:
+                return 409
+        self.put(path, merged(old, body))
+        return 200 if old else 201
+
+
+class Request(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def log_message(self, *_):
+        pass
+
+    def begin(self, status):
+        self.send_response(status)
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+
+    def chunk(self, text):
+        self.wfile.write(f"{len(text):x}\r\n{text}\r\n".encode())
+
+    def watch(self):
+        self.begin(200)
+        self.close_connection = True
+        seen = None
+        with contextlib.suppress(OSError):
+            while not self.server.is_away:
+                with self.server.changed:
+                    self.server.changed.wait_for(lambda it=seen: self.server.version != it, 1)
+                    seen, before = self.server.version, seen
+                if seen != before:
+                    self.chunk("{}\n")
+
+    def serve(self):
+        server, port, path = self.server, self.client_address[1], self.path.split("?")[0]
+        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
+        if server.is_away or port in server.silent_ports:
+            self.close_connection = server.is_away
+            return
+        has_token = self.headers["Authorization"] == f"Bearer {server.token}"
+        if has_token and "watch=1" in self.path:
+            self.watch()
+            return
+        server.requests.append((port, self.command, path, body))
+        if self.command == "PATCH":
+            server.before_patch.pop(path, lambda: None)()
+        with server.changed:
+            if not has_token or (self.command, path) in server.forbidden:
+                status = 403 if has_token else 401
+            else:
+                is_apply = "apply" in self.headers.get("Content-Type", "")
+                status = server.perform(self.command, path, body, is_apply)
+            answer = copy.deepcopy(server.objects[path]) if status < 300 else {"message": "no"}
+        self.begin(status)
+        self.chunk(json.dumps(answer))
+        self.chunk("")
+        self.close_connection = server.hangs_up and self.command == "PATCH"
+
+    do_GET = do_PUT = do_PATCH = serve

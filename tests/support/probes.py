@@ -1,0 +1,36 @@
+"""Asks a runner with --probe-port as the kubelet and Prometheus do."""
+
+import http.client
+import urllib.error
+import urllib.request
+
+from . import harness, openmetrics
+
+
+def probe(runner, path):
+    """The status and the text of the answer. The status is None if there is no answer."""
+    try:
+        with urllib.request.urlopen(f"http://{runner.address}{path}",
+                                    timeout=harness.LIMIT) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, error.read().decode()
+    except (OSError, http.client.HTTPException):
+        return None, ""
+
+
+def until_probe(runner, path, status, part=""):
+    """Waits for an answer with this status, and with `part` in its text."""
+    def is_there():
+        code, text = probe(runner, path)
+        return code == status and part in text
+    harness.until(f"{path} is {status} {part}", is_there)
+
+
+def metrics_of(runner):
+    """The samples by their names, such as "duckduckgoose_store_up{name=mail}"."""
+    request = urllib.request.Request(f"http://{runner.address}/metrics",
+                                     headers={"Accept": "application/openmetrics-text"})
+    with urllib.request.urlopen(request, timeout=harness.LIMIT) as answer:
+        return openmetrics.samples(openmetrics.parse(answer.read().decode()))
