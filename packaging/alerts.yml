@@ -75,12 +75,12 @@ groups:
           summary: "{{ $labels.name }} keeps failing in {{ $labels.job }}"
           description: "`journalctl -u duckduckgoose@{{ $labels.name }}` says how, where it runs."
 
-      # A cluster of one node has no other machine.
+      # A cluster of one node has no other machine. A runner with a store has no cluster.
       - alert: DuckDuckGooseServiceHasNoSpare
         expr: >-
           max by (job, name) (duckduckgoose_name_spare or 1 - duckduckgoose_name_is_goose) == 0
           and on (job, name) duckduckgoose_name_is_goose == 1
-          and on (job) duckduckgoose_voters + duckduckgoose_observers > 1
+          and on (job) (duckduckgoose_voters + duckduckgoose_observers > 1 or duckduckgoose_store_up)
         for: 5m
         labels:
           severity: warning
@@ -107,6 +107,35 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot do the work of {{ $labels.name }} in {{ $labels.job }}"
           description: "`duckduckgoose status --name {{ $labels.name }}` on {{ $labels.instance }} says why."
+
+      # The next three are about runners with a store and --probe-port.
+      - alert: DuckDuckGooseNoRunner
+        expr: max by (job) (up) == 0 and on (job) last_over_time(duckduckgoose_store_up[7d])
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No runner of {{ $labels.job }} answers"
+          description: "The runners have ended, Kubernetes backs off, or Prometheus cannot reach them."
+
+      # Kubernetes restarts a runner that is refused, so the metric has gaps.
+      - alert: DuckDuckGooseStoreRefuses
+        expr: max by (job, instance, name) (last_over_time(duckduckgoose_store_refuses[6m])) == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The store of {{ $labels.name }} refuses {{ $labels.instance }} in {{ $labels.job }}"
+          description: "A token, a right or the Lease is missing: its log and /readyz say which."
+
+      - alert: DuckDuckGooseStoreAway
+        expr: max by (job, instance, name) (duckduckgoose_store_up + duckduckgoose_store_refuses) == 0
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: "The store of {{ $labels.name }} does not work for {{ $labels.instance }} in {{ $labels.job }}"
+          description: "The command ends when its lease does. The log of the runner says why."
 
       - alert: DuckDuckGooseNoFailureTolerated
         expr: max by (job) (duckduckgoose_failures_tolerated and duckduckgoose_is_goose == 1) == 0

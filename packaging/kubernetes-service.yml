@@ -1,42 +1,21 @@
-# One address for clients: the Service `mail` leads to the pod that works. That pod points the Service to
-# itself, and repeats this every 5 s, because a late request of the last pod may still arrive. For this your
-# image needs `sh` and `curl`. In kubernetes.yml write `serviceAccountName: duck` above
-# the first `securityContext:`, and this command, with yours in place of `mailer`:
-#
-#   command:
-#     - duckduckgoose
-#     - run
-#     - --
-#     - sh
-#     - -c
-#     - |
-#       while cd /var/run/secrets/kubernetes.io/serviceaccount; do
-#         curl --silent --show-error --fail --max-time 4 --output /dev/null --cacert ca.crt --request PATCH \
-#           --header "Authorization: Bearer $(cat token)" --header "Content-Type: application/merge-patch+json" \
-#           --data '{"spec":{"selector":{"statefulset.kubernetes.io/pod-name":"'$HOSTNAME'"}}}' \
-#           "https://kubernetes.default.svc/api/v1/namespaces/$(cat namespace)/services/mail"
-#         sleep 5
-#       done &
-#       exec mailer
+# One address for clients: the Service `mail` leads to the pod that runs your application. That pod writes its
+# address into the EndpointSlice `mail`. Apply kubernetes-account.yml and this file. Then remove the # before
+# DUCK_KUBERNETES_SERVICE in kubernetes-lease.yml, or before it and serviceAccountName in kubernetes.yml.
 
 apiVersion: v1
 kind: Service
 metadata: {name: mail}
-spec:  # Without a selector, so a second `apply` leaves that of the pod as it is.
-  ports: [{port: 80, targetPort: 8080}]  # `targetPort` is the port of your application.
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: duck}
+spec:  # Without a selector, because that would also lead to the pods that wait.
+  ports: [{port: 80}]  # The port of your application stands in DUCK_KUBERNETES_SERVICE.
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {name: duck}
+metadata: {name: mail-service}
 rules:
-  - {apiGroups: [""], resources: [services], resourceNames: [mail], verbs: [patch]}
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], resourceNames: [mail], verbs: [get, patch, create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {name: duck}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: duck}
-subjects: [{kind: ServiceAccount, name: duck}]
+metadata: {name: mail-service}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mail-service}
+subjects: [{kind: ServiceAccount, name: mail}]

@@ -1,5 +1,5 @@
 # An application that runs on one of three pods: on the goose. If that pod or its machine dies, another
-# pod runs the application. docs/containers.md explains the file. Replace the three values that are marked
+# pod runs the application. docs/containers.md explains the file. Replace the four values that are marked
 # with REPLACE, and type:
 #
 #   kubectl apply --filename kubernetes.yml
@@ -42,12 +42,14 @@ spec:
   template:
     metadata: {labels: {app: duck}}
     spec:
+      # serviceAccountName: mail  # See kubernetes-service.yml.
       # Otherwise a service with the name duck-... sets variables that begin with DUCK_.
       enableServiceLinks: false
       # A stop takes up to 8 s (DUCK_STOP_TIMEOUT), and up to 8 s more with DUCK_ON_DUCK.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
+        # On OpenShift delete the next three lines, because it chooses the ids itself.
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532  # Otherwise the node cannot write to its volume, and ends with exit code 74.
@@ -57,10 +59,17 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {matchLabels: {app: duck}}
+      initContainers:  # It brings the program, so your image stays as it is.
+        - name: duckduckgoose
+          image: "REPLACE: the image of duckduckgoose"
+          args: [copy-to, /program]
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
+          resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 64Mi}}
+          volumeMounts: [{name: program, mountPath: /program}]
       containers:
         - name: application
-          image: "REPLACE: your image, with the program duckduckgoose in it"
-          command: [duckduckgoose, run, --, "REPLACE: your command, one word each"]
+          image: "REPLACE: your image"
+          command: [/usr/bin/duckduckgoose, run, --, "REPLACE: your command, one word each"]
           env:
             - {name: DUCK_JOIN, value: "duck-0.duck:4001,duck-1.duck:4001,duck-2.duck:4001"}
             - {name: DUCK_EXPECT, value: "3"}
@@ -69,14 +78,15 @@ spec:
             - {name: DUCK_ADVERTISE, value: "$(POD).duck:4001"}
             - {name: DUCK_DATA, value: /data}
             - {name: DUCK_LOG_FORMAT, value: json}
+            # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.
           ports: [{name: duck, containerPort: 4001}]
           livenessProbe:
             httpGet: {path: /healthz, port: duck}
-            timeoutSeconds: 2
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: {path: /readyz, port: duck}
             periodSeconds: 5
-            timeoutSeconds: 2
+            timeoutSeconds: 5
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
@@ -85,10 +95,12 @@ spec:
             requests: {cpu: 100m, memory: 64Mi}
             limits: {memory: 256Mi}
           volumeMounts:
+            - {name: program, mountPath: /usr/bin/duckduckgoose, subPath: duckduckgoose, readOnly: true}
             - {name: data, mountPath: /data}
             # Without subPath, so that the nodes see a new secret.
             - {name: secret, mountPath: /etc/duckduckgoose, readOnly: true}
       volumes:
+        - {name: program, emptyDir: {}}
         - name: secret
           secret: {secretName: duck, defaultMode: 0440}
   # Needed: with emptyDir each pod comes back as a new node. If two pods restart at the same time, the

@@ -148,6 +148,58 @@ tests:
               summary: No other machine of pond would take mail
               description: "`duckduckgoose status --all` says why."
 
+  - name: Of two runners with a store one is refused, and restarts. The store is away for the other. Then both end.
+    interval: 1m
+    input_series:
+      - series: up{job="pods", instance="a"}
+        values: 1x7 0x3
+      - series: up{job="pods", instance="b"}
+        values: 1 1 0x9
+      - series: duckduckgoose_name_is_goose{job="pods", instance="a", name="mail"}
+        values: 1x7 stale
+      - series: duckduckgoose_name_spare{job="pods", instance="a", name="mail"}
+        values: 0x7 stale
+      - series: duckduckgoose_store_up{job="pods", instance="a", name="mail"}
+        values: 1 1 1 0 0 1 1 1 stale
+      - series: duckduckgoose_store_refuses{job="pods", instance="a", name="mail"}
+        values: 0x7 stale
+      - series: duckduckgoose_store_up{job="pods", instance="b", name="mail"}
+        values: 1 0 stale
+      - series: duckduckgoose_store_refuses{job="pods", instance="b", name="mail"}
+        values: 0 1 stale
+    alert_rule_test:
+      - {eval_time: 1m, alertname: DuckDuckGooseStoreRefuses}
+      - eval_time: 6m
+        alertname: DuckDuckGooseStoreRefuses
+        exp_alerts:
+          - exp_labels: {job: pods, instance: b, name: mail, severity: critical}
+            exp_annotations:
+              summary: The store of mail refuses b in pods
+              description: "A token, a right or the Lease is missing: its log and /readyz say which."
+      - {eval_time: 110s, alertname: DuckDuckGooseStoreAway}
+      - eval_time: 4m
+        alertname: DuckDuckGooseStoreAway
+        exp_alerts:
+          - exp_labels: {job: pods, instance: a, name: mail, severity: warning}
+            exp_annotations:
+              summary: The store of mail does not work for a in pods
+              description: The command ends when its lease does. The log of the runner says why.
+      - eval_time: 6m
+        alertname: DuckDuckGooseServiceHasNoSpare
+        exp_alerts:
+          - exp_labels: {job: pods, name: mail, severity: warning}
+            exp_annotations:
+              summary: No other machine of pods would take mail
+              description: "`duckduckgoose status --all` says why."
+      - {eval_time: 8m, alertname: DuckDuckGooseNoRunner}
+      - eval_time: 10m
+        alertname: DuckDuckGooseNoRunner
+        exp_alerts:
+          - exp_labels: {job: pods, severity: critical}
+            exp_annotations:
+              summary: No runner of pods answers
+              description: The runners have ended, Kubernetes backs off, or Prometheus cannot reach them.
+
   - name: Two machines have different addresses for one service.
     interval: 1m
     input_series:

@@ -1,0 +1,21 @@
+# The service account of kubernetes-lease.yml and kubernetes-service.yml. Apply it once, and leave it out of
+# `replace --force` and `delete`: a new account makes the tokens of the pods that run invalid.
+
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: mail}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: mail}
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [mail]
+    verbs: [get, watch, patch, update, create]  # The last two let a pod make the Lease, and only this one.
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: mail}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mail}
+subjects: [{kind: ServiceAccount, name: mail}]
