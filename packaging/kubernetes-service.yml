@@ -1,6 +1,7 @@
 # One address for clients: the Service `mail` leads to the pod that runs your application. That pod writes its
-# address into the EndpointSlice `mail`. Apply kubernetes-account.yml and this file. Then remove the # before
-# DUCK_KUBERNETES_SERVICE in kubernetes-lease.yml, or before it and serviceAccountName in kubernetes.yml.
+# address into the EndpointSlice `mail`. Apply kubernetes-account.yml and this file. Before you apply the pods,
+# remove the # before DUCK_KUBERNETES_SERVICE in their manifest, and write the port of your application there. In
+# kubernetes.yml also remove the # before serviceAccountName.
 
 apiVersion: v1
 kind: Service

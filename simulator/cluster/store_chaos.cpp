@@ -211,12 +211,13 @@ void StoreChaos::expect_peace() {
   }
 }
 
-/// If the store is away for half of the wait, nothing changes.
+/// If the store is away for half of the wait, nothing changes. With the shortest wait the last
+/// requests themselves may take too long for that.
 void StoreChaos::expect_patience() {
   const std::size_t turns = turns_;
   cluster_.tell("the store is away for a while");
   store_.faults.is_away = true;
-  cluster_.run_for(wait_ / 2);
+  cluster_.run_for(wait_ == elector::wait_min ? wait_ * 2 / 5 : wait_ / 2);
   store_.come_back();
   cluster_.run_for(2 * wait_);
   if (turns_ != turns || commands_.size() != 1) violate("patience", "the command has ended");

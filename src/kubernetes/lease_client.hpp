@@ -29,7 +29,7 @@ namespace duckduckgoose::kubernetes {
 class LeaseClient {
  public:
   using OnRead = std::function<void(std::expected<elector::ReadResult, ApiError>)>;
-  /// The callback at the end of a write or a watch. None: there was no error.
+  /// The callback at the end of a write. None: there was no error.
   using OnEnd = std::function<void(std::optional<ApiError>)>;
 
   LeaseClient(net::Loop& loop, ApiAccess access, ObjectName lease, Duration timeout)

@@ -12,7 +12,7 @@ constexpr std::string_view version_key = "version=";
 
 /// A LeaseClient on a loop of its own.
 struct BlockingClient {
-  /// The API server itself gives up a read or a write after the timeout of a watch.
+  /// Reads and writes have the minute of a watch too, because the API server gives up then.
   BlockingClient(const ApiAccess& access, const ObjectName& lease)
       : client{loop, access, lease, LeaseClient::watch_timeout} {}
 

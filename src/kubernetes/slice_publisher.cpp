@@ -9,8 +9,8 @@ namespace {
 constexpr Duration request_timeout = std::chrono::seconds{5};
 constexpr Duration check_interval = std::chrono::seconds{5};
 constexpr Duration retry_interval = std::chrono::seconds{1};
-/// So many writes follow each other without a pause: one makes the EndpointSlice, one may lose a
-/// race, one has the address, and one says that the command is up.
+/// The most writes that follow each other without a pause: one makes the EndpointSlice, one may
+/// lose a race, one has the address, and one says that the command is up.
 constexpr int quick_writes_max = 4;
 
 }  // namespace
@@ -59,7 +59,7 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   const bool was_published = std::exchange(is_published_, *found == wanted);
   if (is_published_) {
     if (!was_published && wanted.is_ready) {
-      log_.info("endpoint", "the Service " + settings_.service.text() + " leads to this pod, " +
+      log_.info("endpoint", "the EndpointSlice " + settings_.service.text() + " has this pod, " +
                                 response.own_address);
     }
     writes_ = 0;

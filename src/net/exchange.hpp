@@ -57,9 +57,9 @@ class HttpClient {
   HttpClient(const HttpClient&) = delete;
   HttpClient& operator=(const HttpClient&) = delete;
 
-  /// Sends a request, and cancels one that is still under way. `on_result` is called once, from the
-  /// loop, after `limit` at the latest. A request that fails closes its connection, so a late
-  /// answer is never taken for the answer to the next request.
+  /// Sends a request, and cancels one that is still under way. `limit` is the timeout. `on_result`
+  /// is called once, from the loop. A request that fails closes its connection, so a late answer is
+  /// never taken for the answer to the next request.
   void send(const ClientRequest& call, Duration limit, OnResult on_result);
 
  private:

@@ -13,7 +13,7 @@ FreeRecord::FreeRecord(net::Loop& loop, const StoreSettings& settings, const std
       store_{settings.open(loop, {.say = std::move(say), .on_dead = [this] { end(); }})},
       poller_{loop, elector_, *store_,
               [this](bool /*has_answered*/) {
-                if (!elector_.may_hold(net::Loop::now())) end();
+                if (!elector_.may_hold(net::Loop::now()) || !store_->refusal().empty()) end();
               }},
       timer_{loop.timer_at(net::Loop::now() + settings.wait, [this] { end(); })} {
   elector_.wants(false);

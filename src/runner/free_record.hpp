@@ -16,7 +16,7 @@ class FreeRecord {
  public:
   /// `run_id` is the id of the dead runner, and `say` writes to the log. `on_end` is called once,
   /// from the loop: when the record no longer names that runner, when the lease has expired anyway,
-  /// or when the store can never answer again.
+  /// or when the store refuses this machine or can never answer again.
   FreeRecord(net::Loop& loop, const StoreSettings& settings, const std::string& run_id,
              std::function<void(const std::string& message)> say, std::function<void()> on_end);
 

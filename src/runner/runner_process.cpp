@@ -225,7 +225,7 @@ void RunnerProcess::publish_soon() {
 void RunnerProcess::publish_state() {
   keeper_.leader_changed();
   keeper_.arm(lease_source_->death_proof());
-  keeper_.keep_alive();
+  settings_.store ? keeper_.show_lease() : keeper_.keep_alive();
   report_state();
 }
 

@@ -30,11 +30,14 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Request)
         ACCOUNT.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a",
-                        "-addext", "subjectAltName=DNS:localhost", "-keyout", ACCOUNT / "key",
-                        "-out", ACCOUNT / "ca.crt"], check=True, stderr=subprocess.DEVNULL)
-        (ACCOUNT / "token").write_text("good")
-        (ACCOUNT / "namespace").write_text(NAMESPACE)
+        if not (ACCOUNT / "ca.crt").exists():
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj",
+                            "/CN=a", "-addext", "subjectAltName=DNS:localhost", "-keyout",
+                            ACCOUNT / "key", "-out", ACCOUNT / "ca.crt"], check=True,
+                           stderr=subprocess.DEVNULL)
+        for name, text in ("token", "good"), ("namespace", NAMESPACE):
+            (ACCOUNT / "new").write_text(text)
+            (ACCOUNT / "new").rename(ACCOUNT / name)  # Runners may read the file meanwhile.
         self.server_names = set()  # The names in the hellos of TLS.
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(ACCOUNT / "ca.crt", ACCOUNT / "key")

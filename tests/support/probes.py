@@ -20,12 +20,12 @@ def probe(runner, path):
         return None, ""
 
 
-def until_probe(runner, path, status, part=""):
+def until_probe(runner, path, status, part="", seconds=harness.LIMIT):
     """Waits for an answer with this status, and with `part` in its text."""
     def is_there():
         code, text = probe(runner, path)
         return code == status and part in text
-    harness.until(f"{path} is {status} {part}", is_there)
+    harness.until(f"{path} is {status} {part}", is_there, seconds)
 
 
 def metrics_of(runner):

@@ -25,7 +25,7 @@ namespace duckduckgoose::cli {
 /// Runs a hidden command, which only other programs call:
 /// - `unit follow UNIT GROUP` and `unit end UNIT GROUP`, for a name with UNIT=. Further units
 ///   follow as more pairs of words;
-/// - `turn SOCKET WHAT`, for a name with --warm;
+/// - `turn begin` and `turn end`, for a name with --warm. An older runner calls `turn SOCKET WHAT`;
 /// - the call as a systemd generator, with three folders;
 /// - the ExecCondition= that the generator has written.
 /// Returns the exit code. None: `words` are not a hidden command.

@@ -16,6 +16,12 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& words) {
   if (words.size() == 3 && words[1].ends_with("/generator.early")) {
     return generate_drop_ins(words[0]);
   }
+  if (words.size() == 2 && words[0] == "turn") {
+    const Environment environment = Environment::of_process();
+    const std::string token = environment.find("DUCK_TOKEN").value_or("");
+    return runner::run_hook(environment.find("DUCK_LINE").value_or(""),
+                            words[1] == "begin" ? "begin " + token : words[1]);
+  }
   if (words.size() == 3 && words[0] == "turn") return runner::run_hook(words[1], words[2]);
   if (words.size() > 4 && words == guard_of(words[4])) return check_start(words[4]);
   if (words.size() == 3 && words[0] == "unit" && words[1] == "ended") {

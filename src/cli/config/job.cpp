@@ -105,9 +105,9 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
     return refused("does not go with --contain pidns, where no hook reaches the command");
   }
   if (job.on_goose.empty()) {  // the command uses the library
-    const std::string turn = "exec " + shell_word(program_of_units()) + " turn \"$DUCK_LINE\" ";
-    job.on_goose = turn + "\"begin $DUCK_TOKEN\"";
-    job.on_duck = turn + "end";
+    // These hooks are simple commands, so they also run in an image without a shell.
+    job.on_goose = shell_word(program_of_units()) + " turn begin";
+    job.on_duck = shell_word(program_of_units()) + " turn end";
   }
   job.warm = settings.stop_timeout;
   return {};

@@ -289,6 +289,25 @@ bool stays_in_shell(const std::vector<std::string>& words) {
   return !is_replaced;
 }
 
+namespace {
+
+/// An image may have no shell. Then the message names the user's command, and not only /bin/sh.
+std::optional<std::string> why_not_run(const Program& program) {
+  const auto can = check_program(program.words.front());
+  if (can) return std::nullopt;
+  const std::string& text = program.words.back();
+  if (program.words != by_shell(text)) return can.error().message;
+  const auto direct = simple_command(text);
+  if (const auto it = direct ? check_program(direct->front()) : can; direct && !it) {
+    return it.error().message;
+  }
+  return can.error().message + ", which `" + text +
+         "` needs: write only a program and its arguments, with single quotes around an argument "
+         "such as a URL";
+}
+
+}  // namespace
+
 void become(const Program& program, const sigset_t& mask) {
   setpgid(0, 0);
   restore_signals(mask);
@@ -307,8 +326,7 @@ void become(const Program& program, const sigset_t& mask) {
   execvpe(words.front(), words.data(), variables.data());
   const int exit_code = errno == ENOENT ? exit_code::not_found : exit_code::not_executable;
   const std::string error = last_error("to run \"" + program.words.front() + "\"");
-  const auto can = check_program(program.words.front());
-  say(can ? error : can.error().message);
+  say(why_not_run(program).value_or(error));
   _exit(exit_code);
 }
 

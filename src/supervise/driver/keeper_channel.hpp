@@ -52,6 +52,13 @@ class KeeperChannel {
   /// end at once on a busy machine, that wait is so long that the keeper would kill this node as
   /// hung.
   void keep_alive();
+  /// Like keep_alive(), but also if the last sign of life is fresh. A store may confirm a renewal
+  /// in the last moment, and the keeper would stop the command if it learned that only a beat
+  /// later.
+  void show_lease() {
+    keep_alive_after_ = {};
+    keep_alive();
+  }
 
   /// Tells the keeper if this node has become the goose, or has stopped being the goose. To be
   /// called at each change of the goose, before any other node hears of the change. A duck that

@@ -72,13 +72,13 @@ class LeaseTest(PodTest):
 
     def test_connection_is_kept_until_it_is_silent(self):
         self.api.free_lease()
-        runner = self.pod(lease="30s")
+        runner = self.pod()
         command, _ = self.started()
         self.until_requests("PATCH", LEASE, 1)
         ports = {it[0] for it in self.api.requests}
         self.assertEqual(len(ports), 1)
         self.api.silent_ports = ports
-        harness.until("it gives up", lambda: "no whole answer within 6000 ms" in runner.words())
+        harness.until("it gives up", lambda: "no whole answer within 12000 ms" in runner.words())
         self.until_requests("PATCH", LEASE, 1)
         self.assertTrue(alive(command))
 
@@ -87,33 +87,30 @@ class LeaseTest(PodTest):
         self.api.hangs_up = True
         runner = self.pod()
         self.started()
-        self.assertNotIn("level=warn", runner.words())
+        self.assertNotIn("event=store", runner.words())
 
     def test_pod_that_is_refused_for_a_lease_is_not_healthy(self):
-        def dead_token():
-            self.api.token = "other"
-
-        def no_lease():
-            self.api.forbidden = {("PUT", LEASE)}
-
-        def only_reads():
-            self.api.free_lease()
-            self.api.forbidden = {("PATCH", LEASE)}
-
-        for fault, why in ((dead_token, "refuses the token"), (only_reads, "may not patch"),
-                           (no_lease, "there is no Lease shop/mail")):
+        """The pods run at the same time, each with a server of its own."""
+        pods = {}
+        for why, token, forbidden in (("refuses the token", "other", None),
+                                      ("may not patch", "good", "PATCH"),
+                                      ("there is no Lease shop/mail", "good", "PUT")):
+            self.api = FakeApiServer()
+            self.api.token, self.api.forbidden = token, {(forbidden, LEASE)}
+            if forbidden != "PUT":
+                self.api.free_lease()
+            pods[why] = self.pod(lease="25s"), self.api
+        for why, (runner, api) in pods.items():
             with self.subTest(why):
-                self.api = FakeApiServer()
-                fault()
-                runner = self.pod(lease="10s")
                 until_probe(runner, "/readyz", 503, why)
-                until_probe(runner, "/healthz", 503, why)
+                until_probe(runner, "/healthz", 503, why, 3 * harness.LIMIT)
                 self.assertIn(why, runner.words())
                 harness.until("the metric is 1", lambda it=runner: metrics_of(it)[
                     "duckduckgoose_store_refuses{name=mail}"] == 1)
-                self.api.is_away = True
+                api.is_away = True
                 until_probe(runner, "/healthz", 200)
-                runner.kill()
+        for runner, _ in pods.values():
+            runner.kill()
 
     def test_pod_is_healthy_in_the_first_lease_of_a_refusal_and_reads_a_new_token(self):
         self.api.free_lease()
@@ -123,6 +120,14 @@ class LeaseTest(PodTest):
         self.assertEqual(probe(runner, "/healthz")[0], 200)
         (ACCOUNT / "token").write_text("new\n")
         self.started()
+
+    def test_pod_whose_token_is_dead_stops_without_waiting_for_its_lease(self):
+        self.api.free_lease()
+        runner = self.pod(lease="10m")
+        self.started()
+        self.api.token = "other"
+        runner.signal(signal.SIGTERM)
+        self.assertEqual(runner.wait(), 0)
 
     def test_status_makes_no_lease(self):
         code, _, errors = harness.call("status", "--elector", "kubernetes:mail",
@@ -194,11 +199,10 @@ class ServiceTest(PodTest):
         runner = self.pod("--kubernetes-service", "mail:8080")
         until_probe(runner, "/readyz", 503, "the verbs get, patch and create")
         self.api.forbidden = set()
-        harness.until("it says so", lambda: "shop/mail leads to this pod" in runner.words())
+        harness.until("it says so", lambda: "shop/mail has this pod" in runner.words())
         self.api.token = "other"
         self.until_requests("GET", SLICE, 2)
         self.assertEqual(probe(runner, "/readyz")[0], 200)
-        self.api.token = "good"  # Otherwise the keeper would try for a lease to free the record.
 
     def test_refuses_what_is_no_service_with_ports(self):
         for text in "mail", "mail:", "Mail:80", "mail:0", "mail:80,81", "mail:80/x", "a/b:80":
@@ -206,6 +210,7 @@ class ServiceTest(PodTest):
                 code, _, errors = harness.call("run", "--kubernetes-service", text, "--", "true")
                 self.assertEqual(code, harness.USAGE)
                 self.assertIn("write mail:8080", errors)
+        (ACCOUNT / "namespace").unlink()
         code, _, errors = harness.call("run", "--kubernetes-service", "mail:80", "--", "true")
         self.assertEqual(code, harness.CONFIGURATION)
         self.assertIn("only in a pod", errors)

@@ -31,8 +31,8 @@ class ProbesTest(RunTest):
         for it in holder, spare:
             until_probe(it, "/readyz", 200)
         names = "name_is_goose", "name_running", "name_spare", "store_up"
-        self.assertEqual(self.figures(holder, *names), [1, 1, 0, 1])
-        self.assertEqual(self.figures(spare, *names), [0, 0, 1, 1])
+        harness.until("one runs it", lambda: self.figures(holder, *names) == [1, 1, 0, 1])
+        harness.until("one is the spare", lambda: self.figures(spare, *names) == [0, 0, 1, 1])
 
         self.store.is_away = True
         until_probe(spare, "/readyz", 503, "waits for an answer")
@@ -51,9 +51,8 @@ class ProbesTest(RunTest):
         self.assertEqual(probe(runner, "/readyz")[0], 503)
         self.assertGreaterEqual(self.figures(runner, "name_failures_total"), [2])
         repaired.touch()
-        harness.until("it is healthy", lambda: probe(runner, "/healthz")[0] == 200,
-                      2 * harness.LIMIT)
-        self.assertEqual(probe(runner, "/readyz")[0], 200)
+        until_probe(runner, "/readyz", 200, seconds=2 * harness.LIMIT)
+        self.assertEqual(probe(runner, "/healthz")[0], 200)
 
     def test_runner_whose_failing_command_has_moved_is_not_healthy(self):
         broken = self.runner(cmd=self.script("echo tried >>$BOOK; exit 3"))

@@ -29,8 +29,8 @@ class Lease(unittest.TestCase):
 
     def apply(self):
         manifest = pathlib.Path(SERVER.folder, "lease.yml")
-        manifest.write_text("{apiVersion: coordination.k8s.io/v1, kind: Lease, "
-                            "metadata: {name: mail}}", encoding="utf-8")
+        manifest.write_text("apiVersion: coordination.k8s.io/v1\nkind: Lease\n"
+                            "metadata: {name: mail}", encoding="utf-8")
         SERVER.kubectl("apply", f"--filename={manifest}")
 
     def read(self):
