@@ -2,10 +2,11 @@
 
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 
-from tests.support import harness, sandbox
+from tests.support import ROOT, harness, sandbox
 from tests.support.fake_api_server import ACCOUNT, LEASE, RECORD, SLICE, FakeApiServer
 from tests.support.probes import metrics_of, probe, until_probe
 from tests.support.processes import alive, kill
@@ -214,6 +215,32 @@ class ServiceTest(PodTest):
         code, _, errors = harness.call("run", "--kubernetes-service", "mail:80", "--", "true")
         self.assertEqual(code, harness.CONFIGURATION)
         self.assertIn("only in a pod", errors)
+
+
+class NoShellTest(PodTest):
+    def pod_without_shell(self, *words):
+        self.api.free_lease()
+        it = self.node(Runner)
+        it.wrapper = ("unshare", "--mount", "sh", "-c",
+                      'mount -t tmpfs none "$(realpath /bin)" && exec "$0" "$@"')
+        return it.start_as([harness.PROGRAM, "run", "--elector", "kubernetes:mail", *words],
+                           DUCK_DATA=it.data, **self.api.variables)
+
+    def test_library_gets_its_turn_under_warm(self):
+        worker = pathlib.Path(self.folder, "worker")
+        subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
+                        "c", ROOT / "library/duckduckgoose.c", "-o", worker], check=True)
+        runner = self.pod_without_shell("--warm", "--", worker)
+        harness.until("it has its turn", lambda: "on-goose hook has succeeded" in runner.words())
+
+    def test_check_that_cannot_start_names_the_cause(self):
+        sleep = shutil.copy(shutil.which("sleep"), self.folder)
+        for check, why in (("no-curl -fs localhost", 'no program "no-curl"'),
+                           ("true | true", "which `true | true` needs")):
+            runner = self.pod_without_shell("--health", check, "--", sleep, "1000")
+            harness.until(why, lambda it=runner, text=why: text in it.words())
+            runner.process.terminate()
+            runner.wait()
 
 
 class CopyTest(harness.ClusterTest):
