@@ -51,6 +51,8 @@ class Released(ReleasesTest):
 
     def test_one_command_asks_both(self):
         nodes = self.cluster_of(NOW, EARLIER, NOW)
+        harness.until("the ducks have a link too",
+                      lambda: all(it.status()["voters_connected"] == 3 for it in nodes))
         for node in nodes:
             _, out, err = harness.call("status", "--all", "--json", "--node", node.address)
             answer = json.loads(out)

@@ -147,6 +147,7 @@ class Death(RunTest):
     def test_of_both_at_once(self):
         self.need("pidns")
         first, *rest = self.cluster_of_three("--contain", "pidns", cmd=self.stays("trap '' TERM"))
+        self.started()
         mine = self.marked(first)
         self.assertGreaterEqual(len(mine), 2, "CMD and its daemon")
         first.kill()

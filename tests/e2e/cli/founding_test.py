@@ -222,6 +222,7 @@ class Founding(harness.ClusterTest):
         self.assertEqual(code, 0, err)
         self.until_voters(nodes, 1)
         duck = next(it for it in nodes if not it.is_goose())
+        harness.until("it knows", lambda: duck.status()["role"] == "observer")
         duck.signal(signal.SIGTERM)
         self.assertEqual(duck.wait(), 0)
         duck.start("--listen", "0.0.0.0", "--insecure", **self.setting)

@@ -185,6 +185,7 @@ class OnDuck(RunTest):
                 for _ in range(2)]
         nodes = [first, *rest]
         self.until_voters(nodes, 3)
+        self.until_line("up")
         for node in nodes:
             node.id = node.status()["id"]
         return nodes

@@ -74,6 +74,8 @@ class KillMode(RunnersTest):
                              cmd=["/bin/sh", "-c", f"cd / && {self.line}; true"])
         self.until_line("idle")
         self.assert_says(runner, "write `exec` before")
+        harness.until("the goose knows that it runs",
+                      lambda: self.ask(node, "/names")["names"][0].get("state") == "running")
         code, out, _ = node.command("status", "--all")
         self.assertEqual(code, 0, out)
         self.assertIn(f"nothing is wrong\nnote: {node.address} says about {self.name}: with", out)

@@ -193,7 +193,8 @@ class Cordon(harness.ClusterTest):
         old.start()
         self.until_voters(nodes, 3)
         for node in nodes:
-            self.assertIn(f"{old.address} is cordoned", node.command("status")[1])
+            harness.until(f"{node.address} knows it",
+                          lambda it=node: f"{old.address} is cordoned" in it.command("status")[1])
         self.assert_refused(new.command("handover", old.address), 1, old.address)
         code, out, err = new.command("uncordon", old.address)
         self.assertEqual(code, 0, out + err)
@@ -271,6 +272,8 @@ class Invite(harness.ClusterTest):
 class Members(harness.ClusterTest):
     def test_lists_those_that_do_not_vote_too(self):
         nodes = self.cluster(4)
+        harness.until("both know all", lambda: all(len(it.status()["peers"]) == 3
+                                                   for it in nodes[:2]))
         code, out, err = nodes[0].command("members")
         self.assertEqual(code, 0, err)
         lines = out.splitlines()

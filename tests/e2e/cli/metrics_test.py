@@ -153,6 +153,7 @@ class Tables(unittest.TestCase):
 class Figures(harness.ClusterTest):
     def test_are_those_of_status(self):
         for node in self.cluster(3):
+            harness.until("it has its links", lambda it=node: it.status()["voters_connected"] == 3)
             status, told = node.status(), figures(node)
             self.assertEqual(told["is_goose"], status["mode"] == "goose")
             self.assertEqual(told["has_goose"], 1)

@@ -44,6 +44,8 @@ class Capitals(WorkersTest):
         second = self.start(b, "sendMail")
         harness.until("b waits", lambda: self.ask(c, "/names")["names"][0]["waiting"])
         self.assertEqual(self.ask(c, "/names/sendMail/status")["goose"]["address"], a.address)
+        harness.until("the goose has noted it",
+                      lambda: a.address in c.command("history", "--name", "sendMail")[1])
         for command in "status", "wait", "history":
             code, out, err = c.command(command, "--name", "sendMail")
             self.assertEqual((code, a.address in out), (0, True), out + err)

@@ -45,6 +45,8 @@ class Turns(WorkersTest):
         self.move()
         self.assertGreater(token_of(second), token_of(first))
         self.assertEqual(first.until_line("end"), "end True another machine gets the name")
+        harness.until("the first one waits again",
+                      lambda: self.ask(self.machines[0], "/names")["names"][0]["waiting"])
         self.move()
         first.until_line("begin", 2)
 
