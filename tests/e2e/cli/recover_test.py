@@ -10,6 +10,13 @@ from tests.support import harness
 
 
 class Recover(harness.ClusterTest):
+    def cluster(self, count, **variables):
+        """The goose counts a new voter before the others have saved that in their records."""
+        nodes = super().cluster(count, **variables)
+        harness.until("all have saved the voters", lambda: all(
+            (it.status() or {}).get("voters") == 3 for it in nodes))
+        return nodes
+
     def lost(self, before=lambda nodes: None, **variables):
         """Three stopped nodes. All but the first have lost their disks."""
         nodes = self.cluster(3, **variables)

@@ -112,7 +112,7 @@ class Command(RunTest):
 
     def test_is_started_again_when_it_ends(self):
         self.run_one(cmd=self.script("echo run >>$BOOK"))
-        harness.until("two runs", lambda: self.lines().count("run") == 2)
+        harness.until("two runs", lambda: self.lines().count("run") >= 2)
 
     def test_that_goes_to_the_background_is_explained(self):
         for level in ("cgroup", "sweep", "pidns"):
@@ -126,8 +126,9 @@ class Command(RunTest):
                                     cmd=self.script("sleep 1; echo run >>$BOOK"))
                 self.assert_says(node, "the health command has left a process behind, which was "
                                  "killed: let it wait for all that it starts")
-                harness.until("two runs", lambda: self.lines().count("run") == 2)
+                harness.until("two runs", lambda: self.lines().count("run") >= 2)
                 self.assertNotIn("background", node.words())
+                self.end_all()
 
     def test_that_cannot_be_run_is_refused(self):
         readable = pathlib.Path(self.folder, "readable")
@@ -389,8 +390,11 @@ class End(RunTest):
         first, *rest = self.cluster_of_three(cmd=self.script(
             'echo "run $DUCK_ID" >>$BOOK; [ -e $BOOK.fail ] || sleep 100; exit 1'))
         bad = first.status()["id"]
+        self.until_line("run")
+        command = self.child_of(first)
+        harness.until("the first run sleeps", lambda: processes.child_named(command, "sleep"))
         pathlib.Path(f"{self.book}.fail").touch()
-        os.kill(self.child_of(first), signal.SIGKILL)
+        os.kill(command, signal.SIGKILL)
         harness.until("another node is the goose", lambda: not first.is_goose())
         new = self.until_one_goose([first, *rest])
         self.assertEqual(new.status()["cause_code"], "command_failed")

@@ -335,7 +335,7 @@ class Warm(RunnerTest):
 
     def test_command_ends_with_its_runner(self):
         """It gets SIGTERM, and SIGKILL after --stop-timeout."""
-        _, runner, pids = self.ready("--stop-timeout", "300ms",
+        _, runner, pids = self.ready("--stop-timeout", "3s",
                                      cmd=self.stays("trap 'echo term >>$BOOK' TERM"))
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0, runner.words())

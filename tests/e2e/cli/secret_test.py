@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import ssl
@@ -143,7 +144,10 @@ class Rotation(SecretTest):
                {it.get("key") for it in node.status()["members"]} == {*expected} for node in nodes))
 
     def test_replaces_the_secret_while_the_goose_stays(self):
-        nodes = self.cluster(3, DUCK_SECRET_FILE=self.secret)
+        early = pathlib.Path(shutil.copy(self.secret, f"{self.folder}/early"))
+        first = self.first(DUCK_SECRET_FILE=early)
+        nodes = [first, *(self.joined(first, DUCK_SECRET_FILE=self.secret) for _ in range(2))]
+        self.until_voters(nodes, 3)
         token = self.until_one_goose(nodes).status()["token"]
         old, new = self.secret.read_text(), self.new_secret("new").read_text()
         pem = self.certificate("operator")
@@ -151,16 +155,18 @@ class Rotation(SecretTest):
         change = ("POST", "/settings", {"promise_ms": 5000})
         self.assertEqual(caller.ask(*change)[0], 200)
 
-        self.secret.write_text(old + new)
+        for file in early, self.secret:
+            file.write_text(old + new)
         for node in nodes:
             harness.until("it trusts both", lambda: "and trusts 1 more" in node.words())
+        early.write_text(new + old)  # If all got it at once, "old" would last only a moment.
+        self.until_keys([first], "current", "old")
         self.secret.write_text(new + old)
-        harness.until("an old certificate is seen", lambda: any(
-               it["key"] == "old" for node in nodes for it in node.status()["members"]))
         self.until_keys(nodes, "current")
         self.assertEqual(caller.ask(*change)[0], 200)
 
-        self.secret.write_text(new)
+        for file in early, self.secret:
+            file.write_text(new)
         harness.until("a certificate of the old secret is void, on a connection that stands",
                       lambda: caller.ask(*change)[0] == 403)
         with self.assertRaises(OSError):

@@ -135,8 +135,9 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         harness.until("the next goose knows it", lambda: any(
                self.ask(it, "/names/mail/history")["tenures"] for it in self.nodes
                if it is not self.goose))
-        self.assertEqual([it.split()[:4] for it in rows()],
-                         [it.split()[:4] for it in (last, before)])
+        expected = [it.split()[:4] for it in (last, before)]
+        harness.until(f"the rows are {expected}",
+                      lambda: [it.split()[:4] for it in rows()] == expected)
 
     def test_cordon_says_which_names_stay(self):
         first, second, _ = self.nodes

@@ -152,8 +152,9 @@ class Units(StatesTest):
         self.end_unit(self.start_unit("CDM=sleep 1000\n"))
         text = self.until_findings("runner_failed", "name_nowhere")
         self.assertIn(f"journalctl -u duckduckgoose@{self.name}", text)
-        self.assertIn("its runner refuses its settings (exit code 78)",
-                      self.b.command("status", "--name", self.name)[1])
+        harness.until("the goose knows why", lambda: (
+            "its runner refuses its settings (exit code 78)"
+            in self.b.command("status", "--name", self.name)[1]))
         self.assertIn("duckduckgoose_name_running{} 0\n", self.metrics(self.a))
         runner = self.start_unit("CMD=sleep 1000\n")
         self.until_findings("name_alone")
@@ -165,8 +166,8 @@ class Units(StatesTest):
         self.until_state("running")
         runner.signal(signal.SIGTERM)
         self.end_unit(runner)
-        self.assertIn(f"systemctl start duckduckgoose@{self.name}",
-                      self.until_findings("name_nowhere"))
+        harness.until("status says what to type", lambda: (
+            f"systemctl start duckduckgoose@{self.name}" in self.until_findings("name_nowhere")))
         self.link.unlink()
         self.until_findings()
 

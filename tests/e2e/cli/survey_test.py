@@ -123,6 +123,7 @@ class Survey(SurveyTest):
         goose = self.until_one_goose(nodes)
         removed = next(node for node in nodes if node is not goose)
         self.assertEqual(goose.command("remove", removed.address, "--confirm", "default")[0], 0)
+        harness.until("it knows that", lambda: (removed.status() or {}).get("role") == "removed")
         alone = self.first()
         join = ",".join(node.address for node in [*nodes, alone])
         for asked in goose, alone:  # the larger cluster is the right one, whoever is asked
