@@ -235,7 +235,7 @@ class ClusterTest(unittest.TestCase):
 
     def until_voters(self, nodes, count):
         """Waits until the goose has this many voters and links to all nodes, and all nodes know the
-        goose.
+        goose and the number of voters.
         """
         def settled():
             statuses = [node.status() for node in nodes]
@@ -246,7 +246,8 @@ class ClusterTest(unittest.TestCase):
                 return False
             counts = geese[0].get("voters"), geese[0].get("voters_connected")
             return counts == (count, count) and all(
-                status["goose"] and status["goose"]["id"] == geese[0]["id"] for status in statuses)
+                status["goose"] and status["goose"]["id"] == geese[0]["id"]
+                and status.get("voters") == count for status in statuses)
         until(f"{count} voters among {[node.address for node in nodes]}", settled)
 
     def goose_of(self, nodes):
