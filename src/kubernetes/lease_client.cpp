@@ -93,8 +93,7 @@ std::expected<elector::ReadResult, ApiError> LeaseClient::result_of(
   return elector::ReadResult{.version = lease->version, .record = record_in(*lease)};
 }
 
-/// A PUT would make a Lease again that was deleted, with the holder of an old record. A PATCH
-/// cannot.
+/// The request is a PATCH, because a PUT would make a deleted Lease again, with an old holder.
 void LeaseClient::swap(const std::string& version, const std::string& record, OnEnd on_end) {
   const LeaseRecord parsed = elector::parse_record(record).value();
   wire::Lease lease = lease_with(parsed, record);

@@ -13,9 +13,10 @@ namespace duckduckgoose::runner {
 
 /// The state of a runner with a store, as probes and Prometheus are told it.
 struct ProbeState {
-  std::string
-      why_unhealthy{};        ///< Why the container should restart, as a sentence. Empty: no need.
-  std::string why_unready{};  ///< Why this machine neither works nor could take over. Or empty.
+  /// Why the container should restart, as a sentence. Empty: the runner is healthy.
+  std::string why_unhealthy{};
+  /// Why this machine neither works nor could take over, as a sentence. Empty: the runner is ready.
+  std::string why_unready{};
   names::ServiceState state = names::ServiceState::starting;
   bool has_lease = false;
   bool is_running = false;     ///< The command runs here, and its check has succeeded.
