@@ -34,6 +34,16 @@ CLEANS_UP = {"SubState": "stop-post", "ControlPID": 7, "ExecStopPost": "{ code=(
 START_AGAIN = "start --job-mode=ignore-dependencies --no-block web.service"
 
 
+def ask_guard(home: pathlib.Path, unit: str, name: str = "web") -> int:
+    """Runs the guard of a service as if systemd had started it in the control group of `unit`."""
+    (home / "own-group").write_text(f"0::/system.slice/{unit}\n")
+    words = [name if it == "web" else it for it in GUARD]
+    return subprocess.run(
+        ["unshare", "--mount", "--net", "sh", "-ec", 'mount --bind "$0" /proc/$$/cgroup; exec "$@"',
+         home / "own-group", harness.PROGRAM, *words], env=harness.environment(),
+        capture_output=True, timeout=harness.LIMIT, check=False).returncode
+
+
 def replace(path: pathlib.Path, text: str) -> None:
     """No reader sees a part of the text."""
     new = path.with_name("new")
@@ -356,6 +366,8 @@ class WithRunner(WithScript):
         self.assertIn(code, range(255), "255 and signals would let the unit fail")
         return code == 0
 
+
+class Runs(WithRunner):
     def test_lets_the_unit_start_only_in_its_turn(self) -> None:
         runner = self.runs(self.goose, f"DUCK_ON_DUCK=echo undone >>{self.home}/undone")
         self.assertEqual(self.jobs()[0], "stop web.service", "it may have run without the name")
