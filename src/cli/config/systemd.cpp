@@ -24,6 +24,15 @@ std::string without_quotes(const std::string& word) {
   return text;
 }
 
+/// `systemctl show` prints the line breaks in a command unescaped. So "ExecStart={ path=..." extends
+/// to the line that ends with the command's status, whatever the lines in between look like.
+bool starts_command(std::string_view value) {
+  return value.starts_with("{ path=") && value.contains(" ; argv[]=");
+}
+bool ends_command(std::string_view line) {
+  return line.ends_with(" }") && line.contains(" ; pid=") && line.contains(" ; status=");
+}
+
 }  // namespace
 
 SystemctlResult systemctl(const std::string& words, int seconds) {
@@ -90,7 +99,24 @@ std::optional<UnitProperties> ask_systemd(const std::string& unit) {
   return all ? std::optional{std::move(all->front())} : std::nullopt;
 }
 
-/// An empty line stands between two units.
+std::vector<UnitProperties> parse_properties(std::string_view output) {
+  std::vector<UnitProperties> all(1);
+  std::string* open_command = nullptr;
+  for (const std::string_view line : lines_in(output)) {
+    if (open_command != nullptr) {
+      open_command->append(" ").append(line);
+    } else if (line.empty()) {
+      all.emplace_back();
+    } else if (const auto property = key_and_value(line)) {
+      std::string& value = all.back()[property->first];
+      value += (value.empty() ? "" : "\n") + property->second;
+      if (starts_command(property->second)) open_command = &value;
+    }
+    if (ends_command(line)) open_command = nullptr;
+  }
+  return all;
+}
+
 std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
     const std::vector<std::string>& units) {
   // systemctl takes "-.mount" for an option, unless "--" stands before it.
@@ -98,14 +124,7 @@ std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
   for (const std::string& unit : units) words += " " + shell_word(unit);
   const SystemctlResult reply = systemctl(words);
   if (!reply.is_ok) return std::nullopt;
-  std::vector<UnitProperties> all(1);
-  for (const std::string_view line : lines_in(reply.output)) {
-    if (line.empty()) all.emplace_back();
-    const auto property = key_and_value(line);
-    if (!property) continue;
-    std::string& value = all.back()[property->first];
-    value += (value.empty() ? "" : "\n") + property->second;
-  }
+  auto all = parse_properties(reply.output);
   if (all.size() != units.size()) return std::nullopt;
   return all;
 }

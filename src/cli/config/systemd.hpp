@@ -24,6 +24,9 @@ struct SystemctlResult {
 /// If a property is printed several times, such as "ExecStopPost", its value has a line for each.
 using UnitProperties = std::map<std::string, std::string, std::less<>>;
 
+/// Parses the output of `systemctl show`, in which an empty line separates one unit from the next.
+[[nodiscard]] std::vector<UnitProperties> parse_properties(std::string_view output);
+
 /// The value of one property. Empty: the unit has no such property.
 [[nodiscard]] std::string value_of(const UnitProperties& unit, std::string_view key);
 /// All items of the properties `keys`, which are lists, such as "Wants".

@@ -35,6 +35,19 @@ TEST(Unit, is_not_told_to_mask_a_socket_that_it_requires) {
   }
 }
 
+TEST(UnitProperties, are_not_split_by_line_breaks_in_a_command) {
+  const auto units = parse_properties(
+      "ExecStopPost={ path=/bin/sh ; argv[]=/bin/sh -c printf \"Subject: stopped\n\nJob=1\n{ a; }\n"
+      "\" ; ignore_errors=no ; pid=0 ; code=(null) ; status=0/0 }\n"
+      "ExecStopPost={ path=/bin/true ; argv[]=/bin/true ; pid=0 ; code=killed ; status=9/KILL }\n"
+      "ActiveState=inactive\n\nActiveState=active\n");
+  ASSERT_EQ(units.size(), 2U);
+  EXPECT_TRUE(has_ended(units[0]));
+  EXPECT_TRUE(value_of(units[0], "ExecStopPost").contains("code=(null)"));
+  EXPECT_TRUE(value_of(units[0], "ExecStopPost").contains("code=killed"));
+  EXPECT_TRUE(is_active(units[1]));
+}
+
 TEST(Unit, has_the_time_to_stop_that_systemd_gives_it) {
   using namespace std::chrono_literals;
   EXPECT_EQ(stop_timeout_in("5s"), 5s);
