@@ -239,7 +239,7 @@ void mark_settings(runner::Settings& settings, const ParsedCommand& call, const 
   if (!units.empty()) {
     settings.job->unit = (units.size() > 1 ? "one of " : "") + joined(names_of(units));
   }
-  settings.marks = marks_of(settings, program);
+  settings.marks = marks_of(settings, program, units);
 }
 
 /// A command of --warm may give its name to the library, which takes capital letters.

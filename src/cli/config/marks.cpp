@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -12,6 +14,8 @@
 namespace duckduckgoose::cli {
 
 namespace {
+
+constexpr int sharing_services_max = 8;  ///< All marks must fit into one line to the node.
 
 std::string kind_of(const supervise::JobSettings& settings, bool uses_library) {
   if (uses_library) return "library";
@@ -29,7 +33,8 @@ std::string canonical_text(const os::VirtualAddress& address) {
 
 }  // namespace
 
-std::vector<std::string> marks_of(const runner::Settings& runner, const std::string& program) {
+std::vector<std::string> marks_of(const runner::Settings& runner, const std::string& program,
+                                  std::span<const Unit> units) {
   const supervise::JobSettings& settings = *runner.job;
   const bool uses_library = runner.uses_library;
   const os::Job& job = settings.job;
@@ -58,6 +63,12 @@ std::vector<std::string> marks_of(const runner::Settings& runner, const std::str
     marks.push_back("delay=" + duckduckgoose::to_text(settings.takeover_delay));
   }
   for (const os::VirtualAddress& it : job.addresses) marks.push_back("vip=" + canonical_text(it));
+  std::set<std::string> sharing;
+  for (const Unit& it : units) sharing.insert(it.services.begin(), it.services.end());
+  sharing.erase(runner.name);
+  for (const std::string& it : sharing | std::views::take(sharing_services_max)) {
+    marks.push_back("shares=" + it);
+  }
   std::ranges::sort(marks);
   marks.erase(std::ranges::unique(marks).begin(), marks.end());
   return marks;

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
+#include "cli/config/unit.hpp"
 #include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {
@@ -13,6 +15,7 @@ namespace duckduckgoose::cli {
 ///
 /// `program` is the command as the user has written it, or the ids of the job's units.
 [[nodiscard]] std::vector<std::string> marks_of(const runner::Settings& runner,
-                                                const std::string& program);
+                                                const std::string& program,
+                                                std::span<const Unit> units);
 
 }  // namespace duckduckgoose::cli

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <system_error>
 
-#include "os/process/processes.hpp"
+#include "cli/config/systemd.hpp"
 #include "os/runner_unit.hpp"
 
 namespace duckduckgoose::cli {
@@ -16,15 +16,10 @@ OneshotMarker::OneshotMarker(const std::string& name, const std::string& id)
     : started_{folder_of(name) + "/" + id + ".started"},
       stopped_{folder_of(name) + "/" + id + ".stopped"} {}
 
-/// With Delegate= the process is in a group below that of its unit.
 std::optional<OneshotMarker> OneshotMarker::of_own_unit(const std::string& name) {
-  const std::string groups = os::contents_of("/proc/self/cgroup");
   std::error_code ignored;  // a service without such a unit has no folder
   for (const auto& it : std::filesystem::directory_iterator{folder_of(name), ignored}) {
-    const std::string id = it.path().stem();
-    if (groups.contains("/" + id + "\n") || groups.contains("/" + id + "/")) {
-      return OneshotMarker{name, id};
-    }
+    if (const std::string id = it.path().stem(); is_own_unit(id)) return OneshotMarker{name, id};
   }
   return std::nullopt;
 }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
+#include "os/process/processes.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -24,8 +25,9 @@ std::string without_quotes(const std::string& word) {
   return text;
 }
 
-/// `systemctl show` prints the line breaks in a command unescaped. So "ExecStart={ path=..." extends
-/// to the line that ends with the command's status, whatever the lines in between look like.
+/// `systemctl show` prints the line breaks in a command unescaped. So "ExecStart={ path=..."
+/// extends to the line that ends with the command's status, whatever the lines in between look
+/// like.
 bool starts_command(std::string_view value) {
   return value.starts_with("{ path=") && value.contains(" ; argv[]=");
 }
@@ -83,6 +85,12 @@ bool has_started(const UnitProperties& unit) {
 bool is_active(const UnitProperties& unit) {
   const std::string state = value_of(unit, "ActiveState");
   return state == "active" || state == "reloading" || state == "refreshing";
+}
+
+/// With Delegate= the process is in a group below that of its unit.
+bool is_own_unit(const std::string& id) {
+  const std::string groups = os::contents_of("/proc/self/cgroup");
+  return groups.contains("/" + id + "\n") || groups.contains("/" + id + "/");
 }
 
 bool queue_job(const std::string& job, const std::string& unit) {

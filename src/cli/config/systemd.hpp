@@ -40,6 +40,9 @@ using UnitProperties = std::map<std::string, std::string, std::less<>>;
 /// True if the start of the unit is complete, and no stop has begun since.
 [[nodiscard]] bool is_active(const UnitProperties& unit);
 
+/// True if this process is in the control group of the unit `id`, such as "nginx.service".
+[[nodiscard]] bool is_own_unit(const std::string& id);
+
 /// Gives systemd a job, such as "start", and does not wait for its end. False: there is no job, and
 /// the reason was printed.
 bool queue_job(const std::string& job, const std::string& unit);

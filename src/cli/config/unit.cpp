@@ -68,32 +68,23 @@ bool is_after(const UnitProperties& unit, const UnitProperties& other) {
   return std::ranges::find(earlier, value_of(other, "Id")) != earlier.end();
 }
 
-/// False: the line UNIT= is newer than the drop-in files that systemd has read.
+/// False: the service files might be newer than the drop-in files that systemd has read.
 bool are_guarded_in_order(std::span<const UnitProperties> units, const std::string& name) {
   for (std::size_t i = 0; i < units.size(); ++i) {
-    const auto drop_ins = drop_ins_of(units[i]);
-    if (drop_ins.size() != 1 || !drop_ins.front().ends_with(drop_in_of(name))) return false;
+    if (services_of(units[i]) != std::vector{name}) return false;
     if (i > 0 && !is_after(units[i], units[i - 1])) return false;
   }
   return why_not_in_order(units).empty();
 }
 
-/// Says why the unit is not tied to this name and to no other one. Empty: it is.
+/// Says why the unit is not tied to this service alone. Empty: it is.
 std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
-  const std::string id = value_of(unit, "Id");
-  const auto drop_ins = drop_ins_of(unit);
-  if (drop_ins.size() > 1) {
-    return fmt::format(
-        "{} belongs to several services ({}): leave it in one file of names.d. If --unit has "
-        "made a file below {}, remove that one",
-        id, joined(drop_ins), runtime_units);
-  }
-  if (!drop_ins.empty() && drop_ins.front().ends_with(drop_in_of(name))) return {};
+  if (std::ranges::count(services_of(unit), name) > 0) return why_shared(unit, name);
   return fmt::format(
       "systemd would start {} also without {}: make the link "
       "/etc/systemd/system-generators/duckduckgoose to {}. If there is one, "
       "`journalctl -b -g duckduckgoose` says why it has failed",
-      id, name, program_of_units());
+      value_of(unit, "Id"), name, program_of_units());
 }
 
 /// Removes the drop-in files of an earlier --unit, because they would hide those of the generator.
@@ -116,7 +107,7 @@ Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request,
     const std::string why_not = why_no_unit_for_names(it, request.has_delay);
     if (!why_not.empty()) return refuse(exit_code::configuration, "{}: {}", place, why_not);
     const auto others = drop_ins_of(it);
-    // A second guard would keep the unit of the other service from starting.
+    // Refusing before the drop-in file is written leaves nothing to clean up.
     if (request.is_option && !others.empty() &&
         !others.back().ends_with(drop_in_of(request.name))) {
       return refuse(exit_code::configuration, "{}: {} belongs to another service ({})", place,
@@ -253,7 +244,8 @@ Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
                      .group = os::Cgroup::of_unit(value_of(it, "Slice"), value_of(it, "Id")).path(),
                      .is_oneshot = is_oneshot(it),
                      .stop_timeout = stop_timeout_in(value_of(it, "TimeoutStopUSec")),
-                     .has_started = has_started(it)});
+                     .has_started = has_started(it),
+                     .services = services_of(it)});
   }
   return units;
 }

@@ -21,7 +21,8 @@ struct Unit {
   /// its ExecStop= can end that work, so the unit is never killed or frozen.
   bool is_oneshot = false;
   Duration stop_timeout{};  ///< The unit's TimeoutStopSec=: how long a handover waits for its stop.
-  bool has_started = false;  ///< True if the unit ran when find_units() asked systemd.
+  bool has_started = false;             ///< True if the unit ran when find_units() asked systemd.
+  std::vector<std::string> services{};  ///< The services whose files named the unit at that time.
 
   /// The main name of the unit, which is the same for each alias.
   [[nodiscard]] std::string id() const { return group.substr(group.rfind('/') + 1); }

@@ -3,16 +3,21 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <fstream>
+#include <map>
 #include <system_error>
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/oneshot_marker.hpp"
 #include "cli/config/unit.hpp"
+#include "cli/config/unit_record.hpp"
 #include "names/messages.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/program.hpp"
@@ -40,6 +45,40 @@ std::optional<bool> may_start(const std::string& name) {
         name));
   }
   return answer;
+}
+
+/// The id of the unit in which this process runs, if the runner of `name` manages that unit.
+std::optional<std::string> own_unit_in(const std::string& name) {
+  for (const Unit& it : recorded_units(name)) {
+    if (is_own_unit(it.name)) return it.name;
+  }
+  return std::nullopt;
+}
+
+/// The service `name`, followed by the other services whose runners manage this process's unit.
+std::vector<std::string> services_to_ask(const std::string& name) {
+  std::vector services{name};
+  std::error_code ignored;  // no runner has started since the boot
+  for (const auto& it : std::filesystem::directory_iterator{os::run_folders, ignored}) {
+    const std::string other = it.path().filename();
+    if (other != name && own_unit_in(other)) services.push_back(other);
+  }
+  return services;
+}
+
+bool is_listening(const std::string& path) {
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  path.copy(std::data(address.sun_path), sizeof address.sun_path - 1);
+  const Descriptor probe{socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
+  return connect(probe.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+}
+
+/// A runner that has failed counts too. If two runners start together and one exits before the
+/// other looks, each machine could otherwise keep a different one, and the unit would run twice.
+bool has_runner(const std::string& name) {
+  if (os::is_runner_enabled(name) || is_listening(start_socket_of(name))) return true;
+  const auto runner = ask_systemd("duckduckgoose@" + name + ".service");
+  return !runner || !has_ended(*runner) || value_of(*runner, "ActiveState") == "failed";
 }
 
 /// A word as ExecCondition= takes it. See "Command lines" in systemd.service(5).
@@ -79,17 +118,24 @@ std::vector<std::string> guard_of(const std::string& name) {
   return {"only", "-E", "1", "--name", name, "--", "true", std::string{guard_mark}};
 }
 
-/// The ExecStop= of a oneshot unit may have failed, and then somebody types `systemctl restart`. A
-/// usual refusal would make the unit inactive, which counts as stopped, while its work goes on.
+/// systemd requires every ExecCondition= to succeed, and a backup copy of a service file adds a
+/// second one. So each guard accepts the permission of any runner that manages the unit.
+///
+/// After a failed ExecStop=, an ordinary refusal of `systemctl restart` would make a oneshot unit
+/// inactive, which counts as stopped although its work continues. The guard fails the unit instead.
 std::optional<int> check_start(const std::string& name) {
-  const auto marker = OneshotMarker::of_own_unit(name);
-  const auto answer = may_start(name);
-  if (answer == true) {
-    if (marker) marker->set_started();
-    return exit_code::success;
+  std::optional<int> refusal;
+  for (const std::string& service : services_to_ask(name)) {
+    const auto marker = OneshotMarker::of_own_unit(service);
+    const auto answer = may_start(service);
+    if (answer == true) {
+      if (marker) marker->set_started();
+      return exit_code::success;
+    }
+    if (marker && marker->is_started()) refusal = condition_fails_unit;
+    if (answer && !refusal) refusal = exit_code::no;
   }
-  if (marker && marker->is_started()) return condition_fails_unit;
-  return answer ? std::optional{exit_code::no} : std::nullopt;
+  return refusal;
 }
 
 std::string drop_in_of(std::string_view name) {
@@ -102,27 +148,57 @@ std::vector<std::string> drop_ins_of(const UnitProperties& unit) {
   return paths;
 }
 
+std::vector<std::string> services_of(const UnitProperties& unit) {
+  std::vector<std::string> services;
+  for (const std::filesystem::path path : drop_ins_of(unit)) {
+    const std::string file = "/" + path.stem().string();
+    if (file.starts_with(drop_in)) services.push_back(file.substr(drop_in.size()));
+  }
+  return services;
+}
+
+std::string why_shared(const UnitProperties& unit, const std::string& name) {
+  for (const std::string& other : services_of(unit)) {
+    if (other == name || !has_runner(other)) continue;
+    return fmt::format(
+        "{} belongs to two services, {} and {}, so it could run twice; disable one of their "
+        "runners and remove its file from {}",
+        value_of(unit, "Id"), name, other, names_folder);
+  }
+  return {};
+}
+
 bool write_drop_ins(const std::filesystem::path& folder, const std::string& name,
-                    std::span<const std::string> units, const std::string& origin) {
+                    std::span<const std::string> units, const std::string& origin, bool orders) {
   bool are_written = true;
   for (std::size_t i = 0; i < units.size(); ++i) {
     const auto path = folder / (units[i] + ".d") / drop_in_of(name);
-    are_written = write_drop_in(path, name, units.first(i), origin) && are_written;
+    are_written = write_drop_in(path, name, units.first(orders ? i : 0), origin) && are_written;
   }
   return are_written;
 }
 
+/// An unused copy of a service file must not order the units, because it might list them in
+/// another order than the file that is in use.
 int generate_drop_ins(const std::filesystem::path& folder) {
   std::error_code error;
-  int exit_code = exit_code::success;
+  std::map<std::string, std::vector<std::string>> services;
+  std::map<std::string, int> mentions;
   for (const auto& it : std::filesystem::directory_iterator{names_folder, error}) {
     const std::string name = it.path().filename();
     if (!names::is_name(name) || !it.is_regular_file(error)) continue;
-    if (!write_drop_ins(folder, name, units_in_name_file_at(it.path()), it.path())) {
-      exit_code = exit_code::disk;
-    }
+    services[name] = units_in_name_file_at(it.path());
+    for (const std::string& unit : services[name]) ++mentions[unit];
   }
-  return exit_code;
+  bool are_written = true;
+  for (const auto& [name, units] : services) {
+    const bool is_copy =
+        std::ranges::any_of(units, [&](const auto& it) { return mentions[it] > 1; }) &&
+        !os::is_runner_enabled(name) && !std::filesystem::exists(os::run_folder_of(name), error);
+    const std::string origin = std::string{names_folder} + "/" + name;
+    are_written = write_drop_ins(folder, name, units, origin, !is_copy) && are_written;
+  }
+  return are_written ? exit_code::success : exit_code::disk;
 }
 
 }  // namespace duckduckgoose::cli

@@ -30,16 +30,24 @@ inline constexpr std::string_view guard_mark = "unit-guard";
 /// The paths of the drop-in files with a guard that systemd has read for this unit.
 [[nodiscard]] std::vector<std::string> drop_ins_of(const UnitProperties& unit);
 
+/// The services that guard this unit. There are several if several service files name it.
+[[nodiscard]] std::vector<std::string> services_of(const UnitProperties& unit);
+
+/// The error message if a service other than `name` also names the unit and has a runner on this
+/// machine. Empty: there is no such service. This call might ask systemd.
+[[nodiscard]] std::string why_shared(const UnitProperties& unit, const std::string& name);
+
 /// True if the unit has a drop-in file (see drop_in_of()) that ties it to a name.
 [[nodiscard]] inline bool belongs_to_name(const UnitProperties& unit) {
   return !drop_ins_of(unit).empty();
 }
 
-/// Writes the drop-in file of each of the `units` of `name` below `folder`, which is a folder with
-/// units. `origin` says in a comment who has asked for the files. False: a file could not be
-/// written, and the reason was printed.
+/// Writes the drop-in file for each of the `units` of `name` into the unit directory `folder`.
+/// `origin` becomes a comment that names their source. If `orders` is set, each unit is ordered
+/// after the earlier ones. False: a file could not be written, and the reason was printed.
 [[nodiscard]] bool write_drop_ins(const std::filesystem::path& folder, const std::string& name,
-                                  std::span<const std::string> units, const std::string& origin);
+                                  std::span<const std::string> units, const std::string& origin,
+                                  bool orders = true);
 
 /// Makes a drop-in file for each unit that a file of names.d has. See systemd.generator(7). Returns
 /// the exit code.

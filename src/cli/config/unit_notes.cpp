@@ -99,6 +99,18 @@ std::string note_on_work(const std::string& name, const Unit& unit, const UnitPr
   return advice_for_failed_oneshot(unit.name);
 }
 
+/// A warning for each other service file that names the unit, such as a backup copy.
+void add_notes_on_copies(const std::string& name, const UnitProperties& unit,
+                         std::vector<std::string>& notes) {
+  for (const std::string& other : services_of(unit)) {
+    if (other == name) continue;
+    notes.push_back(fmt::format(
+        "{0} is also named by the service {1}, so it would run twice if a runner for {1} started "
+        "on another machine; if {2}/{1} is a backup copy, move it elsewhere",
+        value_of(unit, "Id"), other, os::names_folder));
+  }
+}
+
 /// Differs when the file or the folder has been made anew.
 auto identity_of(const std::string& path) {
   struct stat file{};
@@ -243,6 +255,8 @@ bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
     at_dependencies = notes.has_value();
     if (notes) on_dependencies.insert(on_dependencies.end(), notes->begin(), notes->end());
     if (others.trouble.empty()) others.trouble = trouble_of_unit(unit, state);
+    if (others.trouble.empty()) others.trouble = why_shared(state, name_);
+    add_notes_on_copies(name_, state, others.risks);
     if (std::string note = note_on_work(name_, unit, state); !note.empty()) {
       others.risks.push_back(std::move(note));
     }

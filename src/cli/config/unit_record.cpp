@@ -49,13 +49,11 @@ std::string group_file_of(const std::string& name) { return os::run_folder_of(na
 
 /// The kills come first, because systemd may be slow to take a job.
 void end_recorded_units(const std::string& name) {
-  const std::string text = os::text_of_file(group_file_of(name), os::settings_bytes_max);
   std::vector<std::string> oneshots;
-  for (const std::string_view line : lines_in(text)) {
-    const Unit unit = Unit::of_words({}, line);
+  for (const Unit& unit : recorded_units(name)) {
     if (unit.is_oneshot) {
-      oneshots.push_back(unit.id());
-    } else if (!line.empty()) {
+      oneshots.push_back(unit.name);
+    } else {
       static_cast<void>(os::Cgroup::at(unit.group).freeze_and_kill());
     }
   }
@@ -69,6 +67,17 @@ void record_groups(const std::string& name, std::span<const Unit> units) {
   std::ofstream file{group_file_of(name)};
   // An older release takes the whole file for one path, so no line end follows the last line.
   for (std::size_t i = units.size(); i-- > 0;) file << units[i].group_word() << (i > 0 ? "\n" : "");
+}
+
+std::vector<Unit> recorded_units(const std::string& name) {
+  const std::string text = os::text_of_file(group_file_of(name), os::settings_bytes_max);
+  std::vector<Unit> units;
+  for (const std::string_view line : lines_in(text)) {
+    if (line.empty()) continue;
+    Unit& unit = units.emplace_back(Unit::of_words({}, line));
+    unit.name = unit.id();
+  }
+  return units;
 }
 
 std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t usual) {

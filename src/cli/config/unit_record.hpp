@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "cli/args/environment.hpp"
 #include "cli/config/unit.hpp"
@@ -17,8 +18,10 @@ namespace duckduckgoose::cli {
 void record_runner(const Environment& environment, const std::string& name,
                    std::optional<std::uint16_t> port, std::optional<int> exit_code);
 
-/// Notes the control groups of the service's units for record_end_of_unit(). There may be none.
+/// Records the control groups of the service's units for recorded_units(). There may be none.
 void record_groups(const std::string& name, std::span<const Unit> units);
+/// The units that the latest runner of `name` has recorded, in the order in which they stop.
+[[nodiscard]] std::vector<Unit> recorded_units(const std::string& name);
 
 /// The port of the node that the runner of `name` would ask, according to its file in names.d.
 /// `usual` is the port if the file has none. None: the file names a store.

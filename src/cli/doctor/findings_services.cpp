@@ -69,6 +69,7 @@ std::string differences_of(const Marks& one, const Marks& other) {
   std::set<std::string> lines;
   for (const std::string& mark : marks) {
     const std::string key = mark.substr(0, mark.find('='));
+    if (key == "shares") continue;  // The runner has a note about the other file.
     lines.insert(key == "command" ? "CMD" : key == "unit" ? "UNIT" : "DUCK_" + wire::to_upper(key));
   }
   return joined(Marks{lines.begin(), lines.end()});
@@ -99,6 +100,23 @@ void find_ignored_delay(const Evidence& it, const std::string& name, Findings& f
           "name_differs", member->address,
           "has a runner of an older release for " + name + ", which ignores DUCK_TAKEOVER_DELAY",
           {"systemctl restart duckduckgoose@" + name, true});
+    }
+  }
+}
+
+/// A runner refuses a unit that another runner on its machine has, but cannot see other machines.
+void find_shared_units(const Evidence& it, Findings& found) {
+  const auto services = with_settings(it.members);
+  for (const auto& [name, runners] : services) {
+    for (const auto& [node, runner] : runners) {
+      for (const std::string& other : wire::values_in(runner->job, "shares")) {
+        if (!services.contains(other)) continue;
+        found.add("name_differs", node->address,
+                  fmt::format("names the same unit for {} and {}, and both services have runners, "
+                              "so the unit might run twice",
+                              name, other),
+                  file_of(it, *node, name));
+      }
     }
   }
 }
@@ -152,6 +170,7 @@ void find_other_services(const Evidence& it, Findings& found) {
                 file_of(it, *member, name));
     }
   }
+  find_shared_units(it, found);
   std::map<std::string, std::string> owners;  // the first service of each address
   for (const auto& [name, runners] : with_settings(it.members)) {
     const auto [usual_node, usual] = usual_of(runners, wire::identity_in);
@@ -192,10 +211,11 @@ void note_services(const Members& members, Findings& found) {
       const bool is_fault = wire::identity_in(runner->job) != wire::identity_in(usual->job);
       // A program with the library tells only its kind.
       const bool is_told = runner->job.size() > 1 && usual->job.size() > 1;
-      if (is_fault || !is_told || runner->job == usual->job) continue;
+      const std::string differences = differences_of(runner->job, usual->job);
+      if (is_fault || !is_told || differences.empty()) continue;
       found.add("settings", node->address,
                 fmt::format("has other settings for {} than {}: compare {}", name,
-                            usual_node->address, differences_of(runner->job, usual->job)),
+                            usual_node->address, differences),
                 {});
     }
   }

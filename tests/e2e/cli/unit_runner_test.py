@@ -5,19 +5,28 @@ units_test.py use a real systemd.
 """
 
 import json
+import pathlib
 
 from tests.e2e.cli import unit_test
-from tests.e2e.cli.unit_test import RUN, ask_guard
+from tests.e2e.cli.unit_test import LOADED, RUN, ask_guard
 from tests.support import harness, sandbox
+from tests.support.runner_fixture import Runner
 
 ONESHOT = {"Type": "oneshot", "RemainAfterExit": "yes", "ExecStop": "{ path=down }"}
 DELAY = "DUCK_TAKEOVER_DELAY=1s\n"
+WITH_COPY = {"DropInPaths": f"/a/zz-duckduckgoose-web.bak.conf {LOADED['DropInPaths']}"}
 
 
 class UnitRunnerTest(unit_test.WithRunner):
     def until_state(self, state: str) -> None:
         harness.until(f"web is {state}", lambda: json.loads(self.goose.command(
             "status", "--name", "web", "--json")[1] or "{}").get("state") == state)
+
+    def until_surveyed(self, key: str, text: str) -> None:
+        """Waits until one of the `findings` or `notes` of `status --all` contains the text."""
+        harness.until(f"the {key} mention {text}", lambda: any(
+            text in it["what"]
+            for it in json.loads(self.goose.command("status", "--all", "--json")[1])[key]))
 
 
 class Restart(UnitRunnerTest):
@@ -51,6 +60,45 @@ class FailedStop(UnitRunnerTest):
         self.unit_is("failed", Result="exit-code", **ONESHOT)
         runner.process.terminate()
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
+
+
+class SecondServiceFile(UnitRunnerTest):
+    def other_runner_is(self, state: str) -> None:
+        self.on("show", f'case $2 in *@web.bak*) echo ActiveState={state}; exit;; esac')
+
+    def test_without_a_runner_is_a_note_and_blocks_no_start(self) -> None:
+        self.other_runner_is("inactive")
+        runner = self.runs(self.goose, **WITH_COPY)
+        self.assertEqual(ask_guard(self.home, "web.service", "web.bak"), 0)
+        self.assertNotEqual(ask_guard(self.home, "other.service", "web.bak"), 0)
+        self.until_surveyed("notes", "names.d/web.bak")
+        runner.process.terminate()
+        runner.wait()
+        self.assertNotEqual(ask_guard(self.home, "web.service", "web.bak"), 0)
+
+    def test_with_a_runner_on_this_machine_is_refused(self) -> None:
+        self.unit_is("inactive", **WITH_COPY)
+        for state in "activating", "active", "failed":
+            self.other_runner_is(state)
+            self.assert_ends(self.runner(self.goose.port), harness.CONFIGURATION, "web and web.bak")
+
+    def test_that_is_enabled_later_is_a_finding(self) -> None:
+        self.other_runner_is("inactive")
+        self.runs(self.goose, **WITH_COPY)
+        link = pathlib.Path("/etc/systemd/system/multi-user.target.wants",
+                            "duckduckgoose@web.bak.service")
+        link.parent.mkdir(parents=True, exist_ok=True)
+        link.touch()
+        self.addCleanup(link.unlink)
+        self.until_surveyed("findings", "web and web.bak")
+
+    def test_with_a_runner_on_another_machine_is_a_finding(self) -> None:
+        self.other_runner_is("inactive")
+        self.runs(self.goose, **WITH_COPY)
+        other = Runner(self.folder, self.goose.port)
+        self.nodes.append(other)
+        other.start_for("web.bak", "--", "sleep", "infinity")
+        self.until_surveyed("findings", "the same unit for web and web.bak")
 
 
 if __name__ == "__main__":

@@ -297,6 +297,16 @@ class Generator(WithScript):
             "[Unit]", "CollectMode=inactive", "StartLimitIntervalSec=0", "[Service]", "Restart=no",
             f"ExecCondition=+{program} {' '.join(GUARD)}"])
 
+    def test_does_not_let_a_backup_copy_order_the_units(self) -> None:
+        (NAMES / "web").write_text("UNIT=db app")
+        (NAMES / "web.bak").write_text("UNIT=app db")
+        self.assertEqual(self.generate().wait(), 0)
+        ordered = {f"{it.parent.name}/{it.name}": "After=" in it.read_text()
+                   for it in self.home.glob("generator/*/*")}
+        self.assertEqual(len(ordered), 4)
+        self.assertEqual([it for it in ordered if ordered[it]],
+                         ["app.service.d/zz-duckduckgoose-web.conf"])
+
     def test_fails_and_leaves_no_part_of_a_file_that_it_cannot_write(self) -> None:
         for name in "web", "db":
             (NAMES / name).write_text(f"UNIT={name}")
@@ -463,15 +473,13 @@ class Runs(WithRunner):
         self.assert_says(runner, "is in another control group")
 
     def test_refuses_a_unit_that_it_cannot_guard(self) -> None:
-        two = f"/a/zz-duckduckgoose-db.conf {LOADED['DropInPaths']}"
         for lines, more, why in (("", {"DropInPaths": ""}, "would start web.service also without"),
-                                 ("", {"DropInPaths": two}, "belongs to several services"),
                                  ("", {"Type": "oneshot"}, "has no process"),
                                  ("DUCK_ELECTOR=script:/bin/true", {}, "needs a node"),
                                  ("DUCK_WARM=yes", {}, "--warm does not go with UNIT=")):
             self.unit_is("inactive", **more)
             self.assert_ends(self.runner(harness.free_port(), lines), harness.CONFIGURATION, why)
-        self.assertEqual(self.jobs(), ["daemon-reload"] * 2, "the files may have changed")
+        self.assertEqual(self.jobs(), ["daemon-reload"], "the files may have changed")
 
 
 if __name__ == "__main__":
