@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
 #include <optional>
 #include <ranges>
 #include <thread>
@@ -12,6 +11,7 @@
 #include "cli/args/terminal.hpp"
 #include "cli/commands/unit_commands.hpp"
 #include "cli/config/oneshot_marker.hpp"
+#include "cli/config/turn_log.hpp"
 #include "cli/config/unit_guard.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/processes.hpp"
@@ -69,22 +69,21 @@ std::optional<bool> kill_unit(const std::string& unit, const os::Cgroup& group, 
   }
 }
 
-/// Ends a unit that has processes, and returns the exit code. `started_file` is the path of
-/// started_file_of() while the guard refuses all starts, and else empty.
+/// Stops a unit that has processes, and returns the exit code. `refuses_starts`: the guard
+/// currently refuses all starts.
 ///
 /// The keeper kills all that is in the group, so it may have hit ExecStopPost=. And since version
 /// 255 systemd cannot start that in a frozen group. But systemd also runs ExecStopPost= after a
 /// start that ExecCondition= has refused, so this hook asks for such a start. It does so once, and
-/// notes that in the file, because an ExecStopPost= that hangs would let the hook fail for ever.
-int end_by_killing(const Unit& unit, const std::string& started_file) {
+/// notes that in the log, because an ExecStopPost= that hangs would let the hook fail for ever.
+int end_by_killing(const Unit& unit, const TurnLog& log, bool refuses_starts) {
   const auto group = os::Cgroup::at(unit.group);
   const auto must_clean_up = kill_unit(unit.name, group, false);
   if (!must_clean_up) return report_silent_systemd();
-  const std::string note = "repeated " + unit.name + "\n";
-  const bool may_repeat = !started_file.empty() && !os::contents_of(started_file).contains(note);
+  const bool may_repeat = refuses_starts && !log.has(TurnLog::repeated, unit.name);
   const auto state = *must_clean_up && may_repeat ? ask_systemd(unit.name) : std::nullopt;
   if (state && value_of(*state, "ExecCondition").contains(guard_mark)) {
-    std::ofstream{started_file, std::ios::app} << note;
+    log.add(TurnLog::repeated, unit.name);
     group.thaw();
     const bool is_queued = queue_job("start --job-mode=ignore-dependencies", unit.name);
     if (is_queued && !kill_unit(unit.name, group, true)) return report_silent_systemd();
@@ -136,7 +135,7 @@ int end_units(const std::string& name, std::span<const Unit> units) {
   int exit_code = exit_code::success;
   for (const Unit& it : units | std::views::reverse) {
     const int code = it.is_oneshot ? end_by_stopping(name, it)
-                                   : end_by_killing(it, refuses_starts ? started_file : "");
+                                   : end_by_killing(it, TurnLog{name}, refuses_starts);
     if (exit_code == exit_code::success) exit_code = code;
   }
   if (exit_code == exit_code::success) unlink(started_file.c_str());

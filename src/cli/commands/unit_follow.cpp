@@ -13,6 +13,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/commands/unit_commands.hpp"
+#include "cli/config/turn_log.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/processes.hpp"
@@ -36,6 +37,7 @@ struct FollowedUnit {
   UnitProperties state{};
   bool has_start_job = false;            ///< This process has asked systemd to start the unit.
   bool has_stop_job = false;             ///< This process has asked systemd to stop the unit.
+  bool was_seen_started = false;         ///< has_started() has been true for the unit.
   bool may_run = false;                  ///< False: the unit has ended, or was not started.
   std::optional<Instant> stuck_since{};  ///< Since when is_stuck_starting() is true.
 
@@ -143,6 +145,7 @@ class UnitFollower {
   void update(FollowedUnit& it, UnitProperties state) {
     it.state = std::move(state);
     it.may_run = !has_ended(it.state);
+    it.was_seen_started = it.was_seen_started || has_started(it.state);
     if (it.has_start_job && !it.may_run) is_stopping_ = true;
     if (it.unit.is_oneshot) return update_marker(name_, it.unit, it.state);
     if (!is_stuck_starting(it.state, it.group)) return it.stuck_since.reset();
@@ -183,17 +186,30 @@ class UnitFollower {
     }
   }
 
+  /// Why a unit that has ended counts as failed. Empty: it does not.
+  ///
+  /// systemd reports success for a start that it has skipped, and forgets the rest when it unloads
+  /// the unit. Only the guard can tell that from a unit that ran and exited between two polls.
+  [[nodiscard]] std::string failure_of(const FollowedUnit& it) const {
+    if (!it.has_start_job) return {};
+    const std::string result = value_of(it.state, "Result");
+    if (result != "success") return "has ended: " + result;
+    const bool has_run =
+        it.was_seen_started || TurnLog{name_}.has(TurnLog::permitted, it.unit.id());
+    if (has_run || has_sigterm != 0) return {};
+    return "did not start, because a condition was not met or a dependency failed";
+  }
+
   /// All units have ended. Prints which of them have failed, and returns the exit code.
   [[nodiscard]] int finish() const {
-    unlink(started_file_of(name_).c_str());
     bool has_failed = has_failed_job_;
     for (const FollowedUnit& it : units_) {
-      const std::string result = value_of(it.state, "Result");
-      if (!it.has_start_job || result == "success") continue;
-      print_error(fmt::format("{0} has ended: {1}; `systemctl status {0}` says more", it.unit.name,
-                              result));
+      const std::string failure = failure_of(it);
+      if (failure.empty()) continue;
+      print_error(fmt::format("{0} {1}; see `systemctl status {0}`", it.unit.name, failure));
       has_failed = true;
     }
+    unlink(started_file_of(name_).c_str());
     return has_failed ? exit_code::try_again : exit_code::success;
   }
 

@@ -16,6 +16,7 @@
 #include "cli/args/terminal.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/oneshot_marker.hpp"
+#include "cli/config/turn_log.hpp"
 #include "cli/config/unit.hpp"
 #include "cli/config/unit_record.hpp"
 #include "names/messages.hpp"
@@ -130,6 +131,7 @@ std::optional<int> check_start(const std::string& name) {
     const auto answer = may_start(service);
     if (answer == true) {
       if (marker) marker->set_started();
+      if (const auto id = own_unit_in(service)) TurnLog{service}.add(TurnLog::permitted, *id);
       return exit_code::success;
     }
     if (marker && marker->is_started()) refusal = condition_fails_unit;

@@ -204,7 +204,10 @@ void Service::restart_or_offer(Step& step, int exit_code) {
     step.out.exit = {exit_code, ReleaseReason::command_ended};
     return;
   }
-  const bool is_crash_loop = policy_.command_ended(step.in.now, exit_code);
+  // A unit that exits successfully right after its start is disabled on this machine in some way.
+  const bool is_idle_unit = !step.job->unit.empty() && bad_exits_ > 0;
+  const bool is_crash_loop =
+      policy_.command_ended(step.in.now, is_idle_unit ? exit_code::no : exit_code);
   if (step.job->on_exit == OnExit::handover) {
     step.out.offer = exit_code == 0 ? GiveUpCause::command_ended : GiveUpCause::command_failed;
   } else if (is_crash_loop) {

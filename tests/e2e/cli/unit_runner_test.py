@@ -5,7 +5,9 @@ units_test.py use a real systemd.
 """
 
 import json
+import os
 import pathlib
+import shlex
 
 from tests.e2e.cli import unit_test
 from tests.e2e.cli.unit_test import LOADED, RUN, ask_guard
@@ -36,6 +38,22 @@ class Restart(UnitRunnerTest):
         self.unit_is("activating", SubState="start", Job=17)
         self.group_has(7)
         self.until_state("starting")
+
+
+class ShortRun(UnitRunnerTest):
+    def start_permitted(self, lines: str = "") -> Runner:
+        """Starts a runner whose unit passes the guard, and exits before anybody sees it run."""
+        (self.home / "own-group").write_text("0::/system.slice/web.service\n")
+        self.on("start", shlex.join([
+            "unshare", "--mount", "sh", "-ec", 'mount --bind own-group /proc/$$/cgroup; exec "$@"',
+            "sh", os.path.realpath(harness.PROGRAM), *unit_test.GUARD]))
+        return self.runner(self.goose.port, lines)
+
+    def test_is_a_success_if_the_runner_is_to_stop_afterwards(self) -> None:
+        self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), 0)
+
+    def test_counts_as_a_failed_start_if_the_unit_is_to_stay(self) -> None:
+        self.assert_says(self.start_permitted(), "no other machine waits for web")
 
 
 class FailedStop(UnitRunnerTest):

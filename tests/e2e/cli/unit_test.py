@@ -115,15 +115,20 @@ class Follow(WithScript):
     def test_thaws_the_group_before_it_starts_the_unit(self) -> None:
         (self.group / "cgroup.freeze").write_text("1")
         (self.group / "pids.max").write_text("0")
-        self.assertEqual(self.start("follow").wait(), 0)
+        self.start("follow").wait()
         self.assertEqual(self.calls()[0], ["0", "max", "start --no-block web.service"])
 
     def test_waits_for_a_start_that_waits_for_another_unit(self) -> None:
         self.unit_is("inactive", Job=17)
         follow = self.start("follow")
         self.goes_on(follow)
+        self.unit_is("active")
+        self.goes_on(follow)
         self.unit_is("inactive")
         self.assertEqual(follow.wait(), 0)
+
+    def test_fails_if_systemd_skips_the_start(self) -> None:
+        self.assert_ends(self.start("follow"), harness.TRY_AGAIN, "web.service did not start")
 
     def test_stops_the_unit_once_and_ends_with_it(self) -> None:
         self.unit_is("active")

@@ -1,0 +1,22 @@
+#include "cli/config/turn_log.hpp"
+
+#include <fmt/format.h>
+
+#include <fstream>
+
+#include "cli/config/unit.hpp"
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::cli {
+
+TurnLog::TurnLog(const std::string& name) : path_{started_file_of(name)} {}
+
+void TurnLog::add(std::string_view event, const std::string& detail) const {
+  if (!has(event, detail)) std::ofstream{path_, std::ios::app} << event << ' ' << detail << '\n';
+}
+
+bool TurnLog::has(std::string_view event, const std::string& detail) const {
+  return os::contents_of(path_).contains(fmt::format("{} {}\n", event, detail));
+}
+
+}  // namespace duckduckgoose::cli
