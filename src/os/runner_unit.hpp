@@ -2,8 +2,11 @@
 
 #include <sys/stat.h>
 
+#include <cstddef>
 #include <string>
 #include <string_view>
+
+#include "os/text_file.hpp"
 
 /// The files of the unit duckduckgoose@NAME, which runs the runner of one service.
 namespace duckduckgoose::os {
@@ -24,6 +27,17 @@ inline constexpr std::string_view enabled_units = "/etc/systemd/system/multi-use
 /// The path of the wire::UnitRecord of a service.
 [[nodiscard]] inline std::string unit_record_of(std::string_view name) {
   return run_folder_of(name) + "/unit.json";
+}
+
+/// The path of the file that exists while a oneshot unit of the service has not stopped cleanly. It
+/// outlives the runner, so that `status` can keep warning of the unit's work.
+[[nodiscard]] inline std::string failed_stop_of(std::string_view name) {
+  return run_folder_of(name) + "/failed-stop";
+}
+/// The text of failed_stop_of(), which names the unit and the fix. Empty: there is no such file.
+[[nodiscard]] inline std::string why_stop_failed(std::string_view name) {
+  constexpr std::size_t bytes_max = 1024;
+  return text_of_file(failed_stop_of(name), bytes_max);
 }
 
 /// True if `systemctl enable` has made the link by which each boot starts the runner of a service.

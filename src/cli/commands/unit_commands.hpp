@@ -1,10 +1,8 @@
 #pragma once
 
-#include <chrono>
 #include <span>
 #include <string>
 
-#include "base/types.hpp"
 #include "cli/config/systemd.hpp"
 #include "cli/config/unit.hpp"
 #include "os/process/cgroup.hpp"
@@ -23,16 +21,8 @@ namespace duckduckgoose::cli {
 /// exit code, which is 0 only if nothing is left of any unit.
 [[nodiscard]] int end_units(const std::string& name, std::span<const Unit> units);
 
-/// The shortest and the longest time between two questions to systemd while a unit starts or stops.
-inline constexpr Duration unit_backoff_min = std::chrono::milliseconds{10};
-inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};
-
 /// Prints that systemd does not answer, and returns the exit code for that.
 [[nodiscard]] int report_silent_systemd();
-
-/// Brings the OneshotMarker of a oneshot unit up to date with the `state` that systemd has told. A
-/// unit that has failed keeps its marker as it is.
-void update_marker(const std::string& name, const Unit& unit, const UnitProperties& state);
 
 /// True if the unit starts, and has no process. If the processes of a start were killed, systemd
 /// may wait for them for ever: that of PostgreSQL has no limit.

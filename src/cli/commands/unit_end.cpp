@@ -1,16 +1,16 @@
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <optional>
 #include <ranges>
 #include <thread>
+#include <utility>
 
 #include "cli/args/terminal.hpp"
 #include "cli/commands/unit_commands.hpp"
-#include "cli/config/oneshot_marker.hpp"
+#include "cli/config/oneshot_stop.hpp"
 #include "cli/config/turn_log.hpp"
 #include "cli/config/unit_guard.hpp"
 #include "os/descriptor.hpp"
@@ -91,37 +91,11 @@ int end_by_killing(const Unit& unit, const TurnLog& log, bool refuses_starts) {
   return exit_code::success;
 }
 
-/// Waits for the end of a start, stops the oneshot unit, and returns the exit code. The keeper
-/// limits the time of this hook. If the keeper kills the hook, systemd goes on with the start or
-/// the stop, and the next run of the hook waits again.
-int end_by_stopping(const std::string& name, const Unit& unit) {
-  for (Duration backoff = unit_backoff_min;;
-       backoff = std::min(2 * backoff, unit_backoff_max / 4)) {
-    const auto state = ask_systemd(unit.name);
-    if (!state) return report_silent_systemd();
-    update_marker(name, unit, *state);
-    if (has_ended(*state)) break;
-    if (is_active(*state) && !state->contains("Job")) queue_job(oneshot_stop_job, unit.name);
-    std::this_thread::sleep_for(backoff);
-  }
-  if (!OneshotMarker{name, unit.id()}.is_started()) return exit_code::success;
-  print_error(advice_for_failed_oneshot(unit.name));
-  // The UnitWatcher of the runner looks at this time, and then tells the advice to `status`.
-  utimensat(AT_FDCWD, OneshotMarker::folder_of(name).c_str(), nullptr, 0);
-  return exit_code::no;
-}
-
 }  // namespace
 
 int report_silent_systemd() {
   print_error("systemd does not answer (`systemctl show`)");
   return exit_code::try_again;
-}
-
-void update_marker(const std::string& name, const Unit& unit, const UnitProperties& state) {
-  const OneshotMarker marker{name, unit.id()};
-  if (has_started(state)) marker.set_started();
-  if (has_ended(state) && value_of(state, "ActiveState") == "inactive") marker.set_stopped();
 }
 
 int end_units(const std::string& name, std::span<const Unit> units) {
@@ -132,12 +106,21 @@ int end_units(const std::string& name, std::span<const Unit> units) {
   for (const Unit& it : units | std::views::reverse) {
     if (!it.is_oneshot) kill_unless_frozen(os::Cgroup::at(it.group));
   }
+  const OneshotStop oneshots{name};
+  if (std::ranges::any_of(units, &Unit::is_oneshot)) oneshots.begin();
+  std::string why_unconfirmed;
   int exit_code = exit_code::success;
   for (const Unit& it : units | std::views::reverse) {
-    const int code = it.is_oneshot ? end_by_stopping(name, it)
-                                   : end_by_killing(it, TurnLog{name}, refuses_starts);
-    if (exit_code == exit_code::success) exit_code = code;
+    if (!it.is_oneshot) {
+      const int code = end_by_killing(it, TurnLog{name}, refuses_starts);
+      if (exit_code == exit_code::success) exit_code = code;
+    } else if (std::string why = oneshots.complete(it); !why.empty()) {
+      print_error(why);
+      why_unconfirmed = std::move(why);
+      exit_code = exit_code::no;
+    }
   }
+  oneshots.publish(why_unconfirmed);
   if (exit_code == exit_code::success) unlink(started_file.c_str());
   return exit_code;
 }

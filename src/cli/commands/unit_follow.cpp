@@ -13,6 +13,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/commands/unit_commands.hpp"
+#include "cli/config/oneshot_stop.hpp"
 #include "cli/config/turn_log.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
@@ -38,6 +39,7 @@ struct FollowedUnit {
   bool has_start_job = false;            ///< This process has asked systemd to start the unit.
   bool has_stop_job = false;             ///< This process has asked systemd to stop the unit.
   bool was_seen_started = false;         ///< has_started() has been true for the unit.
+  bool has_leftovers = false;            ///< Processes of a oneshot unit have outlived its stop.
   bool may_run = false;                  ///< False: the unit has ended, or was not started.
   std::optional<Instant> stuck_since{};  ///< Since when is_stuck_starting() is true.
 
@@ -57,7 +59,7 @@ struct FollowedUnit {
 class UnitFollower {
  public:
   UnitFollower(std::string name, std::span<const Unit> units)
-      : name_{std::move(name)}, unit_names_{names_of(units)} {
+      : name_{std::move(name)}, unit_names_{names_of(units)}, oneshots_{name_} {
     for (const Unit& it : units) units_.push_back({.unit = it, .group = os::Cgroup::at(it.group)});
   }
 
@@ -69,8 +71,7 @@ class UnitFollower {
     std::ofstream{started_file_of(name_)}.close();
     if (!start(units_.front())) return exit_code::try_again;
     for (;;) {
-      // A stop begins without another question, because after a cut there may be only 0.125 s.
-      if (has_sigterm != 0 && !std::exchange(is_stopping_, true) && !stop_next()) break;
+      if (has_new_sigterm() && !on_sigterm()) break;
       const bool has_answer = poll();
       if (has_answer && std::ranges::none_of(units_, &FollowedUnit::may_run)) return finish();
       if (has_new_sigterm()) continue;  // the signal hits systemctl too
@@ -83,7 +84,19 @@ class UnitFollower {
   }
 
  private:
-  [[nodiscard]] bool has_new_sigterm() const { return has_sigterm != 0 && !is_stopping_; }
+  [[nodiscard]] bool has_new_sigterm() const { return has_sigterm != 0 && !is_leaving_; }
+
+  /// The stop begins without another poll, because a partition might leave only 0.125 s for it. A
+  /// oneshot unit has a takeover delay, and might have been restarted since the last poll.
+  bool on_sigterm() {
+    is_leaving_ = is_stopping_ = true;
+    backoff_ = unit_backoff_min;
+    if (has_oneshot()) oneshots_.begin();
+    for (FollowedUnit& it : units_) {
+      if (it.unit.is_oneshot) it.state.clear();
+    }
+    return stop_next();
+  }
 
   [[nodiscard]] bool has_oneshot() const {
     return std::ranges::any_of(units_, [](const auto& it) { return it.unit.is_oneshot; });
@@ -121,11 +134,13 @@ class UnitFollower {
     const auto last = std::ranges::find_if(units_.rbegin(), units_.rend(), &FollowedUnit::may_run);
     if (last == units_.rend()) return true;
     // A start that somebody asks for replaces the stop job. Then the unit is active again.
+    const bool is_oneshot = last->unit.is_oneshot;
     const bool is_idle = is_active(last->state) && !last->state.contains("Job");
-    if (!is_idle && (last->has_stop_job || last->unit.is_oneshot)) return true;
+    const bool is_due =
+        is_oneshot ? oneshots_.may_queue_stop(last->state) : is_idle || !last->has_stop_job;
+    if (!is_due) return true;
     if (!std::exchange(last->has_stop_job, true)) backoff_ = unit_backoff_min;
     last->state.clear();
-    const bool is_oneshot = last->unit.is_oneshot;
     return queue_job(is_oneshot ? oneshot_stop_job : "stop", last->unit.name) || is_oneshot;
   }
 
@@ -147,10 +162,20 @@ class UnitFollower {
     it.may_run = !has_ended(it.state);
     it.was_seen_started = it.was_seen_started || has_started(it.state);
     if (it.has_start_job && !it.may_run) is_stopping_ = true;
-    if (it.unit.is_oneshot) return update_marker(name_, it.unit, it.state);
+    if (it.unit.is_oneshot) return update_oneshot(it);
     if (!is_stuck_starting(it.state, it.group)) return it.stuck_since.reset();
     if (!it.stuck_since) it.stuck_since = os::now();
     if (os::now() > *it.stuck_since + unit_backoff_max) is_stopping_ = true;
+  }
+
+  /// Processes that outlive ExecStop= have until the keeper kills this command. `unit end` then
+  /// kills them. If the service stays on this machine, its restart does not wait for them.
+  void update_oneshot(FollowedUnit& it) {
+    oneshots_.observe(it.unit, it.state);
+    if (it.may_run || !is_leaving_ || it.group.is_empty()) return;
+    it.may_run = true;
+    if (std::exchange(it.has_leftovers, true)) return;
+    print_error("waiting for the processes that " + it.unit.name + " left in its control group");
   }
 
   Duration poll_interval() {
@@ -161,6 +186,7 @@ class UnitFollower {
     });
     const Duration backoff = std::exchange(backoff_, std::min(2 * backoff_, unit_backoff_max));
     const bool is_settled = is_watched && !is_stopping_ && !populated_changed();
+    if (is_stopping_ && has_oneshot()) return std::min(backoff, oneshot_backoff_max);
     if (!is_settled) return backoff;
     return has_oneshot() ? oneshot_poll_interval : unit_poll_interval;
   }
@@ -215,11 +241,13 @@ class UnitFollower {
 
   std::string name_;
   std::vector<std::string> unit_names_;
+  OneshotStop oneshots_;
   std::vector<FollowedUnit> units_;
   std::vector<os::Cgroup> populated_;  ///< The groups that had a process at the last question.
   Descriptor active_;  ///< Open while all units are active. See runner::ActiveSocket.
   Duration backoff_ = unit_backoff_min;
-  bool is_stopping_ = false;     ///< SIGTERM has come, or a unit has ended or cannot start.
+  bool is_stopping_ = false;  ///< SIGTERM has come, or a unit has ended or cannot start.
+  bool is_leaving_ = false;  ///< SIGTERM has come, so another machine might start the service next.
   bool has_failed_job_ = false;  ///< systemd has refused to start a unit.
 };
 

@@ -14,7 +14,8 @@ namespace duckduckgoose::cli {
 
 OneshotMarker::OneshotMarker(const std::string& name, const std::string& id)
     : started_{folder_of(name) + "/" + id + ".started"},
-      stopped_{folder_of(name) + "/" + id + ".stopped"} {}
+      stopped_{folder_of(name) + "/" + id + ".stopped"},
+      starting_{folder_of(name) + "/" + id + ".starting"} {}
 
 std::optional<OneshotMarker> OneshotMarker::of_own_unit(const std::string& name) {
   std::error_code ignored;  // a service without such a unit has no folder
@@ -37,6 +38,7 @@ bool OneshotMarker::create() const {
 void OneshotMarker::remove() const {
   unlink(started_.c_str());
   unlink(stopped_.c_str());
+  unlink(starting_.c_str());
 }
 
 bool OneshotMarker::is_started() const { return access(started_.c_str(), F_OK) == 0; }
@@ -47,6 +49,13 @@ void OneshotMarker::set_started() const {
 
 void OneshotMarker::set_stopped() const {
   static_cast<void>(std::rename(started_.c_str(), stopped_.c_str()));
+}
+
+bool OneshotMarker::is_start_unfinished() const { return access(starting_.c_str(), F_OK) == 0; }
+
+void OneshotMarker::set_start_unfinished(bool is_unfinished) const {
+  if (is_unfinished) return std::ofstream{starting_}.close();
+  unlink(starting_.c_str());
 }
 
 }  // namespace duckduckgoose::cli

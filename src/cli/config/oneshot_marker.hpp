@@ -20,7 +20,7 @@ class OneshotMarker {
   /// The marker of the unit in whose control group this process runs. None: that unit is no oneshot
   /// unit of the service `name`.
   [[nodiscard]] static std::optional<OneshotMarker> of_own_unit(const std::string& name);
-  /// The folder with all markers of a service. Its time of modification changes with each marker.
+  /// The folder with all markers of a service.
   [[nodiscard]] static std::string folder_of(const std::string& name);
 
   /// Makes the file if there is none. False: it could not be made, and errno says why.
@@ -31,9 +31,15 @@ class OneshotMarker {
   void set_started() const;
   void set_stopped() const;
 
+  /// True if a start was seen, but not its end. If the unit is inactive then, somebody has stopped
+  /// it during the start, and systemd has skipped ExecStop=.
+  [[nodiscard]] bool is_start_unfinished() const;
+  void set_start_unfinished(bool is_unfinished) const;
+
  private:
-  std::string started_;  ///< The path of the file while the unit may have work.
-  std::string stopped_;  ///< The path of the file while the unit has no work.
+  std::string started_;   ///< The path of the file while the unit may have work.
+  std::string stopped_;   ///< The path of the file while the unit has no work.
+  std::string starting_;  ///< The path of a second file, for is_start_unfinished().
 };
 
 }  // namespace duckduckgoose::cli

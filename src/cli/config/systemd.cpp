@@ -87,6 +87,10 @@ bool is_active(const UnitProperties& unit) {
   return state == "active" || state == "reloading" || state == "refreshing";
 }
 
+bool has_stop_command(const UnitProperties& unit) {
+  return value_of(unit, "LoadState") == "loaded" && unit.contains("ExecStop");
+}
+
 /// With Delegate= the process is in a group below that of its unit.
 bool is_own_unit(const std::string& id) {
   const std::string groups = os::contents_of("/proc/self/cgroup");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <initializer_list>
 #include <map>
 #include <optional>
@@ -7,8 +8,16 @@
 #include <string_view>
 #include <vector>
 
+#include "base/types.hpp"
+
 /// Asks systemd through systemctl(1). Each call blocks until systemd answers or the call times out.
 namespace duckduckgoose::cli {
+
+/// The shortest and the longest interval at which systemd is polled while a unit starts or stops.
+inline constexpr Duration unit_backoff_min = std::chrono::milliseconds{10};
+inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};
+/// The longest interval while a oneshot unit stops, because each poll uses up its takeover delay.
+inline constexpr Duration oneshot_backoff_max = unit_backoff_max / 4;
 
 /// The result of one run of systemctl.
 struct SystemctlResult {
@@ -39,6 +48,9 @@ using UnitProperties = std::map<std::string, std::string, std::less<>>;
 [[nodiscard]] bool has_started(const UnitProperties& unit);
 /// True if the start of the unit is complete, and no stop has begun since.
 [[nodiscard]] bool is_active(const UnitProperties& unit);
+
+/// False if the unit has no ExecStop=, as after it was masked or its file was removed.
+[[nodiscard]] bool has_stop_command(const UnitProperties& unit);
 
 /// True if this process is in the control group of the unit `id`, such as "nginx.service".
 [[nodiscard]] bool is_own_unit(const std::string& id);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <fstream>
+#include <sstream>
 
 #include "cli/config/unit.hpp"
 #include "os/process/processes.hpp"
@@ -17,6 +18,14 @@ void TurnLog::add(std::string_view event, const std::string& detail) const {
 
 bool TurnLog::has(std::string_view event, const std::string& detail) const {
   return os::contents_of(path_).contains(fmt::format("{} {}\n", event, detail));
+}
+
+std::optional<std::string> TurnLog::first(std::string_view event) const {
+  std::istringstream lines{os::contents_of(path_)};
+  for (std::string word, detail; lines >> word >> detail;) {
+    if (word == event) return detail;
+  }
+  return std::nullopt;
 }
 
 }  // namespace duckduckgoose::cli

@@ -12,7 +12,9 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
+#include "cli/config/oneshot_marker.hpp"
 #include "cli/config/unit_guard.hpp"
+#include "cli/config/unit_record.hpp"
 #include "os/process/cgroup.hpp"
 #include "raft/text.hpp"
 #include "wire/duration.hpp"
@@ -98,12 +100,24 @@ bool remove_runtime_drop_ins(const UnitRequest& request) {
   return is_any;
 }
 
+/// The unit as the previous runner recorded it, if it might have left work and has since lost its
+/// ExecStop=. Such a unit is accepted, because a runner that exited would lift the block.
+std::optional<Unit> unstoppable_unit(const UnitProperties& unit, const std::string& name) {
+  const std::string id = value_of(unit, "Id");
+  if (has_stop_command(unit) || !OneshotMarker{name, id}.is_started()) return std::nullopt;
+  if (value_of(unit, "LoadState") == "loaded" && !is_oneshot(unit)) return std::nullopt;
+  const auto recorded = recorded_units(name);
+  const auto found = std::ranges::find(recorded, id, &Unit::name);
+  return found == recorded.end() ? std::nullopt : std::optional{*found};
+}
+
 /// Asks systemd for the units, and refuses those that the service cannot run.
 Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request,
                                                    const std::string& place) {
   auto found = ask_systemd_for_all(request.units);
   if (!found) return refuse(exit_code::try_again, "systemd does not answer (`systemctl show`)");
   for (const UnitProperties& it : *found) {
+    if (unstoppable_unit(it, request.name)) continue;
     const std::string why_not = why_no_unit_for_names(it, request.has_delay);
     if (!why_not.empty()) return refuse(exit_code::configuration, "{}: {}", place, why_not);
     const auto others = drop_ins_of(it);
@@ -204,13 +218,6 @@ std::string why_not_in_order(std::span<const UnitProperties> units) {
   return {};
 }
 
-std::string advice_for_failed_oneshot(const std::string& unit) {
-  return fmt::format(
-      "{0} has failed, so its work may go on: end that work by hand, and then type `systemctl "
-      "reset-failed {1}`",
-      unit, shell_word(unit));
-}
-
 Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
   const std::string& name = request.name;
   if (access(os::Cgroup::of_unit("system.slice", "cgroup.kill").path().c_str(), W_OK) != 0) {
@@ -238,6 +245,10 @@ Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
   }
   std::vector<Unit> units;
   for (const UnitProperties& it : *found) {
+    if (auto unit = unstoppable_unit(it, name)) {
+      units.push_back(*std::move(unit));
+      continue;
+    }
     const std::string why_not = why_not_guarded(it, name);
     if (!why_not.empty()) return refuse(exit_code::configuration, why_not);
     units.push_back({.name = request.units[units.size()],

@@ -18,7 +18,7 @@ struct Unit {
   std::string name;   ///< The name of the unit: "nginx.service".
   std::string group;  ///< The path of the unit's control group.
   /// True if the work of the unit is not in its control group, as with `docker compose up -d`. Only
-  /// its ExecStop= can end that work, so the unit is never killed or frozen.
+  /// its ExecStop= can end that work, so its start and its stop are never killed or frozen.
   bool is_oneshot = false;
   Duration stop_timeout{};  ///< The unit's TimeoutStopSec=: how long a handover waits for its stop.
   bool has_started = false;             ///< True if the unit ran when find_units() asked systemd.
@@ -68,13 +68,6 @@ struct Unit {
 
 /// Says why these units cannot start in this order, and what to write instead. Empty: they can.
 [[nodiscard]] std::string why_not_in_order(std::span<const UnitProperties> units);
-
-/// The job that stops a oneshot unit. systemd refuses it while a start runs. A usual stop would
-/// kill that start, and would not run ExecStop=, so the work that the start has begun would go on.
-inline constexpr const char* oneshot_stop_job = "stop --job-mode=fail";
-
-/// The sentence for a oneshot unit that has failed. It says what to type.
-[[nodiscard]] std::string advice_for_failed_oneshot(const std::string& unit);
 
 /// The units that a runner is asked to run.
 struct UnitRequest {

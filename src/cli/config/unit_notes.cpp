@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/config/oneshot_marker.hpp"
 #include "cli/config/unit_guard.hpp"
 #include "os/process/processes.hpp"
 #include "raft/text.hpp"
@@ -89,14 +88,16 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
 }
 
 /// A warning if work of the unit may outlive its turn. Empty: nothing is known of such work.
-std::string note_on_work(const std::string& name, const Unit& unit, const UnitProperties& state) {
+std::string note_on_work(const Unit& unit, const UnitProperties& state) {
   if (!unit.is_oneshot) {
     const std::string groups = os::contents_of("/proc/" + value_of(state, "MainPID") + "/cgroup");
     return note_on_main_process(state, groups);
   }
-  const bool has_failed = value_of(state, "ActiveState") == "failed";
-  if (!has_failed || !OneshotMarker{name, unit.id()}.is_started()) return {};
-  return advice_for_failed_oneshot(unit.name);
+  const std::string stop = value_of(state, "ExecStop");
+  if (!stop.contains("ignore_errors=yes") || stop.contains("ignore_errors=no")) return {};
+  return unit.name +
+         " ignores a failure of its ExecStop=, so another machine might start while its work is "
+         "still running; remove the \"-\" before that command";
 }
 
 /// A warning for each other service file that names the unit, such as a backup copy.
@@ -215,7 +216,7 @@ void UnitWatcher::watch(const std::stop_token& stop) {
   const std::string generated = "/run/systemd/generator";
   auto loaded = identity_of(generated);
   const auto identity_of_groups = [this] {
-    std::vector all{identity_of(OneshotMarker::folder_of(name_))};
+    std::vector<decltype(loaded)> all;
     for (const Unit& it : units_) all.push_back(identity_of(it.group));
     return all;
   };
@@ -257,7 +258,7 @@ bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
     if (others.trouble.empty()) others.trouble = trouble_of_unit(unit, state);
     if (others.trouble.empty()) others.trouble = why_shared(state, name_);
     add_notes_on_copies(name_, state, others.risks);
-    if (std::string note = note_on_work(name_, unit, state); !note.empty()) {
+    if (std::string note = note_on_work(unit, state); !note.empty()) {
       others.risks.push_back(std::move(note));
     }
   }

@@ -12,6 +12,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/name_file.hpp"
+#include "cli/config/oneshot_stop.hpp"
 #include "cli/config/systemd.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
@@ -47,17 +48,23 @@ void write_unit_record(const std::string& name, wire::UnitRecord record) {
 /// The file has one line for each unit, with its Unit::group_word(), the last unit first.
 std::string group_file_of(const std::string& name) { return os::run_folder_of(name) + "/group"; }
 
-/// The kills come first, because systemd may be slow to take a job.
+/// The kills come first, because systemd might be slow. This gives up on oneshot units at the end
+/// of the stop time, because systemd must start the next runner in time for it to block the
+/// service.
 void end_recorded_units(const std::string& name) {
-  std::vector<std::string> oneshots;
-  for (const Unit& unit : recorded_units(name)) {
-    if (unit.is_oneshot) {
-      oneshots.push_back(unit.name);
-    } else {
-      static_cast<void>(os::Cgroup::at(unit.group).freeze_and_kill());
-    }
+  std::vector<Unit> units = recorded_units(name);
+  for (const Unit& it : units) {
+    if (!it.is_oneshot) static_cast<void>(os::Cgroup::at(it.group).freeze_and_kill());
   }
-  for (const std::string& it : oneshots) queue_job(oneshot_stop_job, it);
+  std::erase_if(units, [](const Unit& it) { return !it.is_oneshot; });
+  if (units.empty()) return;
+  const OneshotStop oneshots{name};
+  const Instant give_up_at = oneshots.begin();
+  std::string why_unconfirmed;
+  for (const Unit& it : units) {
+    if (std::string why = oneshots.complete(it, give_up_at); !why.empty()) why_unconfirmed = why;
+  }
+  oneshots.publish(why_unconfirmed);
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ void record_groups(const std::string& name, std::span<const Unit> units);
 
 /// The ExecStopPost= of duckduckgoose@NAME. It notes how the runner has ended, also if the runner
 /// was killed or could not read its settings. If the keeper was killed, this also kills the units
-/// of UNIT=, and asks systemd to stop those that are oneshot units.
+/// of UNIT=, and stops those that are oneshot units.
 void record_end_of_unit(const Environment& environment, const std::string& name);
 
 /// The state of a service with a store on this machine, as a sentence. Empty: its unit is stopped,

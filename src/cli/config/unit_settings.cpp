@@ -9,6 +9,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/oneshot_marker.hpp"
+#include "cli/config/oneshot_stop.hpp"
 #include "os/process/program.hpp"
 #include "raft/text.hpp"
 #include "wire/error.hpp"
@@ -130,6 +131,7 @@ Expected<void> add_units(std::span<const Unit> units, const Values& values,
   if (!values.find(Opt::stop_timeout)) {
     settings.stop_timeout = std::max(settings.stop_timeout, stop_timeout_of(units));
   }
+  OneshotStop::record_times(runner.name, settings.takeover_delay, settings.stop_timeout);
   return {};
 }
 
