@@ -177,7 +177,7 @@ supervise::LogVocabulary RunnerProcess::words() const {
           .has_started = "its runner starts",
           .was_late = "this machine could not keep " + name,
           .last_hook = settings_.uses_library ? "the call to the library in the command"
-                                              : "the on-duck hook"};
+                                              : settings_.last_hook};
 }
 
 std::vector<std::string> RunnerProcess::environment() const {
@@ -328,9 +328,12 @@ void RunnerProcess::resume_stopping() {
   const supervise::HookFailure hook =
       driver_ ? driver_->supervisor().last_hook().failure() : std::nullopt;
   if (exit_.exit_code == exit_code::success && hook) {
-    return end({exit_code::try_again, "the on-duck hook failed (" + *hook +
-                                          "), so what it undoes may still be there: check this "
-                                          "machine"});
+    std::string why = why_unit_may_run(settings_);
+    if (why.empty()) {
+      why = settings_.last_hook + " failed (" + *hook +
+            "), so what it undoes may still be there: check this machine";
+    }
+    return end({exit_code::try_again, why});
   }
   end(exit_);
 }

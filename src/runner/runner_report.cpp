@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "os/runner_unit.hpp"
+
 namespace duckduckgoose::runner {
 
 namespace {
@@ -11,12 +13,16 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   const std::string stays_away = "this machine does not take " + facts.settings.name;
   if (facts.lease_source.has_lease()) {
+    if (facts.lease_source.stop_has_failed()) {
+      if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
+    }
     if (const auto* const kept = supervisor.aside().kept(now)) return kept->why();
   } else if (facts.waits_for_library) {
     return "its command has not called ddg_join() yet. If it does not use the library, give it "
            "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
   } else if (const auto& hook = supervisor.last_hook().failure()) {
-    const std::string fails = "the on-duck hook fails (" + *hook + "), so ";
+    if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
+    const std::string fails = facts.settings.last_hook + " fails (" + *hook + "), so ";
     if (!facts.lease_source.owes_stop()) return fails + stays_away;
     return fails + facts.settings.name + " may still run here, and no other machine gets it";
   } else if (const auto* const aside = supervisor.aside().moved(now)) {
@@ -36,7 +42,10 @@ std::string why_not_ready(const RunnerFacts& facts) {
 
 supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   using enum names::ServiceState;
-  if (facts.lease_source.stop_has_failed()) return {stopping, "its on-duck hook has failed"};
+  if (facts.lease_source.stop_has_failed()) {
+    const std::string why = why_unit_may_run(facts.settings);
+    return {stopping, why.empty() ? facts.settings.last_hook + " has failed" : why};
+  }
   const auto lease = facts.lease_source.lease();
   if (lease && lease->end && !facts.driver.supervisor().service().is_active()) return {stopping};
   supervise::Condition it = facts.driver.supervisor().condition(now);
@@ -84,6 +93,10 @@ std::string why_unready(const RunnerFacts& facts, const names::Report& report) {
 }
 
 }  // namespace
+
+std::string why_unit_may_run(const Settings& settings) {
+  return settings.job->unit.empty() ? "" : os::why_stop_failed(settings.name);
+}
 
 names::Report report_of(const RunnerFacts& facts) {
   const Instant now = net::Loop::now();

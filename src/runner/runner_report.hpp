@@ -30,4 +30,8 @@ struct RunnerFacts {
 [[nodiscard]] std::string sentence_of(const RunnerFacts& facts, const std::string& trouble);
 [[nodiscard]] ProbeState probe_state_of(const RunnerFacts& facts);
 
+/// After a failed on-duck hook: which oneshot unit has not stopped cleanly, and how to fix that.
+/// Empty: the hook has failed for another reason.
+[[nodiscard]] std::string why_unit_may_run(const Settings& settings);
+
 }  // namespace duckduckgoose::runner

@@ -72,6 +72,8 @@ struct Settings {
   std::string active_socket{};  ///< The path of the ActiveSocket, for a unit. Empty: there is none.
   /// Returns the present problems of the unit. The call must not block. Empty: there is no unit.
   std::function<UnitProblems()> unit_problems{};
+  /// What messages call the job's on-duck hook, which might be ours instead of the user's.
+  std::string last_hook = "the on-duck hook";
   std::vector<std::string> marks{};  ///< The settings as names::Report::job has them.
   /// True if the command of --warm uses the library. The command then learns when it may work
   /// through the socket that the variable DUCK_LINE names.

@@ -110,8 +110,8 @@ Expected<void> check_blocks(const Values& values, std::span<const wire::SharedNa
     const auto there = ask_status_at(values, address, goose_query_timeout, it.name);
     if (!there || !there->status.on_duck_failure) continue;
     return refuse(exit_code::no,
-                  "the on-duck hook of {0} has failed on {1} ({2}), so no other machine gets {0}. "
-                  "`duckduckgoose status --name {0}` says what to do",
+                  "{0} did not stop cleanly on {1} ({2}), so no other machine gets {0}; run "
+                  "`duckduckgoose status --name {0}` for the fix",
                   it.name, address, *there->status.on_duck_failure);
   }
   return {};

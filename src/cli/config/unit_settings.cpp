@@ -127,6 +127,7 @@ Expected<void> add_units(std::span<const Unit> units, const Values& values,
     if (!it.is_oneshot) job.containment.add_service(os::Cgroup::at(it.group));
   }
   const std::string end = end_command(units, runner.name);
+  if (job.on_duck.empty()) runner.last_hook = "the cleanup of " + joined(names_of(units));
   job.on_duck = job.on_duck.empty() ? end : "{ " + end + "; } && {\n" + job.on_duck + "\n}";
   if (!values.find(Opt::stop_timeout)) {
     settings.stop_timeout = std::max(settings.stop_timeout, stop_timeout_of(units));

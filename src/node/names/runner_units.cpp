@@ -1,5 +1,6 @@
 #include "node/names/runner_units.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -79,6 +80,8 @@ void RunnerUnits::poll() {
       if (!record->result) foreign_.push_back(name);
     } else if (missing_.size() == names::names_max || !is_wanted(name, *record)) {
       continue;
+    } else if (const auto why = record->result ? os::why_stop_failed(name) : ""; !why.empty()) {
+      missing_[name] = {failed, fmt::format("{} and start duckduckgoose@{}", why, name)};
     } else if (std::string failure = wire::failure_in(*record); !failure.empty()) {
       missing_[name] = {failed, std::move(failure)};
     } else if (record->result) {

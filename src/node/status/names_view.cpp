@@ -114,6 +114,11 @@ std::string why_blocked(const StatusInputs& facts, const wire::SharedName& name,
   if (state == name.machines.end() || state->state != names::ServiceState::aside) {
     return "it is still stopping on " + machine + ", and the next machine waits for that";
   }
+  // The hook of a unit is ours, and the runner knows what its operator has to do.
+  const auto& runner = facts.name_exchange.sync().services().at(name.name).at(id).status;
+  if (state->why && std::ranges::count(runner.job, "kind=unit") > 0) {
+    return machine + " has not confirmed its stop: " + *state->why;
+  }
   return machine +
          " has not confirmed its stop. Mend its on-duck hook, or end the service there and type "
          "`systemctl stop duckduckgoose@" +
