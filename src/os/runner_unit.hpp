@@ -48,4 +48,11 @@ inline constexpr std::string_view enabled_units = "/etc/systemd/system/multi-use
   return lstat(link.c_str(), &ignored) == 0;
 }
 
+/// The warning about a runner that systemd has started although its unit is not enabled.
+[[nodiscard]] inline std::string not_enabled_warning(const std::string& name) {
+  const std::string unit = "duckduckgoose@" + name;
+  return unit + " is not enabled, so it will not start after a reboot; run `systemctl enable " +
+         unit + "`";
+}
+
 }  // namespace duckduckgoose::os

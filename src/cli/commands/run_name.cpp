@@ -286,6 +286,10 @@ Expected<int> run_name(const ParsedCommand& call) {
   if (*elector) (*elector)->add_variables_of(file.store);
   auto settings = settings_of(whole, name, *elector);
   if (!settings) return std::unexpected(with_place(settings.error(), file, name));
+  settings->file_warnings = file.warnings;
+  if (is_runner_unit(values.environment(), name) && !os::is_runner_enabled(name)) {
+    report(&call.command, call.values, LogLevel::warn, os::not_enabled_warning(name));
+  }
   mark_settings(*settings, call, file, *units);
   if (!units->empty()) {
     if (auto can = add_units(*units, values, *settings); !can) return std::unexpected(can.error());

@@ -138,6 +138,12 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
   return Environment::UnknownVariable{key, meant}.warning();
 }
 
+std::string why_repeated(const std::string& key) {
+  const bool is_list = key == "UNIT" || key == spec_of(Opt::vip).variable;
+  return key + " is set more than once, so the earlier value is ignored; " +
+         (is_list ? "list all values on one line, separated by commas" : "keep only one line");
+}
+
 /// True if a shell runs the value of this setting.
 bool is_command(std::string_view key) {
   return key == "CMD" ||
@@ -276,8 +282,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
     const bool is_for_script = file.store.variables.contains(variable);
     const bool may_warn = file.warnings.size() < warnings_max;
     if (!known.insert(is_for_script ? variable : key).second && may_warn) {
-      file.warnings.push_back(
-          fmt::format("{}: {} stands in an earlier line too, which is ignored", place, key));
+      file.warnings.push_back(place + ": " + why_repeated(key));
     }
     if (key == "CMD") {
       command = value;

@@ -96,7 +96,7 @@ std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t
 
 void record_runner(const Environment& environment, const std::string& name,
                    std::optional<std::uint16_t> port, std::optional<int> exit_code) {
-  if (environment.find("RUNTIME_DIRECTORY") != os::run_folder_of(name)) return;
+  if (!is_runner_unit(environment, name)) return;
   wire::UnitRecord record{.port = port,
                           .invocation = environment.find("INVOCATION_ID").value_or("")};
   if (exit_code) {

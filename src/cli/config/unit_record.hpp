@@ -13,6 +13,11 @@
 /// the record is only shown to people.
 namespace duckduckgoose::cli {
 
+/// True if the unit duckduckgoose@NAME has started this process.
+[[nodiscard]] inline bool is_runner_unit(const Environment& environment, const std::string& name) {
+  return environment.find("RUNTIME_DIRECTORY") == os::run_folder_of(name);
+}
+
 /// Notes that the runner of `name` has started, or has ended with `exit_code`. Does nothing unless
 /// the unit duckduckgoose@NAME has started this process. `port`: none if a store gives the lease.
 void record_runner(const Environment& environment, const std::string& name,

@@ -66,6 +66,9 @@ wire::Figures figures_of(const StatusInputs& facts) {
     const names::Report report = facts.name_exchange.report_on(name);
     if (!report.trouble.empty()) figures.ill_names.push_back(name);
     for (const std::string& it : report.notes) figures.notes.push_back({name, it});
+    if (std::string note = facts.name_exchange.units().note_on(name); !note.empty()) {
+      figures.notes.push_back({name, std::move(note)});
+    }
   }
   if (const auto& job = facts.context.settings.job) {
     for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});

@@ -30,6 +30,12 @@ std::set<std::string> services_in(std::string_view folder, std::string_view pref
   return all;
 }
 
+std::optional<wire::UnitRecord> record_of(const std::string& name) {
+  auto record = wire::parse_unit_record(
+      os::text_of_file(os::unit_record_of(name), wire::UnitRecord::bytes_max));
+  return record ? std::optional{*std::move(record)} : std::nullopt;
+}
+
 /// A record stays when an operator takes a failed service away, because systemd runs nothing then.
 /// So the record counts only while the unit is enabled. A unit that was started without being
 /// enabled counts if it has failed, until its file in names.d is removed.
@@ -55,6 +61,13 @@ void RunnerUnits::refresh() {
   if (context_.settings.port_of_runner && net::Loop::now() >= polled_at_ + interval_min) poll();
 }
 
+std::string RunnerUnits::note_on(const std::string& name) const {
+  if (!context_.settings.port_of_runner || os::is_runner_enabled(name)) return {};
+  const auto record = record_of(name);
+  const bool runs_here = record && !record->result && record->port == context_.server.port();
+  return runs_here ? os::not_enabled_warning(name) : "";
+}
+
 void RunnerUnits::poll() {
   using enum names::ServiceState;
   const Instant now = polled_at_ = net::Loop::now();
@@ -71,8 +84,7 @@ void RunnerUnits::poll() {
   }
   for (const std::string& name : started) {
     if (listener_.is_attached(name)) continue;
-    const auto record = wire::parse_unit_record(
-        os::text_of_file(os::unit_record_of(name), wire::UnitRecord::bytes_max));
+    const auto record = record_of(name);
     if (!record) continue;
     if (record->port != context_.server.port()) {
       // The runner runs, and gets its lease elsewhere. If it has ended, it is not this node's

@@ -36,6 +36,8 @@ class RunnerUnits {
   [[nodiscard]] const std::map<std::string, Missing>& missing() const { return missing_; }
   /// The services whose runners ran with another node, or with a store, at the last poll.
   [[nodiscard]] const std::vector<std::string>& foreign() const { return foreign_; }
+  /// A warning if the unit of this service's runner is running, but not enabled. Otherwise empty.
+  [[nodiscard]] std::string note_on(const std::string& name) const;
   /// Polls now, unless the last poll was less than `interval_min` ago.
   void refresh();
   /// To be called when a runner has gone, because its unit is about to note how.

@@ -171,6 +171,24 @@ class Units(StatesTest):
         self.link.unlink()
         self.until_findings()
 
+    def notes(self):
+        return [it["what"] for it in json.loads(self.until_findings("name_alone"))["notes"]]
+
+    def test_a_runner_that_is_not_enabled_is_a_note_until_it_is_enabled(self):
+        self.link.unlink()
+        advice = f"systemctl enable duckduckgoose@{self.name}"
+        self.assert_says(self.start_unit("HOLD=yes\n"), advice)
+        note, = self.notes()
+        self.assertIn(advice, note)
+        self.link.touch()
+        self.assertEqual(self.notes(), [])
+
+    def test_each_ignored_line_of_a_service_file_is_a_note(self):
+        self.start_unit("HOLD=yes\nDUCK_HEALTH=false\nDUCK_HEALTH=true\nDUCK_HEALHT=true\n")
+        repeated, misspelt = self.notes()
+        self.assertRegex(repeated, "line 3 of .*DUCK_HEALTH is set more than once")
+        self.assertRegex(misspelt, "line 4 of .*DUCK_HEALHT")
+
     def test_a_runner_that_is_enabled_and_has_not_started_is_missed(self):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\n")
         self.assertIn("has not started", self.until_findings("name_nowhere"))

@@ -95,7 +95,8 @@ TEST(NameFile, names_lines_that_a_later_one_replaces) {
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 1U);
   EXPECT_EQ(file->warnings[0],
-            "line 3 of names.d/mail: DUCK_VIP stands in an earlier line too, which is ignored");
+            "line 3 of names.d/mail: DUCK_VIP is set more than once, so the earlier value is "
+            "ignored; list all values on one line, separated by commas");
   EXPECT_EQ(file->settings.at("DUCK_VIP"), "10.0.0.8@eth0");
 }
 
