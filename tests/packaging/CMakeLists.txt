@@ -16,13 +16,14 @@ ddg_add_process_test(packaging.machines machines.py LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.recipes recipes.py LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.units units_test.py LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.groups groups_test.py LABEL slow ARGS ${folder})
+ddg_add_process_test(packaging.oneshot oneshot_test.py LABEL slow ARGS ${folder})
 # They may have to build the earlier program first, beside all other tests.
 ddg_add_process_test(packaging.upgrade upgrade_test.py LABEL slow TIMEOUT 1800
   ARGS ${folder} WithDropIns)
 ddg_add_process_test(packaging.upgrade_services upgrade_test.py LABEL slow TIMEOUT 1800
   ARGS ${folder} WithEachKindOfService)
 set(with_machines packaging.machines packaging.recipes packaging.units packaging.groups
-  packaging.upgrade packaging.upgrade_services)
+  packaging.oneshot packaging.upgrade packaging.upgrade_services)
 set_tests_properties(packaging.package packaging.installed ${with_machines}
   PROPERTIES FIXTURES_REQUIRED packages)
 ddg_add_process_test(packaging.static static_test.py LABEL slow

@@ -144,7 +144,7 @@ class Groups(machines.MachinesTest):
     def stay_after_a_failed_stop(self, holder: machines.Machine) -> machines.Machine:
         def failures() -> int:
             return holder.run("journalctl --unit=duckduckgoose@shop --output=cat").count(
-                "stack.service has failed, so its work may go on")
+                "stack.service failed, so its work might still be running")
         (self.shared / "fail-stack-stop").touch()
         self.begin_move(holder, lambda: f"{holder.name} app stop begins" in self.steps())
         harness.until("status says what to type", lambda: "systemctl reset-failed stack.service"

@@ -6,6 +6,7 @@ tests/packaging/groups_test.py has a real systemd.
 
 import pathlib
 import signal
+import time
 
 from tests.e2e.cli import unit_test
 from tests.e2e.cli.unit_test import GUARD, LOADED, NAMES, RUN
@@ -15,6 +16,7 @@ START, STOP = "start --no-block {}.service", "stop --no-block {}.service"
 STOP_ONESHOT = "stop --job-mode=fail --no-block stack.service"
 STARTED = RUN / "oneshot/stack.service.started"
 STOPPED = RUN / "oneshot/stack.service.stopped"
+ONESHOT = {"LoadState": "loaded", "Type": "oneshot", "ExecStop": "{ path=down }"}
 
 
 class WithGroup(unit_test.WithScript):
@@ -24,9 +26,9 @@ class WithGroup(unit_test.WithScript):
         super().setUp()
         self.stack = self.home / "stack.service"
         self.stack.mkdir()
-        for file, text in {"cgroup.freeze": "", "cgroup.kill": "", "pids.max": "",
-                           "cgroup.events": "populated 1\n"}.items():
-            (self.stack / file).write_text(text)
+        for file in "cgroup.freeze", "cgroup.kill", "pids.max":
+            (self.stack / file).write_text("")
+        self.stack_has_processes(False)
         STOPPED.parent.mkdir()
         STOPPED.touch()
         self.units_are("inactive", "inactive")
@@ -36,9 +38,17 @@ class WithGroup(unit_test.WithScript):
         for file in "cgroup.freeze", "cgroup.kill", "pids.max":
             self.assertEqual((self.stack / file).read_text(), "", "a oneshot unit is left alone")
 
-    def units_are(self, *states: str) -> None:
+    def stack_has_processes(self, has_any: bool) -> None:
+        unit_test.replace(self.stack / "cgroup.events", f"populated {int(has_any)}\n")
+
+    def delay_is(self, seconds: int) -> None:
+        """As a runner with this takeover delay and an equal stop timeout records it."""
+        (RUN / "times").write_text(f"{seconds}000000 {seconds}000000")
+
+    def units_are(self, *states: str, **more: object) -> None:
+        lines = "".join(f"{key}={it}\n" for key, it in (ONESHOT | more).items())
         unit_test.replace(self.home / "unit", "\n".join(
-            f"ActiveState={it}\nResult={'signal' if it == 'failed' else 'success'}\n"
+            f"{lines}ActiveState={it}\nResult={'signal' if it == 'failed' else 'success'}\n"
             for it in states))
 
     def start(self, word: str) -> harness.Node:
@@ -94,6 +104,43 @@ class Follow(WithGroup):
         self.until_job(STOP_ONESHOT)
         self.assertNotIn(START.format("web"), self.jobs())
 
+    def stopping(self, state: str = "active", **more: object) -> harness.Node:
+        """Starts the command, and sends it SIGTERM while only the oneshot unit has started."""
+        self.units_are("activating", "inactive")
+        follow = self.start("follow")
+        self.goes_on(follow)
+        follow.signal(signal.SIGTERM)
+        self.goes_on(follow)
+        self.units_are(state, "inactive", **more)
+        self.goes_on(follow)
+        return follow
+
+    def test_waits_for_processes_that_outlive_the_stop(self) -> None:
+        self.stack_has_processes(True)
+        follow = self.stopping()
+        self.units_are("inactive", "inactive")
+        self.assert_says(follow, "stack.service left in its control group")
+        self.goes_on(follow)
+        self.stack_has_processes(False)
+        self.assertEqual(follow.wait(), 0)
+
+    def test_waits_for_the_main_process_for_half_the_delay(self) -> None:
+        self.delay_is(1000)
+        for kind in "simple", "exec", "idle":
+            for main, active_for in (0, 0), (1, 501):
+                (self.home / "calls").write_text("")
+                now = int(time.monotonic() * 1e6)
+                follow = self.stopping(Type=kind, MainPID=1, ActiveEnterTimestampMonotonic=now)
+                self.assertNotIn(STOP_ONESHOT, self.jobs())
+                self.units_are("active", "inactive", Type=kind, MainPID=main,
+                               ActiveEnterTimestampMonotonic=now - active_for * 10**6)
+                self.until_job(STOP_ONESHOT)
+                follow.kill()
+
+    def test_waits_for_the_end_of_a_reload(self) -> None:
+        self.stopping("reloading")
+        self.assertNotIn(STOP_ONESHOT, self.jobs())
+
 
 class End(WithGroup):
     def setUp(self) -> None:
@@ -101,22 +148,76 @@ class End(WithGroup):
         self.on("show", '[ "$2" != stack.service ] || { cat stack; echo - - show >>calls; exit; }')
         self.unit_is("inactive")
 
+    def stack_is(self, state: str, file: str = "stack", **more: object) -> None:
+        self.unit_is(state, file, **ONESHOT | more)
+
     def test_kills_the_others_and_stops_a_oneshot_unit_after_its_start(self) -> None:
-        self.unit_is("activating", "stack", SubState="start")
+        self.stack_is("activating", SubState="start")
         end = self.start("end")
         self.goes_on(end)
         self.assertTrue(self.is_frozen())
         self.assertEqual(self.jobs(), [])
-        self.unit_is("active", "stack")
+        self.stack_is("active")
         self.until_job(STOP_ONESHOT)
-        self.unit_is("failed", "stack")
-        self.assert_ends(end, 1, "type `systemctl reset-failed stack.service`")
+        self.stack_is("failed")
+        self.assert_ends(end, 1, "run `systemctl reset-failed stack.service`")
         self.assertEqual(self.start("end").wait(), 1)
-        self.unit_is("inactive", "stack")
+        self.stack_is("inactive")
         self.assertEqual(self.start("end").wait(), 0)
 
     def test_succeeds_if_the_oneshot_unit_has_failed_before_it_belonged_to_the_name(self) -> None:
-        self.unit_is("failed", "stack")
+        self.stack_is("failed")
+        self.assertEqual(self.start("end").wait(), 0)
+
+    def until_stack_is_killed(self, end: harness.Node) -> None:
+        harness.until("it kills", lambda: (self.stack / "cgroup.kill").read_text() == "1")
+        self.goes_on(end)
+        self.stack_has_processes(False)
+        self.assertEqual(end.wait(), 0)
+        (self.stack / "cgroup.kill").write_text("")
+
+    def test_kills_what_outlives_the_stop_only_when_the_stop_time_is_over(self) -> None:
+        self.delay_is(1000)
+        self.stack_has_processes(True)
+        self.stack_is("inactive")
+        end = self.start("end")
+        self.goes_on(end)
+        end.kill()
+        self.assertEqual((self.stack / "cgroup.kill").read_text(), "")
+        (RUN / "started").write_text("stopping -1000000000\n")
+        self.until_stack_is_killed(self.start("end"))
+
+    def test_does_not_kill_a_stop_command_after_the_stop_time(self) -> None:
+        self.stack_has_processes(True)
+        self.stack_is("deactivating", SubState="stop")
+        end = self.start("end")
+        self.goes_on(end)
+        self.assertEqual((self.stack / "cgroup.kill").read_text(), "")
+        self.assertIn("stack.service has not stopped yet", (RUN / "failed-stop").read_text())
+        self.stack_is("inactive")
+        self.until_stack_is_killed(end)
+        self.assertFalse((RUN / "failed-stop").exists())
+
+    def test_fails_until_a_unit_that_lost_its_stop_command_has_it_again(self) -> None:
+        for more, fix in (
+                ({"LoadState": "masked"}, "`systemctl unmask stack.service`"),
+                ({"LoadState": "masked", "UnitFileState": "masked-runtime"}, "unmask --runtime"),
+                ({"LoadState": "not-found"}, "restore its file"), ({}, "restore its file")):
+            STOPPED.rename(STARTED)
+            self.unit_is("inactive", "stack", **more)
+            self.assert_ends(self.start("end"), 1, "stop that work by hand", fix)
+            self.stack_is("inactive")
+            self.assertEqual(self.start("end").wait(), 0)
+
+    def test_fails_the_unit_if_somebody_has_stopped_it_during_its_start(self) -> None:
+        self.stack_is("activating", SubState="start")
+        self.stack_is("failed", "next")
+        self.on("start", "mv next stack")
+        end = self.start("end")
+        self.goes_on(end)
+        self.stack_is("inactive")
+        self.assert_ends(end, 1, "systemctl reset-failed stack.service")
+        self.stack_is("inactive")
         self.assertEqual(self.start("end").wait(), 0)
 
 

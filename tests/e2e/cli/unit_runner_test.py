@@ -1,6 +1,6 @@
 """A runner with UNIT=: failed stops, skipped starts, and units that several service files name.
 
-As in unit_test.py, a script stands in for systemctl. tests/packaging/early_stop_test.py and
+As in unit_test.py, a script stands in for systemctl. tests/packaging/oneshot_test.py and
 units_test.py use a real systemd.
 """
 
@@ -78,6 +78,22 @@ class FailedStop(UnitRunnerTest):
         self.unit_is("failed", Result="exit-code", **ONESHOT)
         runner.process.terminate()
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
+
+    def test_of_a_masked_unit_keeps_a_restarted_runner_blocking(self) -> None:
+        runner = self.runs(self.goose, DELAY, **ONESHOT)
+        self.until_state("running")
+        self.unit_is("active", LoadState="masked")
+        runner.process.terminate()
+        self.assert_ends(runner, harness.TRY_AGAIN, "systemctl unmask web.service")
+        runner = self.runner(self.goose.port, DELAY)
+        self.until_surveyed("findings", "systemctl unmask web.service")
+        self.assertNotIn("hook", self.goose.command("status", "--all")[1] + runner.words())
+        self.unit_is("inactive", **ONESHOT)
+        self.until_state("running")
+
+    def test_that_the_unit_would_ignore_is_a_note(self) -> None:
+        self.runs(self.goose, DELAY, **ONESHOT | {"ExecStop": "{ ignore_errors=yes }"})
+        self.until_surveyed("notes", "ignores a failure of its ExecStop=")
 
 
 class SecondServiceFile(UnitRunnerTest):

@@ -1,0 +1,182 @@
+"""Units that a real systemd reports as stopped too early, or does not start at all.
+
+usage: oneshot_test.py DIRECTORY-OF-THE-PACKAGE; needs what machines.py needs
+
+Each case has its own service on the machines a and b. Its work appends to a shared file when it
+begins and when it ends, so the order of the lines shows whether two copies overlapped.
+"""
+
+import concurrent.futures
+import json
+
+from tests.packaging import machines
+from tests.support import harness, pages
+
+# `work CASE begin` and `work CASE end` stand in for `docker compose up` and `down`. `work CASE
+# daemon` ends its work some time after SIGTERM. Each step waits while its hold file exists.
+WORK = """#!/bin/bash
+cd /shared
+step() {
+  while [ -e hold-$1-$2 ]; do sleep 0.1; done
+  [ ! -e fail-$1-$2 ] && echo $HOSTNAME $2 >>$1
+}
+[ $2 = daemon ] || { step $1 $2; exit; }
+trap "step $1 end; exit" TERM
+step $1 begin
+while :; do sleep 0.1; done
+"""
+COMPOSE = """[Service]
+RemainAfterExit=yes
+ExecStart=/usr/local/bin/work %N begin
+ExecStop=/usr/local/bin/work %N end
+"""
+ONESHOT = COMPOSE + "Type=oneshot\n"
+# As systemd generates it for an init script.
+INIT_SCRIPT = """[Service]
+Type=forking
+RemainAfterExit=yes
+GuessMainPID=no
+KillMode=process
+ExecStart=/sbin/start-stop-daemon -Sbm --pidfile /run/%N.pid --startas /usr/local/bin/work %N daemon
+ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
+"""
+DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
+UNITS = {
+    "init": INIT_SCRIPT, "stubborn": INIT_SCRIPT, "simple": COMPOSE, "masked": ONESHOT,
+    "failed": ONESHOT, "interrupted": ONESHOT + "SuccessExitStatus=SIGTERM\n",
+    "skipped": DAEMON + "[Unit]\nConditionHost=b\n",
+    "copied": DAEMON + 'ExecStopPost=/bin/echo "Subject: stopped\\n\\nJob=1"\n'}
+MOVED = ["a begin", "a end", "b begin"]
+
+
+class Case:
+    def __init__(self, test: "Oneshot", name: str) -> None:
+        self.test, self.name, self.a, self.b = test, name, test.a, test.b
+
+    def lines(self) -> list[str]:
+        file = self.test.shared / self.name
+        return file.read_text().splitlines() if file.exists() else []
+
+    def switch(self, kind: str, step: str, is_on: bool) -> None:
+        file = self.test.shared / f"{kind}-{self.name}-{step}"
+        file.touch() if is_on else file.unlink()
+
+    def start(self, lines: str = "DUCK_TAKEOVER_DELAY=10s") -> None:
+        """The unit starts on a, and b is its spare."""
+        file = f"/etc/duckduckgoose/names.d/{self.name}"
+        for machine in self.a, self.b:
+            machine.run(f"printf 'UNIT={self.name}\\n{lines}' >{file}; "
+                        f"systemctl enable --now duckduckgoose@{self.name}")
+            harness.until(f"{self.name} is on a", lambda: self.status().get("mode") == "goose"
+                          or self.lines(), 2 * harness.LIMIT)
+
+    def until_lines(self, expected: list[str]) -> None:
+        harness.until(f"{self.name} has {expected}", lambda: len(self.lines()) >= len(expected),
+                      2 * harness.LIMIT)
+        self.test.assertEqual(self.lines(), expected, self.name)
+
+    def until_finding(self, text: str) -> None:
+        harness.until(f"status says {text}", lambda: any(text in it["what"] for it in json.loads(
+            self.b.call("duckduckgoose status --all --json")[1])["findings"]))
+
+    def status(self) -> dict:
+        return json.loads(self.a.call(f"duckduckgoose status --name {self.name} --json")[1])
+
+    def begin_move(self) -> None:
+        """The request is refused until b waits, and times out if the stop cannot end yet."""
+        def has_begun() -> bool:
+            self.a.call(f"duckduckgoose handover --name {self.name} --to b --timeout 1s")
+            status = self.status()
+            return status["mode"] != "goose" or status.get("state") == "stopping"
+        harness.until(f"{self.name} leaves a", has_begun)
+
+    def init(self) -> None:
+        self.switch("hold", "end", True)
+        self.start()
+        self.until_lines(MOVED[:1])
+        self.begin_move()
+        self.a.until_printed(["...init.service left in its control group"],
+                             "journalctl --unit=duckduckgoose@init --output=cat")
+        self.switch("hold", "end", False)
+        self.until_lines(MOVED)
+
+    def stubborn(self) -> None:
+        self.switch("hold", "end", True)
+        self.start("DUCK_TAKEOVER_DELAY=4s\\nDUCK_STOP_TIMEOUT=3s")
+        self.until_lines(MOVED[:1])
+        self.begin_move()
+        self.until_lines(["a begin", "b begin"])
+        self.test.assertEqual(self.a.call("pgrep --full 'work [s]tubborn daemon'"), (1, ""))
+
+    def simple(self) -> None:
+        self.switch("hold", "begin", True)
+        self.start("DUCK_TAKEOVER_DELAY=30s")
+        self.begin_move()
+        self.switch("hold", "begin", False)
+        self.until_lines(MOVED)
+
+    def masked(self) -> None:
+        self.start()
+        self.until_lines(MOVED[:1])
+        self.a.run("systemctl mask masked")
+        self.begin_move()
+        self.until_finding("`systemctl unmask masked.service`")
+        self.a.run("systemctl restart duckduckgoose@masked; systemctl reset-failed masked || true")
+        self.until_finding("`systemctl unmask masked.service`")
+        self.a.run("work masked end; systemctl stop duckduckgoose@masked; systemctl unmask masked")
+        self.until_lines(MOVED)
+
+    def failed(self) -> None:
+        self.start()
+        self.until_lines(MOVED[:1])
+        self.switch("fail", "end", True)
+        self.begin_move()
+        self.until_finding("`systemctl reset-failed failed.service`")
+        self.a.run("systemctl stop duckduckgoose@failed")
+        self.until_lines(["a begin", "b begin"])
+        self.until_finding("failed.service failed, so its work might still be running")
+
+    def interrupted(self) -> None:
+        self.switch("hold", "begin", True)
+        self.start()
+        self.a.until_printed(["start"], "systemctl show --value --property=SubState interrupted")
+        self.begin_move()
+        self.a.run("systemctl stop interrupted")
+        self.until_finding("`systemctl reset-failed interrupted.service`")
+        self.switch("hold", "begin", False)
+        self.a.run("work interrupted end; systemctl stop duckduckgoose@interrupted")
+        self.until_lines(MOVED[1:])
+
+    def skipped(self) -> None:
+        self.start("")
+        self.until_lines(["b begin"])
+
+    def copied(self) -> None:
+        self.start("")
+        self.until_lines(MOVED[:1])
+        for machine in self.a, self.b:
+            machine.run("cp /etc/duckduckgoose/names.d/copied{,.bak}; systemctl daemon-reload")
+        self.b.run("systemctl start copied; ! systemctl start duckduckgoose@copied.bak")
+        self.until_finding("cannot take copied.bak")
+        self.begin_move()
+        self.until_lines(MOVED)
+
+
+class Oneshot(machines.MachinesTest):
+    def test_units_run_on_exactly_one_machine(self) -> None:
+        self.follow(pages.section("install.md", "Set up three machines"))
+        self.a, self.b, _ = self.machines.values()
+        self.a.run("duckduckgoose set promise 3s")  # A busy machine can be late by a second or two.
+        (self.shared / "package/work").write_text(WORK)
+        for name, text in UNITS.items():
+            (self.shared / f"package/{name}.service").write_text(text)
+        self.on_each("install work /usr/local/bin; cp *.service /usr/lib/systemd/system")
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            runs = {name: pool.submit(getattr(Case(self, name), name)) for name in UNITS}
+        for name, run in runs.items():
+            with self.subTest(name):
+                run.result()
+
+
+if __name__ == "__main__":
+    machines.main()
