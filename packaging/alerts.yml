@@ -1,9 +1,10 @@
-# Alerts for Prometheus. They take each job for one cluster; docs/operating.md says what to do.
+# Prometheus alerting rules. They assume one job per cluster. See docs/monitoring.md for how to
+# respond to each alert.
 groups:
   - name: duckduckgoose
     rules:
-      # Nodes are scraped one after the other. After a handover each of them may have been a duck
-      # when it was scraped, but all of them know a goose.
+      # Nodes are scraped at different times. Around a handover, every node might be scraped while
+      # it is a duck, so this checks whether any node sees a goose (the leader).
       - alert: DuckDuckGooseNoGoose
         expr: max by (job) (duckduckgoose_has_goose) == 0
         for: 10s
@@ -13,7 +14,7 @@ groups:
           summary: "{{ $labels.job }} has no goose"
           description: "`duckduckgoose status` says why, on any of its nodes."
 
-      # `up` also tells of nodes that do not answer, but not which targets are nodes.
+      # `up` covers targets that are not responding, but does not say which targets are nodes.
       - alert: DuckDuckGooseNoNode
         expr: max by (job) (up and last_over_time(duckduckgoose_has_goose[7d])) == 0
         for: 10s
@@ -23,7 +24,7 @@ groups:
           summary: "No node of {{ $labels.job }} answers"
           description: "The nodes have ended, or Prometheus cannot reach them."
 
-      # A node without --vip has no such metric.
+      # Only nodes with --vip export this metric.
       - alert: DuckDuckGooseNoAddress
         expr: max by (job) (duckduckgoose_has_vip) == 0
         for: 10s
@@ -42,7 +43,7 @@ groups:
           summary: "Clients of {{ $labels.job }} may not reach the goose at its address"
           description: "`duckduckgoose status` on {{ $labels.instance }} says why."
 
-      # Only the goose is linked to all nodes, so it knows best what work there is.
+      # Only the goose is connected to every node, so it has the best view of the configured work.
       - alert: DuckDuckGooseNobodyWorks
         expr: max by (job) (duckduckgoose_work_is_done and duckduckgoose_is_goose == 1) == 0
         for: 10s
@@ -52,8 +53,9 @@ groups:
           summary: "Nobody does the work of {{ $labels.job }}"
           description: "The goose was started without it: `duckduckgoose status` says what it lacks."
 
-      # Nodes are scraped one after the other, so after a move each of them may say 0 once. A runner
-      # of an older release does not say whether its service runs, so there it counts to have it.
+      # Nodes are scraped at different times, so after a move every node might report 0 once.
+      # Runners from older releases do not report whether their service is running. For those,
+      # holding the service counts as running it.
       - alert: DuckDuckGooseNobodyHasName
         expr: max by (job, name) (duckduckgoose_name_running or duckduckgoose_name_is_goose) == 0
         for: 1m
@@ -63,7 +65,8 @@ groups:
           summary: "{{ $labels.name }} runs nowhere in {{ $labels.job }}"
           description: "`duckduckgoose status --name {{ $labels.name }}` says why, on any of its nodes."
 
-      # A service that fails at once each time counts only one failure, and stays `failing`.
+      # A service that fails immediately on every start is counted as only one failure, but it
+      # remains in the `failing` state.
       - alert: DuckDuckGooseServiceKeepsFailing
         expr: >-
           sum by (job, name) (increase(duckduckgoose_name_failures_total[10m])) > 3.5
@@ -75,7 +78,8 @@ groups:
           summary: "{{ $labels.name }} keeps failing in {{ $labels.job }}"
           description: "`journalctl -u duckduckgoose@{{ $labels.name }}` says how, where it runs."
 
-      # A cluster of one node has no other machine. A runner with a store has no cluster.
+      # Excludes single-node clusters, which cannot have a spare. Includes runners that use an
+      # external store, which have no cluster.
       - alert: DuckDuckGooseServiceHasNoSpare
         expr: >-
           max by (job, name) (duckduckgoose_name_spare or 1 - duckduckgoose_name_is_goose) == 0
@@ -101,14 +105,14 @@ groups:
 
       - alert: DuckDuckGooseNameTrouble
         expr: max by (job, instance, name) (duckduckgoose_name_healthy) == 0
-        for: 30s  # If another machine takes the name, this one stands aside for only a minute.
+        for: 30s  # If another machine takes over, this one backs off for only a minute.
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot do the work of {{ $labels.name }} in {{ $labels.job }}"
           description: "`duckduckgoose status --name {{ $labels.name }}` on {{ $labels.instance }} says why."
 
-      # The next three are about runners with a store and --probe-port.
+      # The next three alerts apply to runners that use an external store and --probe-port.
       - alert: DuckDuckGooseNoRunner
         expr: max by (job) (up) == 0 and on (job) last_over_time(duckduckgoose_store_up[7d])
         for: 1m
@@ -118,7 +122,7 @@ groups:
           summary: "No runner of {{ $labels.job }} answers"
           description: "The runners have ended, Kubernetes backs off, or Prometheus cannot reach them."
 
-      # Kubernetes restarts a runner that is refused, so the metric has gaps.
+      # Kubernetes restarts a runner that the store rejects, so this metric has gaps.
       - alert: DuckDuckGooseStoreRefuses
         expr: max by (job, instance, name) (last_over_time(duckduckgoose_store_refuses[6m])) == 1
         for: 30s
@@ -146,7 +150,7 @@ groups:
           summary: "{{ $labels.job }} has no goose any more if one more voter fails"
           description: "`duckduckgoose status` shows which voters are missing."
 
-      # increase() makes a little more than 3 out of 3.
+      # The threshold is 3.5 because increase() extrapolates 3 changes to slightly more than 3.
       - alert: DuckDuckGooseChangesOften
         expr: >-
           max by (job) (sum by (job, instance) (increase(duckduckgoose_goose_changes_total[10m])))
@@ -169,7 +173,7 @@ groups:
             At one renewal of a hundred only {{ $value | humanizeDuration }} were left: the network,
             the machine or its disk is slow.
 
-      # After a handover both geese are seen for a while.
+      # For a short time after a handover, both the old and the new goose appear in the metrics.
       - alert: DuckDuckGooseTwoClusters
         expr: sum by (job) (min_over_time(duckduckgoose_is_goose[2m])) > 1
         for: 3m
@@ -179,7 +183,8 @@ groups:
           summary: "{{ $labels.job }} has {{ $value }} geese, each in a cluster of its own"
           description: "A node was recovered although the others live, or was started alone."
 
-      # Different tokens are no contradiction: the older goose was scraped before the other came.
+      # Two geese with different tokens are not a conflict: the old goose was scraped before the new
+      # one took over.
       - alert: DuckDuckGooseTwoGeese
         expr: >-
           count_values by (job) ("token", duckduckgoose_token and duckduckgoose_is_goose == 1) > 1
