@@ -35,7 +35,7 @@ write_basic_package_version_file(duckduckgoose-config-version.cmake COMPATIBILIT
 file(WRITE ${PROJECT_BINARY_DIR}/duckduckgoose.pc.in
 "prefix=@CMAKE_INSTALL_PREFIX@
 Name: duckduckgoose
-Description: waits for a name that one program of a cluster has at a time
+Description: Leader election library for DuckDuckGoose clusters
 Version: ${PROJECT_VERSION}
 Cflags: -I\${prefix}/${CMAKE_INSTALL_INCLUDEDIR}
 Libs: -L\${prefix}/${CMAKE_INSTALL_LIBDIR} -lduckduckgoose

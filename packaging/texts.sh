@@ -57,7 +57,7 @@ if [[ $prefix == /usr ]]; then zsh=vendor-completions; else zsh=site-functions; 
 "${program[@]}" completion zsh | put "share/zsh/$zsh/_duckduckgoose"
 "${program[@]}" completion fish | put share/fish/vendor_completions.d/duckduckgoose.fish
 
-manual_page duckduckgoose 'exactly one goose among many ducks'
+manual_page duckduckgoose 'leader election and automatic failover for Linux'
 while IFS=$'\t' read -r command summary; do
   manual_page "duckduckgoose-$command" "$summary" "$command"
 done < <("${program[@]}" --help | awk -F '   *' '
