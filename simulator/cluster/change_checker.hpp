@@ -12,7 +12,7 @@ namespace duckduckgoose::sim {
 
 /// Checks the answers to operators who change the promise or remove nodes. A change that is in
 /// force stays so, until another request changes it, and a request that was refused has changed
-/// nothing (docs/api.md, "Changes").
+/// nothing (docs/api.md, "Administrative requests").
 class ChangeChecker {
  public:
   explicit ChangeChecker(ClusterChecker& checker) : checker_{checker} {}

@@ -11,7 +11,7 @@ namespace duckduckgoose::wire {
 
 /// Something that is wrong in a cluster, and how to mend it.
 struct Finding {
-  std::string code{};                ///< A word for programs: "unreachable" (docs/operating.md).
+  std::string code{};                ///< A word for programs: "unreachable" (docs/monitoring.md).
   std::vector<std::string> nodes{};  ///< The addresses of the nodes that the finding is about.
   std::string what{};                ///< One sentence for people.
   /// The machines on which to type `command`. Empty: any machine.

@@ -51,7 +51,7 @@ def stops(machine: machines.Machine) -> list[str]:
 class Groups(machines.MachinesTest):
     def setUp(self) -> None:
         super().setUp()
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         self.a, self.b, self.c = self.machines.values()
         self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
         (self.shared / "package/step").write_text(STEP)

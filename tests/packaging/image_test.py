@@ -51,7 +51,7 @@ class Image(machines.MachinesTest):
 
     def test_makes_a_cluster_as_the_page_says(self):
         setup, _, upgrade = pages.section(
-            "containers.md", "Nodes in containers").partition("**To upgrade**")
+            "containers.md", "Run nodes in containers").partition("**To upgrade**")
         self.follow(setup)
         record = "podman exec duckduckgoose duckduckgoose record | grep ^node.id"
         ids = self.on_each(record)
@@ -71,7 +71,7 @@ class Image(machines.MachinesTest):
 
     def test_lends_its_program_to_the_image_of_an_application(self):
         recipe, = re.findall("(?s)```dockerfile\n(.*?)```", pages.section(
-            "containers.md", "In the image of your application"))
+            "containers.md", "Add it to your application's image"))
         (self.shared / "package/recipe").write_text(recipe)
         self.machines["a"].run(APPLICATION)
         self.on_each("podman load --input duckduckgoose-*.image.tar; "

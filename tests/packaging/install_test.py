@@ -53,7 +53,7 @@ class Install(unittest.TestCase):
             self.assertIn(f"\nExecStart={program}", text)
             self.assertIn(str(self.prefix / DOC), text)
         manual = gzip.decompress((self.prefix / "share/man/man1/duckduckgoose.1.gz").read_bytes())
-        self.assertIn(b"exactly one goose among many ducks", manual)
+        self.assertIn(b"leader election and automatic failover for Linux", manual)
 
     def test_program_does_its_main_job(self):
         run(sys.executable, "-B", "-m", "tests.e2e.cli.main_job_test",

@@ -1,7 +1,8 @@
 """Three machines with systemd. The tests type the commands of docs/install.md about them, word for
-word. Then one gives the goose a command, loses the majority as docs/operating.md says, and removes
-everything. Another one lets two of them share an address, as docs/address.md says. The last one
-shares services between them, as docs/services.md says, and lets nodes, services and a machine fail.
+word. Then one gives the goose a command, recovers from quorum loss as docs/troubleshooting.md says,
+and removes everything. Another one lets two of them share an address, as docs/address.md says. The
+last one shares services between them, as docs/services.md says, and lets nodes, services and a
+machine fail.
 
 usage: machines.py FOLDER-OF-THE-PACKAGE; needs root, systemd-nspawn and debootstrap
 
@@ -209,7 +210,7 @@ class MachinesTest(harness.ClusterTest):
 
     def restart_one_after_the_other(self):
         """As docs/upgrading.md says."""
-        install, restart = readme.blocks_of(pages.section("upgrading.md", "The Debian package"))
+        install, restart = readme.blocks_of(pages.section("upgrading.md", "Rolling upgrade"))
         self.type([install])
         for machine in self.machines.values():
             machine.run(restart.text)
@@ -218,7 +219,7 @@ class MachinesTest(harness.ClusterTest):
 
 class Machines(MachinesTest):
     def test_are_set_up_as_the_page_says_then_run_a_command(self):
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         for record in self.on_each("duckduckgoose record"):
             self.assertIn("cluster.name", record, "it finds the node of the service")
 
@@ -245,16 +246,17 @@ class Machines(MachinesTest):
         # As in many images, where packages may not start services.
         self.on_each("printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; "
                      "chmod +x /usr/sbin/policy-rc.d")
-        self.follow(pages.section("install.md", "Remove it for good"))
+        self.follow(pages.section("install.md", "Uninstall"))
         self.assertEqual(self.on_each("pgrep --count 'duck|ddg|sleep' || true"),
                          ["0\n"] * 3, "a removed package leaves no goose and no command")
         self.assertEqual(self.on_each("find /etc /usr /var -name '*duckduckgoose*'"), [""] * 3)
 
     def lose_the_majority(self):
-        """As docs/operating.md says. Then the lost machines come back, one after the other."""
-        page = (pages.DOCS / "operating.md").read_text(encoding="utf-8")
-        first, recover, keep_stopped = readme.blocks_of(page)
-        self.type([keep_stopped, first])
+        """Follows docs/troubleshooting.md. Then the lost machines come back, one at a time."""
+        self.follow((pages.DOCS / "operating.md").read_text(encoding="utf-8"))
+        page = (pages.DOCS / "troubleshooting.md").read_text(encoding="utf-8")
+        diagnose, recover = readme.blocks_of(page)
+        self.type([diagnose])
         a, *others = self.machines.values()
         for machine in others:
             machine.run("systemctl stop duckduckgoose")
@@ -316,6 +318,8 @@ class NamesTest(MachinesTest):
 
     service = SERVICE  # What each of them runs.
     page = "services.md"
+    install_heading = "Set up three machines"
+    last_heading = "Run a second cluster"  # The test follows `page` up to this heading.
 
     def setUp(self):
         super().setUp()
@@ -326,9 +330,9 @@ class NamesTest(MachinesTest):
             "install service /usr/local/bin/mailer; install service /usr/local/bin/nginx; "
             "install render /usr/local/bin/renderer; "
             "cp nginx.service /etc/systemd/system; systemctl enable --now nginx")
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", self.install_heading))
         text = (pages.DOCS / self.page).read_text(encoding="utf-8")
-        self.follow(text.partition("## A second cluster")[0])
+        self.follow(text.partition(f"## {self.last_heading}")[0])
 
 
 class Services(NamesTest):
@@ -339,7 +343,7 @@ class Services(NamesTest):
                      "install service /usr/local/bin/$it; "
                      "echo CMD=/usr/local/bin/$it >/etc/duckduckgoose/names.d/$it; "
                      "systemctl enable --now duckduckgoose@$it; done")
-        self.follow(pages.section("upgrading.md", "Names"))
+        self.follow(pages.section("upgrading.md", "Upgrade the runners"))
 
     def look(self):
         """The machine and the process id of each service. None: one of them does not run on exactly
@@ -395,7 +399,7 @@ class Services(NamesTest):
         self.does_nothing_without_its_file()
         self.survive_the_death_of_a_machine()
 
-        for block in readme.blocks_of(pages.section("install.md", "Remove it for good")):
+        for block in readme.blocks_of(pages.section("install.md", "Uninstall")):
             self.on_each(block.text)
         self.assertEqual(self.on_each("pgrep --count 'duck|ddg|sleep' || true"), ["0\n"] * 2)
         self.assertEqual(self.on_each("find /etc /run /usr /var -name '*duckduckgoose*'"), [""] * 2)

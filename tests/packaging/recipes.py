@@ -69,7 +69,7 @@ runuser -u postgres -- psql -c 'CREATE TABLE bill (cents int)'
 class Recipes(machines.MachinesTest):
     def setUp(self):
         super().setUp()
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         self.a, self.b, self.c = self.machines.values()
         # With a promise of 1 s, a goose on a busy machine may lose its lease.
         self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
@@ -93,7 +93,8 @@ class Recipes(machines.MachinesTest):
     def test_do_what_they_say(self):
         titles = re.findall("(?m)^## (.*)", (pages.DOCS / "recipes.md").read_text(encoding="utf-8"))
         recipes = {"HAProxy": self.haproxy, "nginx": self.nginx, "PostgreSQL": self.postgresql,
-                   "A shared folder": self.shared_folder, "The token in a program": self.follow}
+                   "Shared directory": self.shared_folder,
+                   "Use the fencing token in your program": self.follow}
         self.assertEqual(sorted(titles), sorted(recipes))
         self.install("/usr/local/bin/application", APPLICATION)
         self.install("/usr/local/bin/hand-over", HAND_OVER)
@@ -102,12 +103,12 @@ class Recipes(machines.MachinesTest):
             with self.subTest(title):
                 try_it(pages.section("recipes.md", title))
         with self.subTest("a second cluster"):
-            self.follow(pages.section("services.md", "A second cluster on the same machines"))
+            self.follow(pages.section("services.md", "Run a second cluster on the same machines"))
             self.a.until_printed(["... cluster report  3 of 3 voters, ..."],
                                  "duckduckgoose status --node localhost:4002")
             self.a.run("duckduckgoose record --data /var/lib/report")
         with self.subTest("cron"):
-            self.cron(pages.section("services.md", "A cron job"))
+            self.cron(pages.section("services.md", "Run a cron job on one machine"))
 
     def haproxy(self, recipe):
         self.follow(recipe)

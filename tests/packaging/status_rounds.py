@@ -105,7 +105,7 @@ class Rounds(machines.MachinesTest):
 
     def setUp(self):
         super().setUp()
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         self.on_each(status_faults.SET_UP)
         self.observer = Observer(list(self.machines.values()))
         self.operator = Operator(list(self.machines.values()))

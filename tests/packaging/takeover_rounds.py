@@ -35,7 +35,7 @@ Result = collections.namedtuple("Result", "overlaps killed seconds")
 
 class Rounds(machines.MachinesTest):
     def share(self, services, delay):
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         for it in self.machines.values():
             unit_faults.find_groups(it)
         self.watch = takeover_services.Watch(list(self.machines.values()), services)

@@ -51,7 +51,7 @@ class UnitRecipes(machines.MachinesTest):
 
     def setUp(self) -> None:
         super().setUp()
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         self.a = self.machines["a"]
         self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
 
@@ -60,12 +60,12 @@ class UnitRecipes(machines.MachinesTest):
         (self.shared / "package/shop.service").write_text(SHOP_UNIT)
         self.on_each("install shop /usr/local/bin; cp shop.service /etc/systemd/system; "
                      "systemctl enable shop")
-        self.follow(pages.section("units.md", "An application with its redis"))
+        self.follow(pages.section("units.md", "Example: an application with Redis"))
         self.survives_faults("shop", "10.0.0.8", "redis.*|shop")
 
     def test_container_of_podman_moves(self) -> None:
         self.on_each(PODMAN)
-        self.follow(pages.section("units.md", "A container of Podman"))
+        self.follow(pages.section("units.md", "Example: a Podman container"))
         self.survives_faults("wiki", "10.0.0.9", "busybox")
 
     def processes(self, pattern: str) -> set[tuple[str, str]]:

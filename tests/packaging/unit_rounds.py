@@ -36,7 +36,7 @@ class Rounds(machines.MachinesTest):
 
     def setUp(self):
         super().setUp()
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         for it in self.machines.values():
             find_groups(it)
             for service in SERVICES:

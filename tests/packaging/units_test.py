@@ -20,7 +20,7 @@ ExecStopPost=-/bin/systemctl kill --signal=KILL container
 class Units(machines.MachinesTest):
     def setUp(self) -> None:
         super().setUp()
-        self.follow(pages.section("install.md", "Three machines"))
+        self.follow(pages.section("install.md", "Set up three machines"))
         self.a, self.b, self.c = self.machines.values()
         self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
 
@@ -78,7 +78,7 @@ class Units(machines.MachinesTest):
         self.on_each("systemctl disable --now duckduckgoose@shop")
 
     def starts_without_a_network_in_a_second_cluster(self) -> None:
-        self.follow(pages.section("services.md", "A second cluster on the same machines"))
+        self.follow(pages.section("services.md", "Run a second cluster on the same machines"))
         self.a.run("duckduckgoose wait --node localhost:4002; "
                    "duckduckgoose set promise 2s --node localhost:4002")
         self.write("closed.service", f"[Service]\nPrivateNetwork=yes\nIPAddressDeny=any\n{SLEEP}")

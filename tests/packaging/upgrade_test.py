@@ -133,6 +133,9 @@ class Upgrade(machines.NamesTest):
 
     service = SERVICE
     commit = None
+    # The headings in the pages of those commits.
+    install_heading = "Three machines"
+    last_heading = "A second cluster"
     # The services of systemd with a node, what their geese run, and how to ask them.
     clusters = {"duckduckgoose": (None, "--node localhost:4001")}
     names = "mail", "web"

@@ -17,7 +17,7 @@ namespace duckduckgoose::cli {
 /// Lists the problems of a cluster that the answers of its nodes show, the worst first. Each
 /// finding has the command that fixes it. Nodes with the same problem share a finding. Only root
 /// causes are listed: a node that is cut off is named once, and not again for each of its links.
-/// docs/operating.md lists the codes of the findings.
+/// docs/monitoring.md lists the codes of the findings.
 [[nodiscard]] std::vector<wire::Finding> findings_in(const Answers& answers);
 
 /// Lists the risks that the nodes and their runners see in their own settings. These notes do not

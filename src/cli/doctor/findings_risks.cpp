@@ -18,7 +18,7 @@ std::string share_text(const wire::Slowness& slowness, Duration promise) {
          " took longer than " + wire::format_duration(promise / 10);
 }
 
-/// A tenth of the promise is the limit in the table of docs/operating.md. A node counts since its
+/// A tenth of the promise is the limit in the table of docs/monitoring.md. A node counts since its
 /// start, so only a large part of slow events shows that its machine is slow, and not that it was
 /// so once.
 void find_slow(const Evidence& it, Findings& found) {

@@ -1,5 +1,5 @@
 """GET /metrics of real nodes: its format, its description in the docs, and its numbers. Also the
-tables of alerts and of the log's events in docs/operating.md.
+tables of alerts and of the log's events in docs/monitoring.md.
 """
 
 import os
@@ -123,17 +123,18 @@ class Docs(harness.ClusterTest):
         alerts = names_in((ROOT / "packaging/alerts.yml").read_text(encoding="utf-8"))
         self.assertTrue(alerts)
         self.assertLessEqual(alerts, there)
-        watched = {PREFIX + it for it in first_cells(section("operating.md", "What to watch"))}
+        table = section("monitoring.md", "Prometheus metrics")
+        watched = {PREFIX + it for it in first_cells(table)}
         self.assertTrue(watched)
         self.assertLessEqual(watched, there)
 
 
 class Tables(unittest.TestCase):
-    """Tables of docs/operating.md that have one row for each name."""
+    """Tables of docs/monitoring.md that have one row for each name."""
 
     def test_has_all_alerts(self):
         alerts = (ROOT / "packaging/alerts.yml").read_text(encoding="utf-8")
-        self.assertCountEqual(first_cells(section("operating.md", "Alerts")),
+        self.assertCountEqual(first_cells(section("monitoring.md", "Alerts")),
                               re.findall("- alert: (\\w+)", alerts))
 
     def test_has_all_events_of_the_log(self):
@@ -145,7 +146,7 @@ class Tables(unittest.TestCase):
         sources = [it.read_text(encoding="utf-8") for it in (ROOT / "src").rglob("*.cpp")]
         events = {found[1] for text in sources for found in call.findall(text)}
         formats = {"logfmt", "systemd", "terminal", "json"}
-        listed = first_cells(section("operating.md", "The log"))
+        listed = first_cells(section("monitoring.md", "Logs"))
         self.assertCountEqual(set(listed) - formats, events)
         self.assertEqual(len(listed), len(set(listed)), "each has one row")
 
