@@ -1,4 +1,4 @@
-"""Draws how long there is no leader, for the README, from the first table of docs/measured.md."""
+"""Draws the README's chart of failover times from the first table of docs/measured.md."""
 
 import math
 import re
@@ -6,10 +6,10 @@ import re
 SYSTEMS = ("duckduckgoose", "etcd", "ZooKeeper", "redis-sentinel")  # with their defaults
 # Each fault with its columns. The first one that a system has counts.
 CASES = {
-    "a planned stop": ["SIGTERM"],
-    "the program crashes": ["kill -9 of the node"],
-    "the program hangs": ["SIGSTOP of the node"],
-    "all its processes are killed": ["kill -9 of both", "kill -9 of the node"],
+    "Planned stop": ["SIGTERM"],
+    "Process crash": ["kill -9 of the node"],
+    "Process hang": ["SIGSTOP of the node"],
+    "All processes killed": ["kill -9 of both", "kill -9 of the node"],
 }
 TICKS = {"1 ms": 1, "10 ms": 10, "100 ms": 100, "1 s": 1e3, "10 s": 1e4, "1 min": 6e4}
 LONGEST_MS = 3e5
@@ -34,9 +34,9 @@ def figures(page: str) -> Figures:
 
 
 def told(found: Figures) -> str:
-    """The picture in words."""
-    return "How long there is no leader. " + " ".join(
-        f"{fault[0].upper()}{fault[1:]}: {', '.join(map(' '.join, times.items()))}."
+    """The chart's alt text."""
+    return "Median time without a leader. " + " ".join(
+        f"{fault}: {', '.join(map(' '.join, times.items()))}."
         for fault, times in found.items())
 
 

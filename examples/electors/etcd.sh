@@ -1,16 +1,16 @@
 #!/bin/sh
-# The record of `duckduckgoose run --elector script:FILE` in etcd 3.4 or later. ETCDCTL_ENDPOINTS,
-# ETCDCTL_CACERT and the like come from the environment.
+# Stores the lease record of `duckduckgoose run --elector script:FILE` in etcd 3.4 or later. Set
+# ETCDCTL_ENDPOINTS, ETCDCTL_CACERT and similar variables in the environment.
 #
-# etcd keeps each old record until it is compacted, and refuses all writes when its quota is full.
-# So start etcd with --auto-compaction-retention=1h, unless something else compacts it.
+# etcd keeps every old revision until it is compacted, and rejects all writes once its quota is
+# full. Start etcd with --auto-compaction-retention=1h, unless something else compacts it.
 key=/duckduckgoose/$DUCK_NAME new=$3
-limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # etcdctl has to say why before it is killed.
-# etcdctl refuses an option whose variable is set too. The others would change what it prints.
+limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # Leave etcdctl time to report an error.
+# etcdctl rejects an option whose variable is also set. The other two would change its output.
 unset ETCDCTL_COMMAND_TIMEOUT ETCDCTL_WRITE_OUT ETCDCTL_HEX
 export ETCDCTL_API=3
 
-# The last line of etcdctl is "context deadline exceeded", and the cause stands in JSON before it.
+# etcdctl's last line only says "context deadline exceeded". The cause is in the JSON before it.
 call() {
   { error=$(etcdctl --command-timeout="${limit}ms" "$@" 2>&1 >&3); } 3>&1 && return
   cause=$(printf '%s\n' "$error" | sed -n 's/\\"//g; s/.*"error":"\([^"]*\)".*/\1/p' | tail -n 1)
@@ -26,8 +26,8 @@ put_if() { printf '%s\n\nput %s %s\n\n\n' "$1" "$key" "$new" | call txn; }
 case $1 in
 read) call get --print-value-only "$key" ;;
 swap)
-  # Somebody may have written any text, and etcdctl wants it in quotes. The dot keeps a new line at
-  # its end.
+  # The old value can be arbitrary text, and etcdctl needs it quoted. The dot preserves a trailing
+  # newline.
   old=$(printf %s. "$2" | sed -e ':a' -e '$!{N;ba' -e '}' -e 's/[\\"]/\\&/g' -e 's/\n/\\n/g')
   [ -n "$2" ] || put_if "create(\"$key\") = \"0\"" || exit
   put_if "value(\"$key\") = \"${old%.}\""

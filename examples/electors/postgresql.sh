@@ -1,7 +1,7 @@
 #!/bin/sh
-# The record of `duckduckgoose run --elector script:FILE` in PostgreSQL. PGHOST, PGUSER, PGPASSFILE
-# and the like come from the environment. PGHOST may name several servers, with commas. A standby
-# must be synchronous. Type this once:
+# Stores the lease record of `duckduckgoose run --elector script:FILE` in PostgreSQL. Set PGHOST,
+# PGUSER, PGPASSFILE and similar variables in the environment. PGHOST can be a comma-separated list
+# of servers. Any standby must be synchronous. Run this statement once to create the table:
 table='CREATE TABLE duckduckgoose (name text PRIMARY KEY, record text NOT NULL)'
 
 case $1 in
@@ -14,19 +14,21 @@ swap)
 *) exit 0 ;;
 esac
 old=$2 new=$3
-limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # This script has to say why before it is killed.
+limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # Leave this script time to report an error.
 
-# While the standby is away, one write waits for it and locks the row. That write must never be
-# cancelled: it would be read, and lost in a failover. So psql never gets SIGINT. All later calls
-# give up by lock_timeout, because the server does not notice that their psql was killed.
-# With \; the statements are one message and one transaction. So a machine that dies between them
-# holds no lock, and a pool of connections keeps none of these settings.
+# While the standby is down, one write waits for it and keeps the row locked. That write must never
+# be cancelled, because it would become visible and then be lost in a failover, so psql never gets
+# SIGINT. All later calls give up after lock_timeout, because the server does not notice that their
+# psql was killed.
+# Joining the statements with \; sends them as one message and one transaction. A machine that dies
+# between them therefore holds no lock, and a connection pool retains none of these settings.
 sql="SET LOCAL lock_timeout = $((limit / 3)) \\; SET LOCAL synchronous_commit = on \\; $sql"
-# For each address of a host, and for each host of a service file. libpq takes 2 s at least.
+# This timeout applies to each address of a host, and to each host in a service file. The minimum in
+# libpq is 2 s.
 export PGCONNECT_TIMEOUT="${PGCONNECT_TIMEOUT:-$(((limit + 1999) / 2000))}"
 export PGAPPNAME="${PGAPPNAME:-duckduckgoose}"
 
-# ask MILLISECONDS: ends the script, unless this server was not reached.
+# ask MILLISECONDS: runs the query and exits the script, unless this server is unreachable.
 ask() {
   { error=$(printf '%s\n' "$sql" | timeout "$(($1 / 1000)).$(printf %03d $(($1 % 1000)))" \
     psql -XqAtw -v ON_ERROR_STOP=1 -v VERBOSITY=terse -v name="$DUCK_NAME" -v old="$old" \
@@ -42,7 +44,7 @@ ask() {
   [ "$code" != 3 ] || exit 3
 }
 
-# Each server of a list gets a part of the time, also if a short --lease leaves less than 2 s.
+# Give each listed server a share of the time, even if a short --lease leaves less than 2 s.
 hosts=$PGHOST addresses=$PGHOSTADDR ports=$PGPORT
 others=$(($(printf %s "${hosts:-$addresses}" | tr -cd , | wc -c)))
 [ "$others" = 0 ] || export PGTARGETSESSIONATTRS="${PGTARGETSESSIONATTRS:-read-write}"

@@ -1,15 +1,16 @@
 #!/bin/sh
-# The record of `duckduckgoose run --elector script:FILE` as an object in S3, or in another store
-# that knows If-Match and If-None-Match for PUT. Needs curl 7.84 or later. The environment has:
+# Stores the lease record of `duckduckgoose run --elector script:FILE` as an object in S3, or in any
+# store that supports If-Match and If-None-Match on PUT. Requires curl 7.84 or later, and these
+# environment variables:
 #   S3_FOLDER=https://s3.example/bucket/folder
 #   S3_REGION=us-east-1
-#   S3_CONFIG=FILE, with the line: user = "ACCESS_KEY:SECRET_KEY"
-# AWS says that an object is missing only to users with s3:ListBucket. A bucket with versioning
-# keeps each old record, so give it a lifecycle rule that removes old versions.
+#   S3_CONFIG=FILE, where FILE contains the line: user = "ACCESS_KEY:SECRET_KEY"
+# AWS reports a missing object only to users with s3:ListBucket. A bucket with versioning keeps
+# every old record, so give it a lifecycle rule that removes old versions.
 case $1 in read | swap) ;; *) exit 0 ;; esac
 : "${S3_FOLDER:?}" "${S3_REGION:?}" "${S3_CONFIG:?}"
 object=$S3_FOLDER/$DUCK_NAME new=$3
-limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # curl has to say why before it is killed.
+limit=$((${DUCK_TIMEOUT_MS:-6000} * 9 / 10)) # Leave curl time to report an error.
 end='
 '
 
@@ -42,14 +43,14 @@ fi
 [ "$body" = "$2" ] || exit 0
 case $code:$etag in
 404:*) put_if 'If-None-Match: *' ;;
-*: | *:%*) # curl would leave out an empty If-Match, and the write would have no condition.
+*: | *:%*) # curl would omit an empty If-Match, making the write unconditional.
   echo "$object has no ETag, or curl is older than 7.84" >&2 && exit 1
   ;;
 *)
   tag=$etag
   put_if "If-Match: $tag"
-  # Some stores only take an ETag without its quotes. Others might ignore such a condition, so it is
-  # sent only if the store has refused the first one although the object is still the same.
+  # Some stores accept an ETag only without its quotes. Others might ignore an unquoted condition,
+  # so send one only if the store rejected the quoted form even though the object is unchanged.
   if [ "$code" = 412 ] || [ "$code" = 400 ]; then
     get
     [ "$etag" = "$tag" ] || exit 0
@@ -58,4 +59,4 @@ case $code:$etag in
   fi
   ;;
 esac
-case $code in 2?? | 409 | 412) ;; *) fail ;; esac # 409, 412: another write was earlier
+case $code in 2?? | 409 | 412) ;; *) fail ;; esac # 409, 412: another write came first

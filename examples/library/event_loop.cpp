@@ -1,4 +1,4 @@
-// A server with an event loop of its own. On one machine at a time it leads.
+// A server with its own event loop, which is the leader on one machine at a time.
 #include <sys/epoll.h>
 
 #include <chrono>

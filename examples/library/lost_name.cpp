@@ -1,4 +1,4 @@
-// A test makes a program lose its name. It needs no node.
+// A unit test that takes the service away from a program. It does not need a running node.
 #undef NDEBUG
 #include <cassert>
 #include <chrono>

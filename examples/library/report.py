@@ -1,4 +1,4 @@
-"""Writes a report on the first machine that gets the name, and ends."""
+"""Writes a report on the first machine that gets a turn, then exits."""
 
 import duckduckgoose
 

@@ -1,5 +1,5 @@
-// Waits for a name without the library: go run wait.go NAME. docs/protocol.md, section 12, describes
-// the line to the node of this machine, and 11.3 the rules N1 to N9.
+// Joins the election for a service without the library: go run wait.go NAME. In docs/protocol.md,
+// section 12 describes the connection to the local node, and section 11.3 has the rules N1 to N9.
 package main
 
 import (
@@ -14,7 +14,7 @@ import (
 
 type object = map[string]any
 
-// A line of the node.
+// A message from the node.
 type told struct {
 	Type, Refused string
 	Number, Token uint64
@@ -23,15 +23,15 @@ type told struct {
 	End           bool
 }
 
-// What this program knows of its name.
+// The state of this program's claim on the service.
 type holder struct {
 	line    net.Conn
-	number  uint64    // That of the last question ...
-	askedAt time.Time // ... and its time.
-	token   uint64    // Of the last turn. 0: there was none.
+	number  uint64    // The number of the last request.
+	askedAt time.Time // When that request was sent.
+	token   uint64    // The fencing token of the last turn, or 0 if there was none.
 	cluster string
-	until   time.Time   // The name is ours until then.
-	killer  *time.Timer // Ends this process then. nil: the name is not ours.
+	until   time.Time   // When our lease expires.
+	killer  *time.Timer // Exits the process when the lease expires; nil without a lease.
 }
 
 func (h *holder) say(words object) {
@@ -61,8 +61,8 @@ func (h *holder) hear(it told) {
 	if it.Type != "answer" || it.Number != h.number || it.Token == 0 {
 		return
 	}
-	// The clock of the goose may be 1 % fast, and this one 1 % slow (N2). Go counts by
-	// CLOCK_MONOTONIC, which a program such as chrony may slow down by another 10 %.
+	// The clock of the goose (the leader) can be 1% fast, and ours 1% slow (N2). Go uses
+	// CLOCK_MONOTONIC, which a time daemon such as chrony can slow down by another 10%.
 	until := h.askedAt.Add(time.Duration(it.Lasts*99/101*9/10-1000) * time.Microsecond)
 	if h.killer == nil && (it.Token > h.token || it.Cluster != h.cluster) {
 		h.token, h.cluster, h.until = it.Token, it.Cluster, until
@@ -73,14 +73,14 @@ func (h *holder) hear(it told) {
 		h.killer.Reset(time.Until(until))
 	}
 	if it.End && h.killer != nil {
-		fmt.Println("ends") // All that the work has started must have ended now.
+		fmt.Println("ends") // Everything that the work started must have stopped by now.
 		h.killer.Stop()
 		h.killer = nil
 		h.ask()
 	}
 }
 
-// Speaks to one start of the node, until that ends.
+// Talks to the node until the connection closes.
 func (h *holder) talk(hello object) {
 	lines := make(chan told)
 	go func(text *bufio.Scanner) {
@@ -93,7 +93,7 @@ func (h *holder) talk(hello object) {
 	}(bufio.NewScanner(h.line))
 	h.say(hello)
 	for {
-		pause := time.Hour // A program that only waits is called.
+		pause := time.Hour // A spare need not poll, because the node calls it.
 		if h.killer != nil {
 			pause = time.Until(h.until) / 8
 		}

@@ -1,5 +1,5 @@
-// Waits for a name without the library: node wait.js NAME. docs/protocol.md, section 12, describes
-// the line to the node of this machine, and 11.3 the rules N1 to N9.
+// Joins the election for a service without the library: node wait.js NAME. In docs/protocol.md,
+// section 12 describes the connection to the local node, and section 11.3 has the rules N1 to N9.
 const net = require("net");
 
 const name = process.argv[2] || "mail";
@@ -10,11 +10,11 @@ const paths = [process.env.DUCK_LINE, `/run/duckduckgoose/${port}.sock`,
 const run = require("crypto").randomBytes(16).toString("hex");
 
 const now = () => Number(process.hrtime.bigint() / 1000n); // Microseconds.
-let line = null; // To the node.
-let number = 0; // That of the last question ...
-let askedAt = 0; // ... and its time.
-let last = {}; // The token of the last turn, and its cluster.
-let until = 0; // The name is ours until then. 0: it is not.
+let line = null; // The connection to the node.
+let number = 0; // The number of the last request.
+let askedAt = 0; // When that request was sent.
+let last = {}; // The fencing token and cluster id of the last turn.
+let until = 0; // When our lease expires, or 0 without a lease.
 let timer = null;
 
 function say(words) {
@@ -29,13 +29,13 @@ function ask() {
   if (until) timer = setTimeout(goOn, Math.max(10, (until - askedAt) / 8000));
 }
 
-// If this loop hangs, nothing ends the work in time. The library has a timer of the kernel.
+// If the event loop hangs, nothing stops the work in time. The library uses a kernel timer instead.
 function goOn() {
-  if (now() >= until) process.exit(1); // Another machine may have the name now.
+  if (now() >= until) process.exit(1); // Another machine might have taken over.
   ask();
 }
 
-// All that the work has started must have ended before the node hears of it.
+// Everything that the work started must have stopped before we tell the node.
 function end() {
   work.end();
   until = 0;
@@ -46,8 +46,8 @@ function hear(said) {
   if (said.type === "node" && said.refused) return console.error(said.refused);
   if (said.type === "node" || said.type === "call") return ask();
   if (said.type !== "answer" || said.number !== number || !said.token) return;
-  // The clock of the goose may be 1 % fast, and this one 1 % slow (N2). Node.js counts by
-  // CLOCK_MONOTONIC, which a program such as chrony may slow down by another 10 %.
+  // The clock of the goose (the leader) can be 1% fast, and ours 1% slow (N2). Node.js uses
+  // CLOCK_MONOTONIC, which a time daemon such as chrony can slow down by another 10%.
   const lasts = askedAt + Math.floor(said.lasts_us * 99 / 101 * 0.9) - 1000;
   const isNew = said.cluster_id !== last.cluster_id || said.token > last.token;
   if (!until && isNew && now() < lasts) {
@@ -72,7 +72,7 @@ function connect(index = 0) {
     text = lines.pop();
     for (const it of lines) hear(JSON.parse(it));
   });
-  socket.on("error", () => {}); // "close" comes, too.
+  socket.on("error", () => {}); // A "close" event always follows.
   socket.on("close", () => {
     const next = line === socket ? 0 : (index + 1) % paths.length;
     line = null;
@@ -80,7 +80,7 @@ function connect(index = 0) {
   });
 }
 
-// The work of this program.
+// Put your program's work here.
 const work = {
   begin(token) { console.log(`begins with token ${token}`); },
   end() { console.log("ends"); },

@@ -1,4 +1,4 @@
-// Sends mails on one machine at a time. SIGTERM gives the name to the next machine.
+// Sends mail from one machine at a time. SIGTERM hands the service over to the next machine.
 #include <chrono>
 #include <csignal>
 #include <cstdint>

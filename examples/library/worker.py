@@ -1,4 +1,4 @@
-"""Sends mails on one machine at a time."""
+"""Sends mail from one machine at a time."""
 
 import time
 

@@ -100,9 +100,9 @@ class Picture(unittest.TestCase):
         found = picture.figures(TABLE)
         texts = [*xml.etree.ElementTree.fromstring(picture.drawn(found)).itertext()]
         for fault, ours, theirs in (
-                ("a planned stop", "3.3 ms", "5.5 ms"), ("the program crashes", "3.2 ms", "1.10 s"),
-                ("the program hangs", "233 ms", "never"),
-                ("all its processes are killed", "1.00 s", "1.10 s")):
+                ("Planned stop", "3.3 ms", "5.5 ms"), ("Process crash", "3.2 ms", "1.10 s"),
+                ("Process hang", "233 ms", "never"),
+                ("All processes killed", "1.00 s", "1.10 s")):
             with self.subTest(fault):
                 texts = texts[texts.index(fault):]
                 self.assertEqual([it for it in texts if it.strip()][:5],
