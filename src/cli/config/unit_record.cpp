@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdio>
 #include <fstream>
@@ -70,6 +71,8 @@ void end_recorded_units(const std::string& name) {
 }  // namespace
 
 void record_groups(const std::string& name, std::span<const Unit> units) {
+  // Without a oneshot unit, nothing else would remove what an earlier runner has left.
+  if (std::ranges::none_of(units, &Unit::is_oneshot)) unlink(os::failed_stop_of(name).c_str());
   if (units.empty()) return static_cast<void>(unlink(group_file_of(name).c_str()));
   std::ofstream file{group_file_of(name)};
   // An older release takes the whole file for one path, so no line end follows the last line.

@@ -270,7 +270,8 @@ bool SupervisorDriver::is_healthy() const {
 }
 
 std::string SupervisorDriver::cleanup_text() const {
-  if (!orphans_) return "runs its on-duck hook before it may " + context_.words.begin;
+  if (!orphans_)
+    return "runs " + context_.words.last_hook + " before it may " + context_.words.begin;
   const std::vector<std::string> found = orphans_->found();
   return "waits until the processes are dead that an earlier run has left behind" +
          (found.empty() ? "" : ": " + joined(found));

@@ -87,7 +87,7 @@ class FailedStop(UnitRunnerTest):
         self.assert_ends(runner, harness.TRY_AGAIN, "systemctl unmask web.service")
         runner = self.runner(self.goose.port, DELAY)
         self.until_surveyed("findings", "systemctl unmask web.service")
-        self.assertNotIn("hook", self.goose.command("status", "--all")[1] + runner.words())
+        self.assertNotIn("on-duck", self.goose.command("status", "--all")[1] + runner.words())
         self.unit_is("inactive", **ONESHOT)
         self.until_state("running")
 
