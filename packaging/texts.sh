@@ -57,11 +57,13 @@ if [[ $prefix == /usr ]]; then zsh=vendor-completions; else zsh=site-functions; 
 "${program[@]}" completion zsh | put "share/zsh/$zsh/_duckduckgoose"
 "${program[@]}" completion fish | put share/fish/vendor_completions.d/duckduckgoose.fish
 
+# A group of commands extends to the next unindented line, so a blank line cannot end the list.
+commands=$("${program[@]}" -h | awk -F '   *' '
+  /^[^ ]/ { on = /^Commands|commands:$/ }
+  on && /^  [a-z]/ { sub(/ .*/, "", $2); print $2 "\t" $3; ++found }
+  END { if (!found) { print "texts.sh: the help lists no commands" >"/dev/stderr"; exit 1 } }')
 manual_page duckduckgoose 'leader election and automatic failover for Linux'
 while IFS=$'\t' read -r command summary; do
   manual_page "duckduckgoose-$command" "$summary" "$command"
-done < <("${program[@]}" --help | awk -F '   *' '
-  /^Commands/ { on = 1; next }
-  /^$/ { on = 0 }
-  on { sub(/ .*/, "", $2); print $2 "\t" $3 }')
+done <<<"$commands"
 gzip -9n "$folder"/share/man/man1/*.1

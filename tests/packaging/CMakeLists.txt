@@ -4,6 +4,7 @@ if(DDG_SANITIZE)
 endif()
 
 ddg_add_process_test(packaging.order order_test.py LABEL slow ARGS ${PROJECT_SOURCE_DIR})
+ddg_add_process_test(packaging.manual manual_test.py ARGS $<TARGET_FILE:duckduckgoose>)
 
 set(folder ${PROJECT_BINARY_DIR}/package)
 add_test(NAME packaging.make COMMAND ${PROJECT_SOURCE_DIR}/scripts/package --built)

@@ -1,26 +1,20 @@
 """What users read after the installation: pages without dead links and without comments for tests,
-and a manual page for each command, with everything that its --help names.
+and a manual page for each command. manual_test.py checks the contents of the manual pages.
 
 usage: installed_test.py PROGRAM FOLDER-OF-THE-PACKAGE
 """
 
-import gzip
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
 import unittest
 
 from tests.lint import tree
-from tests.support.processes import output_of
+from tests.support import help_text
 
 PROGRAM = sys.argv.pop(1)
 PACKAGE, = pathlib.Path(sys.argv.pop(1)).glob("*.deb")
-
-
-def help_of(*command):
-    return output_of(PROGRAM, *command, "--help")
 
 
 class Installed(unittest.TestCase):
@@ -39,18 +33,11 @@ class Installed(unittest.TestCase):
                 self.assertEqual(list(tree.dead_links(page)), [])
                 self.assertNotIn("<!--", page.read_text(encoding="utf-8"))
 
-    def test_each_command_has_a_manual_page_with_all_options(self):
-        commands = re.findall(r"(?m)^  ([a-z][a-z-]*)", help_of().partition("Commands")[2]
-                              .partition("\n\n")[0])
+    def test_each_command_has_a_manual_page(self):
+        commands = help_text.commands_of(PROGRAM)
         manuals = {it.name for it in (self.share / "man/man1").iterdir()}
         self.assertEqual(manuals, {"duckduckgoose.1.gz",
                                    *(f"duckduckgoose-{it}.1.gz" for it in commands)})
-        for words in ((), *((it,) for it in commands)):
-            with self.subTest(words):
-                manual = self.share / "man/man1" / f"{'-'.join(('duckduckgoose', *words))}.1.gz"
-                told = gzip.decompress(manual.read_bytes()).decode().replace("\\-", "-")
-                for name in re.findall(r"--[a-z-]+\b|DUCK_[A-Z_]+\b", help_of(*words)):
-                    self.assertIn(name, told)
 
 
 if __name__ == "__main__":

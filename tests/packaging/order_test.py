@@ -33,6 +33,7 @@ endforeach()
 #error "this variable was set by an earlier command"
 #endif
 int main(int /*count*/, char** words) {
+  if (words[1][0] == '-' && words[1][1] == 'h') std::puts("Commands:\\n  run  Run a command");
   return std::printf("duckduckgoose 0.1.0 %s\\n", words[1]) < 0 ? 1 : 0;
 }
 """,

@@ -5,6 +5,8 @@ of values are left out, because they are for people. The uses show which values 
 import re
 import subprocess
 
+from tests.support import help_text
+
 ENTRY = re.compile(r"""^\ \ (?:(?P<short>-\w),\ )?(?P<flag>--[a-z-]+)(?:\ (?P<value>[A-Z]\S*))?
                        (?P<text>.*(?:\n\ {8}.*)*)$""", re.MULTILINE | re.VERBOSE)
 
@@ -29,8 +31,6 @@ def options_in(page):
 
 def offered_by(program):
     """{COMMAND: {FLAG: {...}}}. The command "" is the node itself."""
-    help_of_all = asked(program, "--help")
-    commands = re.findall(r"^  ([a-z]+)(?: [^a-z].*?)?  ", help_of_all.split("\nOptions")[0],
-                          re.MULTILINE)
+    commands = help_text.commands_in(asked(program, "--help"))
     return {command: options_in(asked(program, *command.split(), "--help"))
             for command in ["", *commands]}

@@ -11,7 +11,7 @@ import re
 import sys
 import unittest
 
-from tests.support import ROOT
+from tests.support import ROOT, help_text
 from tests.support.processes import output_of
 
 PROGRAM = sys.argv.pop(1)
@@ -63,7 +63,7 @@ def value(text):
 
 
 def commands_with_summaries():
-    return pairs(part(help_of(), "Commands"))
+    return [row for _, rows in help_text.command_groups(help_of()) for row in rows]
 
 
 def own_options():

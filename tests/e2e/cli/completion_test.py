@@ -4,7 +4,7 @@ import shutil
 import subprocess
 import unittest
 
-from tests.support import harness
+from tests.support import harness, help_text
 
 
 def completed(*words):
@@ -63,9 +63,8 @@ class Help(unittest.TestCase):
     def test_is_there_for_every_command(self):
         code, out, _ = harness.call("--help")
         self.assertEqual(code, 0)
-        listed = out.split("Commands")[1].split("Options")[0].splitlines()[1:]
-        commands = [line.split()[0] for line in listed if line[2:3].strip()]
-        self.assertIn("handover", commands)
+        commands = help_text.commands_in(out)
+        self.assertCountEqual(commands, help_text.commands_of(harness.PROGRAM))
         for command in commands:
             code, out, err = harness.call(command, "--help")
             self.assertEqual((code, err), (0, ""), command)

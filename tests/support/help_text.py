@@ -1,0 +1,36 @@
+"""Parses the output of `duckduckgoose -h` and `--help`."""
+
+import re
+
+from .processes import output_of
+
+
+def sections(text, title):
+    """The (title, body) of each section whose title matches, ignoring case.
+
+    A section extends to the next unindented line. It must not end at a blank line, or the entries
+    after that line would be dropped without any test failing.
+    """
+    return re.findall(rf"(?mi)^({title}):\n((?:(?: .*)?\n)*)", text)
+
+
+def rows(body):
+    """The (term, description) of each entry in a two-column list."""
+    return re.findall(r"(?m)^  (\S.*?)  +(\S.*)", body)
+
+
+def command_groups(text):
+    """The (title, rows) of each group of commands. Earlier releases have a single group."""
+    found = sections(text, r"(?:[\w -]+ commands|commands(?: \(.*\))?)")
+    return [(title, rows(body)) for title, body in found]
+
+
+def commands_in(text):
+    """The names of the commands that a help text lists."""
+    return [term.split()[0] for _, group in command_groups(text) for term, _ in group]
+
+
+def commands_of(program):
+    """The names of all commands, taken from shell completion so that the help can be checked."""
+    script = output_of(program, "completion", "fish")
+    return re.findall(r"__fish_use_subcommand -a ([a-z-]+)", script)
