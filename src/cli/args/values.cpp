@@ -1,5 +1,8 @@
 #include "cli/args/values.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -136,7 +139,8 @@ Expected<std::optional<std::string>> Values::word(Opt opt) const {
   if (word == "warning") word = "warn";  // most other programs have this level of a log
   const std::vector<std::string> known = wire::items_in(spec_of(opt).words);
   if (std::ranges::find(known, word) == known.end()) {
-    return refuse_value(*value, "is none of " + std::string{spec_of(opt).summary});
+    const std::string others = fmt::format("{}", fmt::join(known.begin(), known.end() - 1, ", "));
+    return refuse_value(*value, fmt::format("is none of {} or {}", others, known.back()));
   }
   return word;
 }
