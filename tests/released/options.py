@@ -8,7 +8,10 @@ import subprocess
 from tests.support import help_text
 
 ENTRY = re.compile(r"""^\ \ (?:(?P<short>-\w),\ )?(?P<flag>--[a-z-]+)(?:\ (?P<value>[A-Z]\S*))?
-                       (?P<text>.*(?:\n\ {8}.*)*)$""", re.MULTILINE | re.VERBOSE)
+                       (?P<text>.*(?:\n\ {6}.*)*)$""", re.MULTILINE | re.VERBOSE)
+# The second alternative of each is the layout of earlier releases: "text (4001) [DUCK_PORT]".
+VARIABLE = re.compile(r"(?:Environment: |\[)(DUCK_\w+)")
+DEFAULT = re.compile(r"(?m)^ +Default: (\S+)$| \(([^ ()]+)\)(?: \[\w+\])?\Z")
 
 
 def asked(program, *words):
@@ -20,11 +23,11 @@ def options_in(page):
     """A dict for each option. A default that is a sentence is for people, so it is left out."""
     options = {}
     for found in ENTRY.finditer(page):
-        variable = re.search(r"\[(DUCK_\w+)\]", found["text"])
-        default = re.search(r" \(([^ ()]+)\)", found["text"])
+        variable = VARIABLE.search(found["text"])
+        default = DEFAULT.search(found["text"])
         options[found["flag"]] = {"takes_value": found["value"] is not None}
         said = {"short": found["short"], "variable": variable and variable[1],
-                "default": default and default[1]}
+                "default": default and (default[1] or default[2])}
         options[found["flag"]] |= {name: text for name, text in said.items() if text}
     return options
 
