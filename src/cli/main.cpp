@@ -59,8 +59,8 @@ int main(int argc, char** argv) {
     return call.error().exit_code;
   }
   call->main_words = {argv, argv + argc};
-  if (call->values.has_flag(cli::Opt::help)) {
-    std::fputs(cli::help_text(call->command).c_str(), stdout);
+  if (call->help) {
+    std::fputs(cli::help_text(call->command, *call->help).c_str(), stdout);
     return success_if_printed();
   }
   const auto report_problem = [&call](LogLevel level, const std::string& message) {

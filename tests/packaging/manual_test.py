@@ -43,6 +43,14 @@ class ManualPages(unittest.TestCase):
                 for name in re.findall(r"--[a-z-]+\b|DUCK_[A-Z_]+\b", text):
                     self.assertIn(name, self.pages[file_name(command)])
 
+    def test_groups_become_subsections(self):
+        page = self.pages[file_name(())]
+        self.assertEqual(re.findall(r"(?m)^\.SH (.*)", page),
+                         ["NAME", "SYNOPSIS", "DESCRIPTION", "COMMANDS", "OPTIONS", "EXAMPLES",
+                          "EXIT CODES", "SEE ALSO"])
+        self.assertEqual(re.findall(r"(?m)^\.SS (.*)", page),
+                         re.findall(r"(?m)^(.* (?:commands|options)):$", output_of(PROGRAM, "-h")))
+
 
 if __name__ == "__main__":
     unittest.main()

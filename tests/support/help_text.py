@@ -1,8 +1,11 @@
 """Parses the output of `duckduckgoose -h` and `--help`."""
 
+import collections
 import re
 
 from .processes import output_of
+
+Option = collections.namedtuple("Option", "term text default variable")
 
 
 def sections(text, title):
@@ -28,6 +31,14 @@ def command_groups(text):
 def commands_in(text):
     """The names of the commands that a help text lists."""
     return [term.split()[0] for _, group in command_groups(text) for term, _ in group]
+
+
+def options_in(text):
+    """The options in the output of --help, in order. A missing field is empty."""
+    fields = re.compile(r"(.*?)(?: Default: (.*?))?(?: Environment: (\w+))?")
+    return [Option(term, *fields.fullmatch(" ".join(lines.split())).groups(""))
+            for _, body in sections(text, r"(?:[\w ]+ )?options")
+            for term, lines in re.findall(r"(?m)^  (-.*)\n((?: {6}.*\n)*)", body)]
 
 
 def commands_of(program):

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +17,12 @@ namespace duckduckgoose::cli {
 
 struct Command;
 
+/// The amount of help to print.
+enum class HelpStyle : std::uint8_t {
+  summary,  ///< `-h` prints one line per command or option.
+  details,  ///< `--help` adds descriptions, defaults, environment variables and examples.
+};
+
 /// A parsed command line.
 struct ParsedCommand {
   const Command& command;  ///< The entry in the table of commands.
@@ -23,6 +31,7 @@ struct ParsedCommand {
   /// left out an optional argument.
   std::vector<std::string> arguments{};
   std::vector<std::string> program{};  ///< The words after `--`, unchanged.
+  std::optional<HelpStyle> help{};  ///< The help to print instead of running the command, if any.
   /// The `argv` of main(). os::show_as() overwrites that memory to change the name that ps(1) shows
   /// for a child process.
   std::span<char* const> main_words{};
@@ -30,8 +39,10 @@ struct ParsedCommand {
 
 /// An example in the help of a command.
 struct Example {
-  std::string_view line{};    ///< The command line, as a user types it.
-  std::string_view effect{};  ///< A few words on what the command line does. May be empty.
+  /// The command line, as a user types it. The help does not wrap it, because only the author knows
+  /// where a backslash and a newline are safe.
+  std::string_view line{};
+  std::string_view effect{};  ///< The comment above the command line. It is not wrapped either.
 };
 
 /// A positional argument of a command, such as NODE in `duckduckgoose remove NODE`.
@@ -43,13 +54,16 @@ struct Argument {
 };
 
 /// One command of the program. The help, the completions and the dispatch are all made from the
-/// table of these (dispatch/command_table.cpp).
+/// table of these (dispatch/command_table.hpp).
 struct Command {
-  std::string_view name{};  ///< "status". Empty for the command that runs a node.
+  std::string_view name{};   ///< "status". Empty for the command that runs a node.
+  std::string_view group{};  ///< The heading in the help: "Status" for "Status commands".
   std::vector<Argument> arguments{};
   bool takes_program = false;  ///< True if the command runs a program, which follows `--`.
   std::string_view summary{};  ///< One line for the list of commands in the help.
-  std::string_view details{};  ///< The long help text, with its line breaks.
+  /// The description for `--help`, which wraps each line. A line that starts with two spaces is a
+  /// list entry, with two or more spaces between its term and its text.
+  std::string_view details{};
   std::vector<Opt> options{};  ///< The options that the command takes, besides --help.
   std::vector<Example> examples{};
   Duration timeout{0};  ///< The default of --timeout, if the command has that option.

@@ -79,7 +79,9 @@ struct OptionSpec {
   std::string_view variable{};
   /// The placeholder for the value in the help, such as "PORT". Empty: the flag takes no value.
   std::string_view value{};
-  std::string_view summary{};       ///< The help text, one line.
+  /// The line for `-h` and shell completion, without a full stop.
+  std::string_view summary{};
+  std::string_view details{};       ///< The sentences that follow the summary in `--help`, if any.
   std::string_view default_text{};  ///< The default as the help shows it. Empty: there is none.
   /// The allowed values, separated by blanks. Empty: any text is allowed.
   std::string_view words{};

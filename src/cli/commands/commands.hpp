@@ -9,7 +9,7 @@
 #include "elector/store.hpp"
 #include "wire/history.hpp"
 
-/// The commands of the program. dispatch/command_table.cpp has the help text of each. A command
+/// The commands of the program. dispatch/*_commands.cpp have the help text of each. A command
 /// prints its result and returns the exit code. One that asks a node also has the errors of ask().
 namespace duckduckgoose::cli {
 
@@ -39,6 +39,7 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<int> run_store(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_try_elector(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_demo(const ParsedCommand& call);
+[[nodiscard]] Expected<int> run_help(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_version(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_completion(const ParsedCommand& call);
 

@@ -15,6 +15,14 @@ std::string flags_of(const Command& command) {
   return fmt::format("{}", fmt::join(flags, " "));
 }
 
+/// The values to offer for an argument, separated by spaces.
+std::string choices_for(const Argument& argument) {
+  if (argument.name != "COMMAND") return std::string{argument.words};
+  std::vector<std::string_view> names;
+  for (const Command& it : all_commands().subspan(1)) names.push_back(it.name);
+  return fmt::format("{}", fmt::join(names, " "));
+}
+
 /// So that the text can stand between single quotes.
 std::string without_apostrophes(std::string_view text) {
   std::string rest{text};
@@ -48,7 +56,7 @@ std::string bash_script() {
     names += " " + std::string{command.name};
     std::string words = flags_of(command);
     for (const Argument& it : command.arguments) {
-      if (!it.words.empty()) words += " " + std::string{it.words};
+      if (const auto choices = choices_for(it); !choices.empty()) words += " " + choices;
     }
     commands += "    " + std::string{command.name} + ") words='" + words + "' ;;\n";
   }
@@ -92,7 +100,7 @@ std::string zsh_arguments(const Command& command) {
   for (const Opt opt : options_of(command)) text += " \\\n        " + zsh_option(spec_of(opt));
   for (std::size_t place = 0; place < command.arguments.size(); ++place) {
     const Argument& it = command.arguments[place];
-    text += fmt::format(" \\\n        '{}:{}:({})'", place + 1, it.name, it.words);
+    text += fmt::format(" \\\n        '{}:{}:({})'", place + 1, it.name, choices_for(it));
   }
   return text;
 }
@@ -143,7 +151,8 @@ std::string fish_script() {
       text += " -d '" + without_apostrophes(spec.summary) + "'\n";
     }
     for (const Argument& it : command.arguments) {
-      if (!it.words.empty()) text += begin + when + " -a '" + std::string{it.words} + "'\n";
+      const std::string choices = choices_for(it);
+      if (!choices.empty()) text += fmt::format("{}{} -a '{}'\n", begin, when, choices);
     }
   }
   return text;

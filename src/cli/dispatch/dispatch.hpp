@@ -28,6 +28,15 @@ namespace duckduckgoose::cli {
 /// All options of the command, including --help.
 [[nodiscard]] std::vector<Opt> options_of(const Command& command);
 
+/// Options that the help lists under one heading.
+struct OptionGroup {
+  std::string_view title{};  ///< The heading, which must end in "options" or be "Options".
+  std::vector<Opt> options{};
+};
+
+/// The options of options_of(), grouped by task. Each option is in exactly one group.
+[[nodiscard]] std::vector<OptionGroup> option_groups_of(const Command& command);
+
 /// How a user types the command: "duckduckgoose remove".
 [[nodiscard]] std::string words_of(const Command& command);
 
@@ -36,8 +45,9 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<ParsedCommand> parse(const std::vector<std::string>& words,
                                             const Environment& environment);
 
-/// The text of `--help`. For the command without a name it also lists all commands and exit codes.
-[[nodiscard]] std::string help_text(const Command& command);
+/// The help for a command, at most 80 columns wide. The help for the command without a name also
+/// lists all other commands.
+[[nodiscard]] std::string help_text(const Command& command, HelpStyle style);
 
 /// The completion script for a shell ("bash", "zsh" or "fish"), made from the table of commands.
 /// None: there is no script for this shell.

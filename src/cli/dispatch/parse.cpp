@@ -280,7 +280,13 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& words,
   auto flags = reader.flags();
   if (!flags) return std::unexpected(flags.error());
   ParsedCommand call{.command = *command, .values = Values{*std::move(flags), environment}};
-  if (call.values.has_flag(Opt::help)) return call;
+  if (call.values.has_flag(Opt::help)) {
+    // CLI11 does not report which name of an option was used.
+    const bool is_long =
+        std::ranges::any_of(mine, [](const std::string& it) { return it.starts_with("--help"); });
+    call.help = is_long ? HelpStyle::details : HelpStyle::summary;
+    return call;
+  }
   if (command->takes_program) {
     if (dashes != words.end()) call.program.assign(std::next(dashes), words.end());
     const bool may_be_in_file = command->name == "run" &&

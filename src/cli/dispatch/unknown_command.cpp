@@ -20,7 +20,7 @@ struct ForeignCommand {
   std::string_view message;
 };
 constexpr auto foreign_commands = std::to_array<ForeignCommand>({
-    {"help man", "`duckduckgoose COMMAND --help` explains a command"},
+    {"man", "`duckduckgoose COMMAND --help` explains a command"},
     {"start up agent serve daemon bootstrap",
      "`duckduckgoose` alone starts a node, `systemctl start duckduckgoose` that of the service, "
      "and `systemctl start duckduckgoose@NAME` the service NAME on this machine"},

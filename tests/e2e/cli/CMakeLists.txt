@@ -1,6 +1,6 @@
 # Tests with real processes. Each has a folder and ports of its own. The sanitizers make the start of
 # a process slow, so only a few of these tests are quick.
-set(quick completion demo founding main_job members names only unit unit_group)
+set(quick completion demo founding help main_job members names only unit unit_group)
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 list(FILTER scripts EXCLUDE REGEX "/(endless_loop|service|slow_save|slow_sweep)_test")  # see below
 foreach(script IN LISTS scripts)

@@ -2,9 +2,9 @@
 
 usage: commands_page.py PROGRAM [--write]
 
-Three tables are made from the texts of `--help`; with --write the page gets them. The others must
-have the same exit codes and settings as the program. The examples in packaging/ may only set
-variables that it knows.
+The tables of commands and options are generated from `--help`; --write updates them in the page.
+The other tables must list the same exit codes and settings as the program. The examples in
+packaging/ must set only variables that the program knows.
 """
 
 import re
@@ -25,22 +25,8 @@ def help_of(*command):
     return output_of(PROGRAM, *command, "--help")
 
 
-def part(text, title):
-    """The lines of a help text between this title and the next blank line."""
-    return re.search(rf"(?ms)^{title}.*?:\n(.*?)(?:\n\n|\Z)", text)[1]
-
-
-def pairs(lines):
-    """Terms with their descriptions, which may stand in the next line."""
-    joined = re.sub(r"\n {12,}", "   ", lines)
-    return [re.split("   *", line.strip(), maxsplit=1) for line in joined.split("\n")]
-
-
 def options_of(*command):
-    """Term, description, default and variable of each option."""
-    form = re.compile(r"(.*?)(?: \(((?:[^()]|\([^()]*\))*)\))?(?: \[(DUCK_\w+)\])?")
-    return [(term, *(it or "" for it in form.fullmatch(text).groups()))
-            for term, text in pairs(part(help_of(*command), "Options")) if term not in COMMON]
+    return [it for it in help_text.options_in(help_of(*command)) if it.term not in COMMON]
 
 
 def table(*rows):
@@ -53,8 +39,9 @@ def code(text):
 
 
 def prose(text):
-    """Marks the options and variables in a sentence."""
-    return re.sub(r"(?<![\w`-])(--[a-z][a-z-]+|DUCK_[A-Z_]+)", r"`\1`", text)
+    """Marks the options, variables, endpoints and sample values in a sentence as code."""
+    literal = r"--[a-z][a-z-]+|DUCK_[A-Z_]+|/[a-z]+|(?:[a-z]+:|[\d./]+@)[\w/=,]*\w"
+    return re.sub(rf"(?<![\w`-])(?:{literal})", r"`\g<0>`", text)
 
 
 def value(text):
@@ -62,16 +49,17 @@ def value(text):
     return re.sub(r"[^\s,]*[$/][^\s,]*", r"`\g<0>`", text) if " " in text else code(text)
 
 
-def commands_with_summaries():
-    return [row for _, rows in help_text.command_groups(help_of()) for row in rows]
+def command_rows():
+    for title, rows in help_text.command_groups(help_of()):
+        for place, (words, summary) in enumerate(rows):
+            yield "" if place else title.removesuffix(" commands"), code(words), summary
 
 
 def own_options():
     """The options that a node does not have, or that mean something else there."""
     of_a_node = {it[:2] for it in options_of("run") if it[0] not in NOT_OF_A_NODE}
     found = {}
-    for words, _ in commands_with_summaries():
-        name = words.split()[0]
+    for name in help_text.commands_in(help_of()):
         for term, text, default, variable in options_of(name):
             if (term, text) not in of_a_node:
                 found.setdefault((term, text, variable), {}).setdefault(default, []).append(name)
@@ -86,18 +74,17 @@ def node_options():
     for term, text, default, variable in options_of("run"):
         if term in NOT_OF_A_NODE:
             continue
-        more = ". Only for `run`" if term in only_run else ""
+        more = " Only for `run`." if term in only_run else ""
         yield code(term), code(variable), prose(text) + more, value(default)
 
 
 def made():
     """The tables of the page, by heading."""
-    commands = [(code(words), text) for words, text in commands_with_summaries()]
     return {
-        "Commands": table(("command", "what it does"), *commands),
-        "Options of a node": table(("option", "variable", "meaning", "default"), *node_options()),
-        "Options of the other commands": table(
-            ("option", "variable", "meaning", "commands, with their defaults"), *own_options()),
+        "Commands": table(("Group", "Command", "Description"), *command_rows()),
+        "Node options": table(("Option", "Variable", "Description", "Default"), *node_options()),
+        "Options for other commands": table(
+            ("Option", "Variable", "Description", "Commands and defaults"), *own_options()),
     }
 
 
@@ -127,10 +114,11 @@ class Page(unittest.TestCase):
         for title, text in made().items():
             with self.subTest(title):
                 self.assertEqual(first_table(section(self.page, title)), text,
-                                 "type: python3 -m tests.e2e.cli.commands_page PROGRAM --write")
+                                 "run: python3 -m tests.e2e.cli.commands_page PROGRAM --write")
 
     def test_has_all_exit_codes(self):
-        codes = re.findall(r"(?:^| )(\d+(?:\+n)?)(?=[ ,])", part(help_of(), "Exit codes"))
+        (_, body), = help_text.sections(help_of(), "Exit codes")
+        codes = [term for term, _ in help_text.rows(body)]
         listed = re.findall(r"(?m)^\| (\d+(?:\+n)?) \|", section(self.page, "Exit codes"))
         self.assertGreater(len(codes), 10)
         self.assertEqual(listed, codes)
@@ -144,7 +132,7 @@ class Page(unittest.TestCase):
 
     def test_has_all_settings_of_the_cluster(self):
         settings = re.findall(r"(?m)^  ([a-z][a-z-]+)  +\w", help_of("set"))
-        text = section(self.page, "Settings of the cluster")
+        text = section(self.page, "Cluster settings")
         self.assertIn("promise", settings)
         self.assertEqual(re.findall(r"(?m)^\| `([a-z-]+)` \|", text), settings)
 

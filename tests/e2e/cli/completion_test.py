@@ -4,7 +4,7 @@ import shutil
 import subprocess
 import unittest
 
-from tests.support import harness, help_text
+from tests.support import harness
 
 
 def completed(*words):
@@ -31,6 +31,9 @@ class Bash(unittest.TestCase):
                          ["--all", "--name", "--elector", "--node", "--secret-file", "--insecure",
                           "--timeout", "--json", "--quiet", "--help"])
         self.assertEqual(completed("status", "--j"), ["--json"])
+
+    def test_completes_commands_after_help(self):
+        self.assertEqual(completed("help", "han"), ["handover"])
 
     def test_completes_words_and_folders_as_values(self):
         self.assertEqual(completed("--log-format", "l"), ["logfmt"])
@@ -59,17 +62,7 @@ class Others(unittest.TestCase):
         self.assertIn("bash, zsh or fish", err)
 
 
-class Help(unittest.TestCase):
-    def test_is_there_for_every_command(self):
-        code, out, _ = harness.call("--help")
-        self.assertEqual(code, 0)
-        commands = help_text.commands_in(out)
-        self.assertCountEqual(commands, help_text.commands_of(harness.PROGRAM))
-        for command in commands:
-            code, out, err = harness.call(command, "--help")
-            self.assertEqual((code, err), (0, ""), command)
-            self.assertIn("Examples:", out)
-
+class Version(unittest.TestCase):
     def test_version(self):
         code, out, _ = harness.call("version")
         self.assertEqual(code, 0)

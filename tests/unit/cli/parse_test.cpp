@@ -5,6 +5,7 @@
 
 #include <map>
 #include <set>
+#include <sstream>
 
 #include "cli/args/did_you_mean.hpp"
 
@@ -41,6 +42,14 @@ TEST(Parse, takes_the_short_forms) {
   EXPECT_EQ(parsed({"demo", "-n5"})->values.find(Opt::nodes)->text, "5");
   EXPECT_TRUE(parsed({"status", "-h"})->values.has_flag(Opt::help));
   EXPECT_EQ(parsed({"--version"})->command.name, "version");
+}
+
+TEST(Parse, distinguishes_short_help_from_long_help) {
+  EXPECT_EQ(parsed({"-h"})->help, HelpStyle::summary);
+  EXPECT_EQ(parsed({"history", "-hn5"})->help, HelpStyle::summary);
+  EXPECT_EQ(parsed({"run", "-h", "--", "ls", "--help"})->help, HelpStyle::summary);
+  EXPECT_EQ(parsed({"remove", "--help"})->help, HelpStyle::details);
+  EXPECT_EQ(parsed({"run", "--", "ls", "--help"})->help, std::nullopt);
 }
 
 // CLI11 would read brackets as a list of values.
@@ -208,15 +217,25 @@ class EveryCommand : public testing::TestWithParam<const Command*> {};
 
 TEST_P(EveryCommand, has_a_help_with_its_options_and_examples) {
   const Command& command = *GetParam();
-  const std::string help = help_text(command);
+  const std::string help = help_text(command, HelpStyle::details);
   EXPECT_THAT(help, HasSubstr("Usage: " + words_of(command)));
   EXPECT_THAT(command.examples, Not(IsEmpty()));
   for (const Example& example : command.examples) {
-    EXPECT_THAT(help, HasSubstr(std::string{example.line}));
+    EXPECT_THAT(example.effect, Not(IsEmpty())) << example.line;
+    EXPECT_THAT(help, HasSubstr(std::string{example.line.substr(0, example.line.find('\n'))}));
   }
   for (const Opt opt : command.options) {
     EXPECT_THAT(help, HasSubstr(std::string{spec_of(opt).flag}));
   }
+}
+
+TEST_P(EveryCommand, has_each_option_in_exactly_one_group) {
+  std::vector<Opt> grouped;
+  for (const OptionGroup& group : option_groups_of(*GetParam())) {
+    EXPECT_THAT(group.options, Not(IsEmpty())) << group.title;
+    grouped.insert(grouped.end(), group.options.begin(), group.options.end());
+  }
+  EXPECT_THAT(grouped, testing::UnorderedElementsAreArray(options_of(*GetParam())));
 }
 
 // The parser accepts each command line that the help shows.
@@ -225,13 +244,9 @@ TEST_P(EveryCommand, has_examples_that_can_be_typed) {
     const std::string_view begin = "duckduckgoose ";
     if (!example.line.starts_with(begin)) continue;
     std::vector<std::string> words;
-    std::string word;
-    for (const char c : std::string{example.line.substr(begin.size())} + " ") {
-      if (c != ' ') {
-        word += c;
-        continue;
-      }
-      words.push_back(std::exchange(word, {}));
+    std::istringstream line{std::string{example.line.substr(begin.size())}};
+    for (std::string word; line >> word;) {
+      if (word != "\\") words.push_back(word);
     }
     const auto stop = std::find_if(words.begin(), words.end(), [](const std::string& one) {
       return one == "&&" || one == "|";

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <initializer_list>
+#include <span>
+#include <vector>
+
+#include "cli/args/command.hpp"
+
+/// The two halves of the table of commands, and the definitions that they share. The help lists the
+/// commands in table order, so the commands of a group must be adjacent.
+namespace duckduckgoose::cli {
+
+/// A node responds to a query immediately. A change can take 5 s, after which the goose responds
+/// that it has not taken effect yet.
+inline constexpr Duration query_timeout = std::chrono::seconds{5};
+inline constexpr Duration change_timeout = std::chrono::seconds{15};
+inline constexpr Duration wait_timeout = std::chrono::seconds{30};
+
+/// The options of most commands that contact a node.
+inline constexpr std::array client_options{Opt::node,    Opt::secret_file, Opt::insecure,
+                                           Opt::timeout, Opt::json,        Opt::quiet};
+
+/// The node to query or, for a command that makes a change, the target of the change.
+inline constexpr Argument optional_node{.name = "NODE", .is_optional = true};
+
+/// The concatenation of several lists of options.
+[[nodiscard]] std::vector<Opt> options_in(std::initializer_list<std::span<const Opt>> lists);
+
+/// The node itself, and the commands for status, workloads and maintenance.
+[[nodiscard]] std::span<const Command> everyday_commands();
+/// All other commands, such as those for setting up and recovering a cluster.
+[[nodiscard]] std::span<const Command> occasional_commands();
+
+}  // namespace duckduckgoose::cli
