@@ -43,6 +43,7 @@ ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
 DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
 UNITS = {
     "init": INIT_SCRIPT, "stubborn": INIT_SCRIPT, "simple": COMPOSE, "masked": ONESHOT,
+    "template@": ONESHOT.replace("%N", "%p"),
     "failed": ONESHOT, "interrupted": ONESHOT + "SuccessExitStatus=SIGTERM\n",
     "skipped": DAEMON + "[Unit]\nConditionHost=b\n",
     "copied": DAEMON + 'ExecStopPost=/bin/echo "Subject: stopped\\n\\nJob=1"\n'}
@@ -61,11 +62,11 @@ class Case:
         file = self.test.shared / f"{kind}-{self.name}-{step}"
         file.touch() if is_on else file.unlink()
 
-    def start(self, lines: str = "DUCK_TAKEOVER_DELAY=10s") -> None:
+    def start(self, lines: str = "DUCK_TAKEOVER_DELAY=10s", instance: str = "") -> None:
         """The unit starts on a, and b is its spare."""
         file = f"/etc/duckduckgoose/names.d/{self.name}"
         for machine in self.a, self.b:
-            machine.run(f"printf 'UNIT={self.name}\\n{lines}' >{file}; "
+            machine.run(f"printf 'UNIT={self.name}{instance}\\n{lines}' >{file}; "
                         f"systemctl enable --now duckduckgoose@{self.name}")
             harness.until(f"{self.name} is on a", lambda: self.status().get("mode") == "goose"
                           or self.lines(), 2 * harness.LIMIT)
@@ -126,6 +127,13 @@ class Case:
         self.a.run("work masked end; systemctl stop duckduckgoose@masked; systemctl unmask masked")
         self.until_lines(MOVED)
 
+    def template(self) -> None:
+        self.start(instance="@one")
+        self.until_lines(MOVED[:1])
+        self.a.run("systemctl mask template@.service")
+        self.begin_move()
+        self.until_finding("`systemctl unmask template@.service`")
+
     def failed(self) -> None:
         self.start()
         self.until_lines(MOVED[:1])
@@ -171,8 +179,9 @@ class Oneshot(machines.MachinesTest):
         for name, text in UNITS.items():
             (self.shared / f"package/{name}.service").write_text(text)
         self.on_each("install work /usr/local/bin; cp *.service /usr/lib/systemd/system")
+        names = [it.rstrip("@") for it in UNITS]
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            runs = {name: pool.submit(getattr(Case(self, name), name)) for name in UNITS}
+            runs = {name: pool.submit(getattr(Case(self, name), name)) for name in names}
         for name, run in runs.items():
             with self.subTest(name):
                 run.result()

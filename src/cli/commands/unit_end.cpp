@@ -107,14 +107,18 @@ int end_units(const std::string& name, std::span<const Unit> units) {
     if (!it.is_oneshot) kill_unless_frozen(os::Cgroup::at(it.group));
   }
   const OneshotStop oneshots{name};
-  if (std::ranges::any_of(units, &Unit::is_oneshot)) oneshots.begin();
+  const auto stopped_last = std::ranges::find_if(units, &Unit::is_oneshot);
+  const auto deadlines = stopped_last == units.end() ? OneshotStop::Deadlines{} : oneshots.begin();
   std::string why_unconfirmed;
   int exit_code = exit_code::success;
   for (const Unit& it : units | std::views::reverse) {
     if (!it.is_oneshot) {
       const int code = end_by_killing(it, TurnLog{name}, refuses_starts);
       if (exit_code == exit_code::success) exit_code = code;
-    } else if (std::string why = oneshots.complete(it); !why.empty()) {
+      continue;
+    }
+    const Instant kill_at = &it == &*stopped_last ? deadlines.kill : deadlines.next_unit;
+    if (std::string why = oneshots.complete(it, kill_at); !why.empty()) {
       print_error(why);
       why_unconfirmed = std::move(why);
       exit_code = exit_code::no;

@@ -91,7 +91,7 @@ class UnitFollower {
   bool on_sigterm() {
     is_leaving_ = is_stopping_ = true;
     backoff_ = unit_backoff_min;
-    if (has_oneshot()) oneshots_.begin();
+    if (has_oneshot()) next_unit_at_ = oneshots_.begin().next_unit;
     for (FollowedUnit& it : units_) {
       if (it.unit.is_oneshot) it.state.clear();
     }
@@ -131,7 +131,9 @@ class UnitFollower {
   /// Stops the last unit that may run. False: systemd has not taken the job.
   bool stop_next() {
     active_.close();
-    const auto last = std::ranges::find_if(units_.rbegin(), units_.rend(), &FollowedUnit::may_run);
+    const auto last = std::find_if(units_.rbegin(), units_.rend(), [this](const FollowedUnit& it) {
+      return it.may_run && !(it.has_leftovers && has_ended(it.state) && os::now() >= next_unit_at_);
+    });
     if (last == units_.rend()) return true;
     // A start that somebody asks for replaces the stop job. Then the unit is active again.
     const bool is_oneshot = last->unit.is_oneshot;
@@ -244,7 +246,8 @@ class UnitFollower {
   OneshotStop oneshots_;
   std::vector<FollowedUnit> units_;
   std::vector<os::Cgroup> populated_;  ///< The groups that had a process at the last question.
-  Descriptor active_;  ///< Open while all units are active. See runner::ActiveSocket.
+  Descriptor active_;     ///< Open while all units are active. See runner::ActiveSocket.
+  Instant next_unit_at_;  ///< See OneshotStop::Deadlines::next_unit. Set at SIGTERM.
   Duration backoff_ = unit_backoff_min;
   bool is_stopping_ = false;  ///< SIGTERM has come, or a unit has ended or cannot start.
   bool is_leaving_ = false;  ///< SIGTERM has come, so another machine might start the service next.

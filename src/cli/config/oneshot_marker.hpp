@@ -31,8 +31,8 @@ class OneshotMarker {
   void set_started() const;
   void set_stopped() const;
 
-  /// True if a start was seen, but not its end. If the unit is inactive then, somebody has stopped
-  /// it during the start, and systemd has skipped ExecStop=.
+  /// True if a start or a reload was seen, but not its end. If the unit is inactive then, somebody
+  /// has stopped it in the meantime, and systemd has skipped ExecStop=.
   [[nodiscard]] bool is_start_unfinished() const;
   void set_start_unfinished(bool is_unfinished) const;
 

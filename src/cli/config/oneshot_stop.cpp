@@ -7,16 +7,19 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 #include <fstream>
 #include <thread>
 #include <utility>
 
 #include "cli/args/terminal.hpp"
+#include "cli/config/name_file.hpp"
 #include "cli/config/oneshot_marker.hpp"
 #include "cli/config/turn_log.hpp"
 #include "cli/config/unit_guard.hpp"
 #include "os/clock.hpp"
 #include "os/process/cgroup.hpp"
+#include "wire/duration.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -35,14 +38,17 @@ std::string why_work_remains(const Unit& unit, const UnitProperties& state) {
     return fmt::format("{} {}, so its work might still be running; stop that work by hand, then {}",
                        unit.name, cause, fix);
   };
-  const std::string word = shell_word(unit.name);
+  const std::string word = shell_word(unit.id());
   if (has_stop_command(state)) return advice("failed", "run `systemctl reset-failed " + word + "`");
   if (value_of(state, "LoadState") != "masked") {
     return advice("lost its ExecStop=", "restore its file and run `systemctl daemon-reload`");
   }
   const bool is_runtime = value_of(state, "UnitFileState") == "masked-runtime";
+  // For an instance, it might be the template that is masked.
+  const std::string file = std::filesystem::path{value_of(state, "FragmentPath")}.filename();
   return advice("is masked and skipped its ExecStop=",
-                fmt::format("run `systemctl unmask {}{}`", is_runtime ? "--runtime " : "", word));
+                fmt::format("run `systemctl unmask {}{}`", is_runtime ? "--runtime " : "",
+                            file.ends_with("@.service") ? shell_word(file) : word));
 }
 
 /// An interrupted start can leave a unit inactive, where `systemctl reset-failed` has no effect. A
@@ -65,17 +71,24 @@ OneshotStop::OneshotStop(std::string name) : name_{std::move(name)} {
   std::ifstream{times_file_of(name_)} >> delay >> timeout;
   takeover_delay_ = microseconds_in(delay);
   stop_timeout_ = microseconds_in(timeout);
+  if (!delay.empty()) return;
+  // The runner is of an older version, and has kept running during an upgrade.
+  const std::string file =
+      os::text_of_file(std::string{names_folder} + "/" + name_, os::settings_bytes_max);
+  const auto in_file = wire::parse_duration(value_in_name_file(file, "DUCK_TAKEOVER_DELAY"));
+  takeover_delay_ = stop_timeout_ = in_file.value_or(Duration{0});
 }
 
 /// The keeper enforces the stop time as long as `unit follow` is running, and never allows less
 /// than this. The last quarter is a reserve, so that the kill comes before the next machine starts
 /// and before the keeper kills `unit end`.
-Instant OneshotStop::begin() const {
+OneshotStop::Deadlines OneshotStop::begin() const {
   const TurnLog log{name_};
   const auto earlier = log.first(TurnLog::stopping);
   const Instant began = earlier ? Instant{microseconds_in(*earlier)} : os::now();
   log.add(TurnLog::stopping, std::to_string(began.time_since_epoch().count()));
-  return began + std::min(takeover_delay_, stop_timeout_) * 3 / 4;
+  const Duration time = std::min(takeover_delay_, stop_timeout_);
+  return {.next_unit = began + time / 3, .kill = began + time * 3 / 4};
 }
 
 /// A stop during a reload skips ExecStop= too. The main process might be a daemon that never exits,
@@ -95,7 +108,7 @@ void OneshotStop::observe(const Unit& unit, const UnitProperties& state) const {
   const std::string active_state = value_of(state, "ActiveState");
   if (has_started(state)) {
     marker.set_started();
-    marker.set_start_unfinished(active_state == "activating");
+    marker.set_start_unfinished(active_state != "active");
   } else if (active_state == "failed" || value_of(state, "SubState") == "stop" ||
              !has_stop_command(state)) {
     marker.set_start_unfinished(false);  // ExecStop= is running, or an operator must step in
@@ -104,20 +117,19 @@ void OneshotStop::observe(const Unit& unit, const UnitProperties& state) const {
   }
 }
 
-std::string OneshotStop::complete(const Unit& unit, Instant give_up_at) const {
+std::string OneshotStop::complete(const Unit& unit, Instant kill_at, Instant give_up_at) const {
   const OneshotMarker marker{name_, unit.id()};
   const auto group = os::Cgroup::at(unit.group);
-  const Instant kill_at = begin();
   const std::string pending = fmt::format(
       "{} has not stopped yet, so its work might still be running; check `systemctl status {}`",
       unit.name, shell_word(unit.name));
   for (Duration backoff = unit_backoff_min;; backoff = std::min(2 * backoff, oneshot_backoff_max)) {
-    const auto state = ask_systemd(unit.name);
+    const auto state = ask_systemd(unit.id());  // an alias no longer resolves once it is masked
     if (!state) return pending;
     observe(unit, *state);
     const Instant now = os::now();
     if (!has_ended(*state)) {
-      if (may_queue_stop(*state) || now >= give_up_at) queue_job(oneshot_stop_job, unit.name);
+      if (may_queue_stop(*state) || now >= give_up_at) queue_job(oneshot_stop_job, unit.id());
       if (now >= give_up_at) return pending;
     } else if (!group.is_empty()) {
       if (now >= kill_at) group.kill();

@@ -60,10 +60,11 @@ void end_recorded_units(const std::string& name) {
   std::erase_if(units, [](const Unit& it) { return !it.is_oneshot; });
   if (units.empty()) return;
   const OneshotStop oneshots{name};
-  const Instant give_up_at = oneshots.begin();
+  const auto [next_unit, kill] = oneshots.begin();
   std::string why_unconfirmed;
   for (const Unit& it : units) {
-    if (std::string why = oneshots.complete(it, give_up_at); !why.empty()) why_unconfirmed = why;
+    std::string why = oneshots.complete(it, &it == &units.back() ? kill : next_unit, kill);
+    if (!why.empty()) why_unconfirmed = std::move(why);
   }
   oneshots.publish(why_unconfirmed);
 }

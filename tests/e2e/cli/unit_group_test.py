@@ -137,6 +137,25 @@ class Follow(WithGroup):
                 self.until_job(STOP_ONESHOT)
                 follow.kill()
 
+    def test_lets_leftovers_hold_up_the_next_unit_for_a_third_of_the_delay(self) -> None:
+        self.stack_has_processes(True)
+        for delay, holds_up in (1000, True), (1, False):
+            self.delay_is(delay)
+            self.units_are("active", "active")
+            follow = self.node().start_as(
+                [harness.PROGRAM, "unit", "follow", "web.service", str(self.group), "stack.service",
+                 f"oneshot:{self.stack}"], DUCK_NAME="web", **self.variables)
+            self.goes_on(follow)
+            follow.signal(signal.SIGTERM)
+            self.goes_on(follow)
+            self.units_are("active", "inactive")
+            self.assert_says(follow, "left in its control group")
+            self.goes_on(follow)
+            if holds_up:
+                self.assertNotIn(STOP.format("web"), self.jobs())
+                follow.kill()
+        self.until_job(STOP.format("web"))
+
     def test_waits_for_the_end_of_a_reload(self) -> None:
         self.stopping("reloading")
         self.assertNotIn(STOP_ONESHOT, self.jobs())
@@ -177,7 +196,7 @@ class End(WithGroup):
         (self.stack / "cgroup.kill").write_text("")
 
     def test_kills_what_outlives_the_stop_only_when_the_stop_time_is_over(self) -> None:
-        self.delay_is(1000)
+        (NAMES / "web").write_text("DUCK_TAKEOVER_DELAY=5m")  # an older runner records no times
         self.stack_has_processes(True)
         self.stack_is("inactive")
         end = self.start("end")
@@ -202,6 +221,7 @@ class End(WithGroup):
         for more, fix in (
                 ({"LoadState": "masked"}, "`systemctl unmask stack.service`"),
                 ({"LoadState": "masked", "UnitFileState": "masked-runtime"}, "unmask --runtime"),
+                ({"LoadState": "masked", "FragmentPath": "/etc/a@.service"}, "unmask a@.service"),
                 ({"LoadState": "not-found"}, "restore its file"), ({}, "restore its file")):
             STOPPED.rename(STARTED)
             self.unit_is("inactive", "stack", **more)
@@ -209,16 +229,17 @@ class End(WithGroup):
             self.stack_is("inactive")
             self.assertEqual(self.start("end").wait(), 0)
 
-    def test_fails_the_unit_if_somebody_has_stopped_it_during_its_start(self) -> None:
-        self.stack_is("activating", SubState="start")
-        self.stack_is("failed", "next")
+    def test_fails_the_unit_if_somebody_has_stopped_it_during_a_start_or_reload(self) -> None:
         self.on("start", "mv next stack")
-        end = self.start("end")
-        self.goes_on(end)
-        self.stack_is("inactive")
-        self.assert_ends(end, 1, "systemctl reset-failed stack.service")
-        self.stack_is("inactive")
-        self.assertEqual(self.start("end").wait(), 0)
+        for state in "activating", "reloading":
+            self.stack_is(state, SubState="start")
+            self.stack_is("failed", "next")
+            end = self.start("end")
+            self.goes_on(end)
+            self.stack_is("inactive")
+            self.assert_ends(end, 1, "systemctl reset-failed stack.service")
+            self.stack_is("inactive")
+            self.assertEqual(self.start("end").wait(), 0)
 
 
 def guarded(folder: pathlib.Path) -> dict[str, list[str]]:
