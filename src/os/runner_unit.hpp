@@ -3,8 +3,10 @@
 #include <sys/stat.h>
 
 #include <cstddef>
+#include <filesystem>
 #include <string>
 #include <string_view>
+#include <system_error>
 
 #include "os/text_file.hpp"
 
@@ -40,12 +42,18 @@ inline constexpr std::string_view enabled_units = "/etc/systemd/system/multi-use
   return text_of_file(failed_stop_of(name), bytes_max);
 }
 
-/// True if `systemctl enable` has made the link by which each boot starts the runner of a service.
+/// True if `systemctl enable` or `add-wants` has made a link by which a boot starts the runner of a
+/// service.
 [[nodiscard]] inline bool is_runner_enabled(std::string_view name) {
-  const std::string link =
-      std::string{enabled_units} + "/duckduckgoose@" + std::string{name} + ".service";
-  struct stat ignored{};
-  return lstat(link.c_str(), &ignored) == 0;
+  const std::string unit = "duckduckgoose@" + std::string{name} + ".service";
+  std::error_code error;
+  for (std::filesystem::directory_iterator it{"/etc/systemd/system", error};
+       !error && it != end(it); it.increment(error)) {
+    struct stat ignored{};
+    const bool has_links = it->path().extension() == ".wants";
+    if (has_links && lstat((it->path() / unit).c_str(), &ignored) == 0) return true;
+  }
+  return false;
 }
 
 /// The warning about a runner that systemd has started although its unit is not enabled.

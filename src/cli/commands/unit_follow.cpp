@@ -15,6 +15,7 @@
 #include "cli/commands/unit_commands.hpp"
 #include "cli/config/oneshot_stop.hpp"
 #include "cli/config/turn_log.hpp"
+#include "cli/config/unit_guard.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/processes.hpp"
@@ -222,9 +223,10 @@ class UnitFollower {
     if (!it.has_start_job) return {};
     const std::string result = value_of(it.state, "Result");
     if (result != "success") return "has ended: " + result;
-    const bool has_run =
-        it.was_seen_started || TurnLog{name_}.has(TurnLog::permitted, it.unit.id());
-    if (has_run || has_sigterm != 0) return {};
+    const std::string conditions = "\n" + value_of(it.state, "ExecCondition");
+    const bool has_passed_all = conditions.substr(conditions.rfind('\n')).contains(guard_mark) &&
+                                TurnLog{name_}.has(TurnLog::permitted, it.unit.id());
+    if (it.was_seen_started || has_passed_all || has_sigterm != 0) return {};
     return "did not start, because a condition was not met or a dependency failed";
   }
 

@@ -118,7 +118,8 @@ std::vector<UnitProperties> parse_properties(std::string_view output) {
     if (open_command != nullptr) {
       open_command->append(" ").append(line);
     } else if (line.empty()) {
-      all.emplace_back();
+      // Other values can have line breaks too, but all of those are printed before the state.
+      if (all.back().contains("ActiveState")) all.emplace_back();
     } else if (const auto property = key_and_value(line)) {
       std::string& value = all.back()[property->first];
       value += (value.empty() ? "" : "\n") + property->second;

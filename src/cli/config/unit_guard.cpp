@@ -160,8 +160,14 @@ std::vector<std::string> services_of(const UnitProperties& unit) {
 }
 
 std::string why_shared(const UnitProperties& unit, const std::string& name) {
-  for (const std::string& other : services_of(unit)) {
+  const std::vector<std::string> services = services_of(unit);
+  for (const std::string& other : services) {
     if (other == name || !has_runner(other)) continue;
+    if (std::ranges::count(services, name) == 0) {
+      return fmt::format(
+          "{} now belongs to the service {}, so it could run twice; restart duckduckgoose@{}",
+          value_of(unit, "Id"), other, name);
+    }
     return fmt::format(
         "{} belongs to two services, {} and {}, so it could run twice; disable one of their "
         "runners and remove its file from {}",

@@ -180,8 +180,12 @@ class Units(StatesTest):
         self.assert_says(self.start_unit("HOLD=yes\n"), advice)
         note, = self.notes()
         self.assertIn(advice, note)
-        self.link.touch()
-        self.assertEqual(self.notes(), [])
+        other_target = WANTS.with_name("graphical.target.wants") / self.link.name
+        other_target.parent.mkdir(exist_ok=True)
+        for link in self.link, other_target:
+            link.touch()
+            self.assertEqual(self.notes(), [])
+            link.unlink()
 
     def test_each_ignored_line_of_a_service_file_is_a_note(self):
         self.start_unit("HOLD=yes\nDUCK_HEALTH=false\nDUCK_HEALTH=true\nDUCK_HEALHT=true\n")

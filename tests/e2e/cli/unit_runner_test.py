@@ -52,6 +52,10 @@ class ShortRun(UnitRunnerTest):
     def test_is_a_success_if_the_runner_is_to_stop_afterwards(self) -> None:
         self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), 0)
 
+    def test_is_a_failure_if_another_condition_follows_the_guard(self) -> None:
+        self.unit_is("inactive", ExecCondition=LOADED["ExecCondition"] + "\nExecCondition=false")
+        self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), harness.TRY_AGAIN)
+
     def test_counts_as_a_failed_start_if_the_unit_is_to_stay(self) -> None:
         self.assert_says(self.start_permitted(), "no other machine waits for web")
 
@@ -125,6 +129,12 @@ class SecondServiceFile(UnitRunnerTest):
         link.touch()
         self.addCleanup(link.unlink)
         self.until_surveyed("findings", "web and web.bak")
+
+    def test_that_has_taken_the_unit_over_calls_for_a_restart(self) -> None:
+        self.other_runner_is("active")
+        self.runs(self.goose)
+        self.unit_is("active", DropInPaths="/a/zz-duckduckgoose-web.bak.conf")
+        self.until_surveyed("findings", "restart duckduckgoose@web")
 
     def test_with_a_runner_on_another_machine_is_a_finding(self) -> None:
         self.other_runner_is("inactive")

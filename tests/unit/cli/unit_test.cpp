@@ -40,7 +40,7 @@ TEST(UnitProperties, are_not_split_by_line_breaks_in_a_command) {
       "ExecStopPost={ path=/bin/sh ; argv[]=/bin/sh -c printf \"Subject: stopped\n\nJob=1\n{ a; }\n"
       "\" ; ignore_errors=no ; pid=0 ; code=(null) ; status=0/0 }\n"
       "ExecStopPost={ path=/bin/true ; argv[]=/bin/true ; pid=0 ; code=killed ; status=9/KILL }\n"
-      "ActiveState=inactive\n\nActiveState=active\n");
+      "LogExtraFields=A=x\n\ny\nActiveState=inactive\n\nActiveState=active\n");
   ASSERT_EQ(units.size(), 2U);
   EXPECT_TRUE(has_ended(units[0]));
   EXPECT_TRUE(value_of(units[0], "ExecStopPost").contains("code=(null)"));
