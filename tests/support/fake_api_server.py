@@ -26,15 +26,19 @@ def merged(old, patch):
     return old | {key: merged(old.get(key), value) for key, value in patch.items()}
 
 
+def generate_certificate():
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a",
+                    "-addext", "subjectAltName=DNS:localhost", "-keyout", ACCOUNT / "key", "-out",
+                    ACCOUNT / "new"], check=True, stderr=subprocess.DEVNULL)
+    (ACCOUNT / "new").rename(ACCOUNT / "ca.crt")
+
+
 class FakeApiServer(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Request)
         ACCOUNT.mkdir(parents=True, exist_ok=True)
         if not (ACCOUNT / "ca.crt").exists():
-            subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj",
-                            "/CN=a", "-addext", "subjectAltName=DNS:localhost", "-keyout",
-                            ACCOUNT / "key", "-out", ACCOUNT / "ca.crt"], check=True,
-                           stderr=subprocess.DEVNULL)
+            generate_certificate()
         for name, text in ("token", "good"), ("namespace", NAMESPACE):
             (ACCOUNT / "new").write_text(text)
             (ACCOUNT / "new").rename(ACCOUNT / name)  # Runners may read the file meanwhile.
@@ -53,11 +57,17 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
         self.is_away = False  # Connections are closed without an answer.
         self.hangs_up = False  # A connection is closed after each write, without a word about it.
         self.silent_ports = set()  # The connections from these ports get no answer.
+        self.watches_fail = False  # Open watches are cut off, and new ones get status 500.
+        self.watchers = set()  # The client ports of the open watches that have sent an event.
         self.before_patch = {}  # For a path: a function that runs once before the next PATCH.
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request, client_address):
         """Clients are killed in the middle of a request."""
+
+    def rotate_certificate(self):
+        generate_certificate()
+        self.socket.context.load_cert_chain(ACCOUNT / "ca.crt", ACCOUNT / "key")
 
     def put(self, path, content):
         with self.changed:
@@ -107,12 +117,19 @@ class Request(http.server.BaseHTTPRequestHandler):
         self.close_connection = True
         seen = None
         with contextlib.suppress(OSError):
-            while not self.server.is_away:
+            while not self.server.is_away and not self.server.watches_fail:
                 with self.server.changed:
                     self.server.changed.wait_for(lambda it=seen: self.server.version != it, 1)
                     seen, before = self.server.version, seen
                 if seen != before:
                     self.chunk("{}\n")
+                    self.server.watchers.add(self.client_address[1])
+        self.server.watchers.discard(self.client_address[1])
+
+    def respond(self, status, body):
+        self.begin(status)
+        self.chunk(json.dumps(body))
+        self.chunk("")
 
     def serve(self):
         server, port, path = self.server, self.client_address[1], self.path.split("?")[0]
@@ -122,7 +139,10 @@ class Request(http.server.BaseHTTPRequestHandler):
             return
         has_token = self.headers["Authorization"] == f"Bearer {server.token}"
         if has_token and "watch=1" in self.path:
-            self.watch()
+            if server.watches_fail:
+                self.respond(500, {"message": "no"})
+            else:
+                self.watch()
             return
         server.requests.append((port, self.command, path, body))
         if self.command == "PATCH":
@@ -134,9 +154,7 @@ class Request(http.server.BaseHTTPRequestHandler):
                 is_apply = "apply" in self.headers.get("Content-Type", "")
                 status = server.perform(self.command, path, body, is_apply)
             answer = copy.deepcopy(server.objects[path]) if status < 300 else {"message": "no"}
-        self.begin(status)
-        self.chunk(json.dumps(answer))
-        self.chunk("")
+        self.respond(status, answer)
         self.close_connection = server.hangs_up and self.command == "PATCH"
 
     do_GET = do_PUT = do_PATCH = serve

@@ -90,6 +90,31 @@ class LeaseTest(PodTest):
         self.started()
         self.assertNotIn("event=store", runner.words())
 
+    def test_pod_trusts_a_rotated_certificate_authority(self):
+        self.api.free_lease()
+        self.pod()
+        self.started()
+        self.api.rotate_certificate()
+        ports = {it[0] for it in self.api.requests}
+        self.api.hangs_up = True
+        harness.until("it has reconnected", lambda: self.api.requests[-1][0] not in ports)
+
+    def start_spare_and_break_its_watch(self, lease):
+        held = "holder=a.1,token=7,wait_ms=600000,nonce=0000000000000001"
+        self.api.put(LEASE, {"metadata": {"annotations": {RECORD: held}},
+                             "spec": {"holderIdentity": "a.1"}})
+        self.pod(lease=lease)
+        harness.until("it has read the Lease after the first event",
+                      lambda: self.api.watchers and len(self.api.bodies("GET", LEASE)) >= 2)
+        self.api.watches_fail = True
+        harness.until("the watch is closed", lambda: not self.api.watchers)
+
+    def test_spare_polls_frequently_while_watches_fail(self):
+        """With a working watch, four reads would take at least 60 s."""
+        self.start_spare_and_break_its_watch(lease="200s")
+        self.until_requests("GET", LEASE, 4)
+        self.assertEqual(self.lines(), [])
+
     def test_pod_that_is_refused_for_a_lease_is_not_healthy(self):
         """The pods run at the same time, each with a server of its own."""
         pods = {}
