@@ -1,5 +1,5 @@
-# The service account of kubernetes-lease.yml and kubernetes-service.yml. Apply it once, and leave it out of
-# `replace --force` and `delete`: a new account makes the tokens of the pods that run invalid.
+# The service account for kubernetes-lease.yml and kubernetes-service.yml. Apply it once, and leave it out of
+# `replace --force` and `delete`: recreating the account invalidates the tokens of running pods.
 
 apiVersion: v1
 kind: ServiceAccount
@@ -12,7 +12,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [mail]
-    verbs: [get, watch, patch, update, create]  # The last two let a pod make the Lease, and only this one.
+    verbs: [get, watch, patch, update, create]  # update and create let a pod create this Lease, and no other.
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,9 +1,9 @@
-# An application that runs on one of two pods. A Lease of Kubernetes says on which one, so there is no
-# cluster of duckduckgoose. docs/stores.md explains the file. Replace the three values that are marked with
-# REPLACE, and type, in any namespace:
+# Runs an application in one of two pods. A Kubernetes Lease decides which one, so you do not need a
+# duckduckgoose cluster. See docs/stores.md. Fill in the three values marked REPLACE, then run these commands
+# in any namespace:
 #
 #   kubectl apply --filename kubernetes-account.yml --filename kubernetes-lease.yml
-#   kubectl get lease mail   # which pod runs it?
+#   kubectl get lease mail   # shows which pod runs the application
 
 apiVersion: apps/v1
 kind: Deployment
@@ -15,22 +15,22 @@ spec:
     metadata: {labels: {app: mail}}
     spec:
       serviceAccountName: mail
-      # A stop takes up to 8 s (DUCK_STOP_TIMEOUT), and up to 3 s more until the Lease is free. A pod that is
-      # killed before that keeps the other one waiting for DUCK_LEASE.
+      # Stopping takes up to 8 s (DUCK_STOP_TIMEOUT), and releasing the Lease up to 3 s more. If the pod is
+      # killed before that, the spare has to wait for DUCK_LEASE.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
-        # On OpenShift delete the next three lines, because it chooses the ids itself.
+        # On OpenShift, delete the next three lines, because it assigns the IDs itself.
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
       affinity:
-        podAntiAffinity:  # Two machines, if there are two.
+        podAntiAffinity:  # Puts the pods on different machines if possible.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: mail}}}
-      initContainers:  # It brings the program, so your image stays as it is.
+      initContainers:  # Copies the binary into the pod, so your image needs no changes.
         - name: duckduckgoose
           image: "REPLACE: the image of duckduckgoose"
           args: [copy-to, /program]
@@ -43,14 +43,14 @@ spec:
           command: [/usr/bin/duckduckgoose, run, --, "REPLACE: your command, one word each"]
           env:
             - {name: DUCK_ELECTOR, value: "kubernetes:mail"}
-            # The cost: the first start takes so long, and so does the move when a machine dies. The gain: the
-            # API server may be away for half of this time, and your application goes on.
+            # The first start takes this long, and so does a failover when a machine dies. In return, your
+            # application keeps running if the API server is unreachable for up to half of this time.
             - {name: DUCK_LEASE, value: 30s}
             - {name: DUCK_PROBE_PORT, value: "4001"}
             # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.
           ports: [{name: duck, containerPort: 4001}]
-          # Probes of your application would fail in the pod that waits. They go into DUCK_HEALTH. The timeouts
-          # are long, because the answers wait for the CPU while your application uses up a limit.
+          # Your application's own probes would fail in the spare pod, so move them to DUCK_HEALTH. The timeouts
+          # are long because responses are delayed while your application is throttled by a CPU limit.
           livenessProbe:
             httpGet: {path: /healthz, port: duck}
             timeoutSeconds: 5
@@ -61,7 +61,7 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
-            readOnlyRootFilesystem: true  # Your application may need `false`.
+            readOnlyRootFilesystem: true  # Your application might need `false`.
           resources:  # Add what your application needs.
             requests: {cpu: 100m, memory: 64Mi}
             limits: {memory: 256Mi}
@@ -70,5 +70,5 @@ spec:
             - {name: run, mountPath: /run/duckduckgoose-names}
       volumes:
         - {name: program, emptyDir: {}}
-        # It outlives the container. So a container that was killed takes its Lease back after some seconds.
+        # This volume outlives the container, so a killed container reclaims its Lease within seconds.
         - {name: run, emptyDir: {}}

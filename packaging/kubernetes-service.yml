@@ -1,13 +1,16 @@
-# One address for clients: the Service `mail` leads to the pod that runs your application. That pod writes its
-# address into the EndpointSlice `mail`. Apply kubernetes-account.yml and this file. Before you apply the pods,
-# remove the # before DUCK_KUBERNETES_SERVICE in their manifest, and write the port of your application there. In
-# kubernetes.yml also remove the # before serviceAccountName.
+# Gives clients one address: the Service `mail` routes to the pod that runs your application. That pod writes
+# its IP address to the EndpointSlice `mail`.
+#
+# 1. Apply kubernetes-account.yml and this file.
+# 2. In the manifest for the pods, uncomment DUCK_KUBERNETES_SERVICE and set your application's port there. In
+#    kubernetes.yml, also uncomment serviceAccountName.
+# 3. Apply that manifest.
 
 apiVersion: v1
 kind: Service
 metadata: {name: mail}
-spec:  # Without a selector, because that would also lead to the pods that wait.
-  ports: [{port: 80}]  # The port of your application stands in DUCK_KUBERNETES_SERVICE.
+spec:  # No selector, because a selector would also route to the spare pods.
+  ports: [{port: 80}]  # Your application's port is set in DUCK_KUBERNETES_SERVICE.
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,6 +1,5 @@
-# An application that runs on one of three pods: on the goose. If that pod or its machine dies, another
-# pod runs the application. docs/containers.md explains the file. Replace the four values that are marked
-# with REPLACE, and type:
+# Runs an application in one of three pods, the goose (the leader). If that pod or its machine dies, another
+# pod takes over. See docs/containers.md. Fill in the four values marked REPLACE, then run:
 #
 #   kubectl apply --filename kubernetes.yml
 
@@ -15,14 +14,14 @@ apiVersion: v1
 kind: Service
 metadata: {name: duck}
 spec:
-  clusterIP: None  # Each pod gets a name of its own, such as duck-0.duck.
-  # Needed: a pod is ready only when there is a goose, and there is a goose only when the pods find
-  # each other by these names.
+  clusterIP: None  # Gives each pod its own DNS name, such as duck-0.duck.
+  # Required: a pod is ready only once there is a goose, and the pods must find each other by these names
+  # to elect one.
   publishNotReadyAddresses: true
   selector: {app: duck}
   ports: [{name: duck, port: 4001}]
 ---
-# While Kubernetes empties machines, two of three pods stay, so there is a goose.
+# Keeps two of the three pods running while machines are drained, so that there is still a goose.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: duck}
@@ -31,35 +30,35 @@ spec:
   selector: {matchLabels: {app: duck}}
 ---
 apiVersion: apps/v1
-kind: StatefulSet  # Not a Deployment: DUCK_EXPECT needs three names that stay.
+kind: StatefulSet  # Not a Deployment: DUCK_EXPECT needs three stable names.
 metadata: {name: duck}
 spec:
   serviceName: duck
   replicas: 3
-  # Needed: otherwise Kubernetes starts the second pod only when the first is ready.
+  # Required: otherwise Kubernetes starts the second pod only after the first is ready.
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: duck}}
   template:
     metadata: {labels: {app: duck}}
     spec:
       # serviceAccountName: mail  # See kubernetes-service.yml.
-      # Otherwise a service with the name duck-... sets variables that begin with DUCK_.
+      # Otherwise a Service named duck-... would set variables that start with DUCK_.
       enableServiceLinks: false
-      # A stop takes up to 8 s (DUCK_STOP_TIMEOUT), and up to 8 s more with DUCK_ON_DUCK.
+      # Stopping takes up to 8 s (DUCK_STOP_TIMEOUT), and up to 8 s more with DUCK_ON_DUCK.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
-        # On OpenShift delete the next three lines, because it chooses the ids itself.
+        # On OpenShift, delete the next three lines, because it assigns the IDs itself.
         runAsUser: 65532
         runAsGroup: 65532
-        fsGroup: 65532  # Otherwise the node cannot write to its volume, and ends with exit code 74.
+        fsGroup: 65532  # Otherwise the node cannot write to its volume, and exits with code 74.
         seccompProfile: {type: RuntimeDefault}
       affinity:
-        podAntiAffinity:  # Three machines. If two pods shared one, its death could end the cluster.
+        podAntiAffinity:  # One pod per machine. Losing a machine with two pods could bring the cluster down.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {matchLabels: {app: duck}}
-      initContainers:  # It brings the program, so your image stays as it is.
+      initContainers:  # Copies the binary into the pod, so your image needs no changes.
         - name: duckduckgoose
           image: "REPLACE: the image of duckduckgoose"
           args: [copy-to, /program]
@@ -73,7 +72,7 @@ spec:
           env:
             - {name: DUCK_JOIN, value: "duck-0.duck:4001,duck-1.duck:4001,duck-2.duck:4001"}
             - {name: DUCK_EXPECT, value: "3"}
-            # A fourth pod is not in DUCK_JOIN, and its address changes. So each pod tells its name.
+            # Each pod advertises its name, because a fourth pod is not in DUCK_JOIN and its IP address changes.
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: DUCK_ADVERTISE, value: "$(POD).duck:4001"}
             - {name: DUCK_DATA, value: /data}
@@ -90,24 +89,24 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
-            readOnlyRootFilesystem: true  # Your application may need `false`.
-          resources:  # Enough for the node, also if strangers flood it. Add what your application needs.
+            readOnlyRootFilesystem: true  # Your application might need `false`.
+          resources:  # Enough for the node, even if untrusted clients flood it. Add what your application needs.
             requests: {cpu: 100m, memory: 64Mi}
             limits: {memory: 256Mi}
           volumeMounts:
             - {name: program, mountPath: /usr/bin/duckduckgoose, subPath: duckduckgoose, readOnly: true}
             - {name: data, mountPath: /data}
-            # Without subPath, so that the nodes see a new secret.
+            # No subPath, so that the nodes see a rotated secret.
             - {name: secret, mountPath: /etc/duckduckgoose, readOnly: true}
       volumes:
         - {name: program, emptyDir: {}}
         - name: secret
           secret: {secretName: duck, defaultMode: 0440}
-  # Needed: with emptyDir each pod comes back as a new node. If two pods restart at the same time, the
-  # majority is lost for ever.
+  # Required: with emptyDir, each pod would come back as a new node. If two pods then restarted at the same
+  # time, the cluster would lose its quorum permanently.
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
-        # storageClassName: NAME  # Needed if `kubectl get storageclass` shows no default.
-        accessModes: [ReadWriteOncePod]  # Or ReadWriteOnce, if your storage does not know this.
+        # storageClassName: NAME  # Required if `kubectl get storageclass` shows no default.
+        accessModes: [ReadWriteOncePod]  # Use ReadWriteOnce if your storage does not support this mode.
         resources: {requests: {storage: 16Mi}}
