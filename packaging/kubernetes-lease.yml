@@ -47,7 +47,13 @@ spec:
             # application keeps running if the API server is unreachable for up to half of this time.
             - {name: DUCK_LEASE, value: 30s}
             - {name: DUCK_PROBE_PORT, value: "4001"}
+            # - {name: DUCK_HEALTH, value: "curl -fs http://localhost:8080/"}  # Your application's health check.
+            # Replaces startupProbe: the time that your application gets until DUCK_HEALTH first succeeds.
+            - {name: DUCK_START_TIMEOUT, value: 60s}
             # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.
+            # For that Service: externalTrafficPolicy: Local and AWS load balancers need these two names.
+            - {name: DUCK_KUBERNETES_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: DUCK_KUBERNETES_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           ports: [{name: duck, containerPort: 4001}]
           # Your application's own probes would fail in the spare pod, so move them to DUCK_HEALTH. The timeouts
           # are long because responses are delayed while your application is throttled by a CPU limit.
@@ -68,7 +74,7 @@ spec:
           volumeMounts:
             - {name: program, mountPath: /usr/bin/duckduckgoose, subPath: duckduckgoose, readOnly: true}
             - {name: run, mountPath: /run/duckduckgoose-names}
-      volumes:
+      volumes:  # `kubectl drain` needs --delete-emptydir-data for these. They hold nothing that must be kept.
         - {name: program, emptyDir: {}}
         # This volume outlives the container, so a killed container reclaims its Lease within seconds.
         - {name: run, emptyDir: {}}

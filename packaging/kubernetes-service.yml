@@ -17,6 +17,8 @@ kind: Role
 metadata: {name: mail-service}
 rules:
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], resourceNames: [mail], verbs: [get, patch, create]}
+  # On OpenShift, uncomment this rule. It is required for writing a pod's IP address to an EndpointSlice.
+  # - {apiGroups: [discovery.k8s.io], resources: [endpointslices/restricted], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

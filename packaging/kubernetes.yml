@@ -22,6 +22,8 @@ spec:
   ports: [{name: duck, port: 4001}]
 ---
 # Keeps two of the three pods running while machines are drained, so that there is still a goose.
+# Unready pods count as unavailable, so a failing application blocks a drain until you fix it.
+# `kubectl drain` needs --delete-emptydir-data. The emptyDir holds only a copy of the binary.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: duck}
@@ -77,13 +79,19 @@ spec:
             - {name: DUCK_ADVERTISE, value: "$(POD).duck:4001"}
             - {name: DUCK_DATA, value: /data}
             - {name: DUCK_LOG_FORMAT, value: json}
+            # - {name: DUCK_HEALTH, value: "curl -fs http://localhost:8080/"}  # Your application's health check.
+            # Replaces startupProbe: the time that your application gets until DUCK_HEALTH first succeeds.
+            - {name: DUCK_START_TIMEOUT, value: 60s}
             # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.
+            # For that Service: externalTrafficPolicy: Local and AWS load balancers need these two names.
+            - {name: DUCK_KUBERNETES_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: DUCK_KUBERNETES_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           ports: [{name: duck, containerPort: 4001}]
           livenessProbe:
             httpGet: {path: /healthz, port: duck}
             timeoutSeconds: 5
-          readinessProbe:
-            httpGet: {path: /readyz, port: duck}
+          readinessProbe:  # A pod in which your application keeps crashing shows as 0/1, and still votes.
+            httpGet: {path: /readyz/command, port: duck}
             periodSeconds: 5
             timeoutSeconds: 5
           securityContext:
