@@ -16,6 +16,12 @@ std::string first_line_of(const std::string& path) {
   return text.substr(0, text.find('\n'));
 }
 
+/// Several API servers can share one address, and a connection stays with one of them. True if
+/// this status might be the fault of that server alone, so that a new connection can help.
+bool suggests_faulty_server(unsigned status) {
+  return status == 401 || status == 429 || status >= 500;
+}
+
 }  // namespace
 
 bool is_object_name(std::string_view text) {
@@ -65,11 +71,13 @@ void ApiClient::send(net::ClientRequest request, std::function<void(Result)> on_
   request.credentials = &*credentials_;
   request.token = *token;
   request.keeps_connection = true;
-  http_.send(request, timeout_, [on_result = std::move(on_result)](net::HttpClient::Result result) {
-    if (result) return on_result(*std::move(result));
-    on_result(
-        std::unexpected{ApiError{exit_code::try_again, "the API server " + result.error().text()}});
-  });
+  http_.send(request, timeout_,
+             [this, on_result = std::move(on_result)](net::HttpClient::Result result) {
+               if (result && suggests_faulty_server(result->status)) http_.disconnect();
+               if (result) return on_result(*std::move(result));
+               on_result(std::unexpected{
+                   ApiError{exit_code::try_again, "the API server " + result.error().text()}});
+             });
 }
 
 /// Returns the token, and brings `credentials_` up to date.

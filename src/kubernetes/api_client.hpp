@@ -54,8 +54,8 @@ struct Attempt {
 [[nodiscard]] ApiError error_of(const net::ClientResponse& response, const Attempt& attempt);
 
 /// Sends requests to the API server as the service account of the pod, one at a time, and keeps
-/// the connection between them. Each request reads the token and the authority again, because
-/// Kubernetes replaces both while a pod runs.
+/// the connection between them, except after status 401, 429 or 5xx. Each request reads the token
+/// and the authority again, because Kubernetes replaces both while a pod runs.
 class ApiClient {
  public:
   using Result = std::expected<net::ClientResponse, ApiError>;

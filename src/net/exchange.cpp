@@ -179,8 +179,10 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
   std::size_t end_ = 0;  ///< How many bytes of in_ were received.
 };
 
-HttpClient::~HttpClient() {
-  if (last_) last_->cancel();
+HttpClient::~HttpClient() { disconnect(); }
+
+void HttpClient::disconnect() {
+  if (last_) std::exchange(last_, nullptr)->cancel();
 }
 
 void HttpClient::send(const ClientRequest& call, Duration limit, OnResult on_result) {

@@ -62,6 +62,10 @@ class HttpClient {
   /// never taken for the answer to the next request.
   void send(const ClientRequest& call, Duration limit, OnResult on_result);
 
+  /// Closes the kept connection, so that the next request opens a new one. Cancels a request that
+  /// is in flight, without calling its callback.
+  void disconnect();
+
  private:
   class Exchange;
   Loop& loop_;

@@ -57,7 +57,9 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
         self.is_away = False  # Connections are closed without an answer.
         self.hangs_up = False  # A connection is closed after each write, without a word about it.
         self.silent_ports = set()  # The connections from these ports get no answer.
+        self.failing_ports = {}  # The error status for all requests from each of these ports.
         self.watches_fail = False  # Open watches are cut off, and new ones get status 500.
+        self.failed_watches = []  # The client port of each watch that got status 500.
         self.watchers = set()  # The client ports of the open watches that have sent an event.
         self.before_patch = {}  # For a path: a function that runs once before the next PATCH.
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -137,9 +139,13 @@ class Request(http.server.BaseHTTPRequestHandler):
         if server.is_away or port in server.silent_ports:
             self.close_connection = server.is_away
             return
+        if port in server.failing_ports:
+            self.respond(server.failing_ports[port], {"message": "no"})
+            return
         has_token = self.headers["Authorization"] == f"Bearer {server.token}"
         if has_token and "watch=1" in self.path:
             if server.watches_fail:
+                server.failed_watches.append(port)
                 self.respond(500, {"message": "no"})
             else:
                 self.watch()

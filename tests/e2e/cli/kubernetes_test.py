@@ -37,6 +37,12 @@ class PodTest(RunTest):
         harness.until(f"{count} times {method}",
                       lambda: len(self.api.bodies(method, path)) >= wanted)
 
+    def fail_connections_until_request(self, status, path):
+        """Responds with `status` on all existing connections, and waits for a new connection."""
+        self.api.failing_ports = {it[0]: status for it in self.api.requests}
+        harness.until(f"it has reconnected after {status}", lambda: any(
+            it[2] == path and it[0] not in self.api.failing_ports for it in self.api.requests))
+
 
 class LeaseTest(PodTest):
     def test_missing_lease_is_made_with_a_record_that_makes_all_wait(self):
@@ -89,6 +95,20 @@ class LeaseTest(PodTest):
         runner = self.pod()
         self.started()
         self.assertNotIn("event=store", runner.words())
+
+    def test_holder_reconnects_after_a_server_error(self):
+        self.api.free_lease()
+        self.pod()
+        command, _ = self.started()
+        for status in 401, 429, 500, 503:
+            self.fail_connections_until_request(status, LEASE)
+            self.until_requests("PATCH", LEASE, 1)
+        self.assertTrue(alive(command))
+
+    def test_watch_reconnects_after_a_server_error(self):
+        self.api.watches_fail = True
+        self.pod()
+        harness.until("two connections were tried", lambda: len(set(self.api.failed_watches)) > 1)
 
     def test_pod_trusts_a_rotated_certificate_authority(self):
         self.api.free_lease()
@@ -196,6 +216,12 @@ class ServiceTest(PodTest):
         with self.api.changed:
             del self.api.objects[SLICE]
         self.until_published()
+
+    def test_publisher_reconnects_after_a_server_error(self):
+        self.pod("--kubernetes-service", "mail:8080")
+        self.started()
+        self.until_published()
+        self.fail_connections_until_request(500, SLICE)
 
     def test_goose_of_own_nodes_writes_itself_in(self):
         self.run_one("--kubernetes-service", "mail:8080", **self.api.variables)
