@@ -55,7 +55,7 @@ Script::Script(net::Loop& loop, ScriptChannels channels, Duration limit, StoreLi
              channels.watch.release(),
              {.on_packet =
                   [this](std::string_view packet) { on_watch_report(os::parse_report(packet)); },
-              .on_end = [this] { is_watched_ = false; }}} {}
+              .on_end = [this] { on_watch_lost(); }}} {}
 
 void Script::read(OnRead on_read) {
   ask({"read"}, [this, on_read = std::move(on_read)](const os::ProgramReport* report) {
@@ -118,9 +118,16 @@ void Script::start_watch() { static_cast<void>(watch_.send(os::request_of("0", {
 
 /// A script without `watch` ends at once. So only one that has printed something counts.
 void Script::on_watch_report(const os::ProgramReport& report) {
-  is_watched_ = report.exit_code.empty();
-  if (is_watched_) return on_change_();
+  if (report.exit_code.empty()) {
+    is_watched_ = true;
+    return on_change_();
+  }
   watch_timer_ = loop_.timer_at(net::Loop::now() + watch_interval, [this] { start_watch(); });
+  on_watch_lost();
+}
+
+void Script::on_watch_lost() {
+  if (std::exchange(is_watched_, false)) on_change_();
 }
 
 }  // namespace duckduckgoose::elector

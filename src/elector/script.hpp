@@ -71,6 +71,7 @@ class Script final : public Store {
   void on_response(const os::ProgramReport* report);
   void start_watch();
   void on_watch_report(const os::ProgramReport& report);
+  void on_watch_lost();
   /// True if the script has succeeded. Otherwise this function reports the reason to the listener.
   bool check(std::string_view call, const os::ProgramReport* report);
 

@@ -55,7 +55,8 @@ class Store {
   virtual void swap(const CompareAndSwap& swap, std::function<void()> on_end) = 0;
 
   /// From now on `on_change` is called whenever the record may have changed, also during a request.
-  /// Call this once at most.
+  /// It is also called when is_watched() becomes false, because the caller would otherwise keep
+  /// its long polling interval. Call this once at most.
   virtual void watch(std::function<void()> on_change) = 0;
   /// True if the store reports changes now. Otherwise the caller has to read more often.
   [[nodiscard]] virtual bool is_watched() const = 0;

@@ -60,9 +60,9 @@ void LeaseStore::watch(std::function<void()> on_change) {
         on_change();
       },
       [this, on_change](const ApiError& /*why*/) {
-        is_watched_ = false;
         watch_timer_ = loop_.timer_at(net::Loop::now() + watch_backoff,
                                       [this, on_change] { watch(on_change); });
+        if (std::exchange(is_watched_, false)) on_change();
       });
 }
 

@@ -135,6 +135,12 @@ class LeaseTest(PodTest):
         self.until_requests("GET", LEASE, 4)
         self.assertEqual(self.lines(), [])
 
+    def test_spare_takes_over_promptly_after_its_watch_has_failed(self):
+        """With a working watch, the next read would be due after 60 s."""
+        self.start_spare_and_break_its_watch(lease="10m")
+        self.api.free_lease()
+        self.started()
+
     def test_pod_that_is_refused_for_a_lease_is_not_healthy(self):
         """The pods run at the same time, each with a server of its own."""
         pods = {}

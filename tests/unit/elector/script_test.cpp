@@ -155,7 +155,7 @@ TEST_F(Scripts, report_changes) {
   until([&] { return changes == 2; });
   std::ofstream{folder_ + "/end"} << "";
   until([&] { return !script_->is_watched(); });
-  EXPECT_EQ(changes, 2);
+  EXPECT_EQ(changes, 3) << "the loss of the watch must trigger a read";
 }
 
 TEST_F(Scripts, need_not_report_changes) {
