@@ -72,16 +72,20 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
 }
 
 /// Why the runner is not healthy. Kubernetes then restarts its container, which people can see. A
-/// store that is only away is no reason, because all pods would restart at once.
+/// store that is only away is no reason, because all pods would restart at once. Neither is a slow
+/// start: a restart would reset the start timeout, so the application would never get enough time.
 std::string why_unhealthy(const RunnerFacts& facts, Instant now) {
   const RunnerLeaseSource& source = facts.lease_source;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   const auto refused = source.refused_since();
   if (refused && now - *refused >= source.promise()) return source.trouble();
-  if (const auto* const moved = supervisor.aside().moved(now)) return moved->why();
+  const auto is_fault = [&](const supervise::RecentFailure* failure) {
+    return failure != nullptr && !supervisor.service().might_be_slow_start(failure->cause, now);
+  };
+  if (const auto* const moved = supervisor.aside().moved(now); is_fault(moved)) return moved->why();
   if (facts.driver.is_up() || (!source.has_lease() && !supervisor.is_warm())) return {};
   const auto* const kept = supervisor.aside().kept(now);
-  return kept != nullptr && source.has_lease() ? kept->why() : supervisor.service().crash_loop(now);
+  return is_fault(kept) && source.has_lease() ? kept->why() : supervisor.service().crash_loop(now);
 }
 
 /// Why the runner is not ready. A pod that waits is ready, because a rollout would hang otherwise.

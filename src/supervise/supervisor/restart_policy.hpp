@@ -58,6 +58,11 @@ class RestartPolicy {
     owes_hook_ = false;
     if (!has_checks_) succeeded(now);
   }
+  void hook_failed(Instant now) {
+    hook_gets_more_time_ = !is_starting(now) && start_time_ < longest_;
+  }
+  /// True if the last failed run of the on-goose hook used up its time, and the next run gets more.
+  [[nodiscard]] bool hook_gets_more_time() const { return hook_gets_more_time_; }
 
   /// To be called at each start of the command. A restart before the first successful check does
   /// not reset the start timeout. Otherwise a command that ends again and again would never move to
@@ -123,6 +128,12 @@ class RestartPolicy {
   [[nodiscard]] bool is_starting(Instant now) const {
     return starts_since_ && now - *starts_since_ < start_time_;
   }
+  /// True if no check has succeeded since the start, and the work has not had the longest start
+  /// timeout yet. If the work `is_here`, the current attempt continues past start_time(), because
+  /// failed checks stop a command only when another machine takes over.
+  [[nodiscard]] bool check_gets_more_time(Instant now, bool is_here) const {
+    return starts_since_ && (is_here ? now - *starts_since_ : start_time_) < longest_;
+  }
   /// How long ago the command has started last.
   [[nodiscard]] Duration uptime(Instant now) const { return now - command_since_; }
 
@@ -146,7 +157,8 @@ class RestartPolicy {
   /// When the present start began. None: the start has succeeded, or the work has not begun.
   std::optional<Instant> starts_since_;
   bool owes_hook_ = false;  ///< The on-goose hook has not succeeded yet.
-  Instant command_since_;   ///< When the command has started last.
+  bool hook_gets_more_time_ = false;
+  Instant command_since_;  ///< When the command has started last.
   /// The checks that have failed in a row, since the work came to this machine or stayed().
   int failed_checks_ = 0;
   Duration backoff_ = backoff_min;

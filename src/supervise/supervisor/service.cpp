@@ -118,6 +118,7 @@ void Service::on_hook_exit(Step& step, int exit_code) {
   step.cancel(Timer::start_timeout);
   if (exit_code != 0) {
     step.warn("hook", "the on-goose hook failed: " + os::how_ended(exit_code));
+    policy_.hook_failed(step.in.now);
     step.out.offer = GiveUpCause::hook_failed;
     return;
   }
@@ -174,6 +175,12 @@ void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
 
 std::string Service::crash_loop(Instant now) const {
   return bad_exits_ > 1 && !is_stable(now) ? last_exit_ : std::string{};
+}
+
+bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {
+  if (!crash_loop(now).empty()) return false;
+  if (cause == GiveUpCause::hook_failed) return policy_.hook_gets_more_time();
+  return cause == GiveUpCause::unhealthy && policy_.check_gets_more_time(now, is_active());
 }
 
 Condition Service::condition(Instant now, const JobSettings& job) const {

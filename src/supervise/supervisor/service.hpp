@@ -105,6 +105,9 @@ class Service {
   /// How the command keeps ending, as a clause. Empty: the command has not ended too early twice in
   /// a row, or is stable now.
   [[nodiscard]] std::string crash_loop(Instant now) const;
+  /// True if the recent failure with this cause was a start timeout, and a longer attempt is in
+  /// progress or still to come.
+  [[nodiscard]] bool might_be_slow_start(GiveUpCause cause, Instant now) const;
   /// Says whether the job starts, runs or fails. Meaningful only while is_active().
   [[nodiscard]] Condition condition(Instant now, const JobSettings& job) const;
   [[nodiscard]] const HealthCheck& health() const { return health_; }

@@ -72,6 +72,31 @@ class ProbesTest(RunTest):
         up.touch()
         until_probe(runner, "/readyz", 200)
 
+    def test_slow_start_is_unready_but_healthy_before_and_after_it_moves(self):
+        for slow in ("--health", "false"), ("--on-goose", "sleep 1000", "--stop-timeout", "1s"):
+            with self.subTest(slow[0]):
+                self.store = fake_store.FakeStore(self.folder)
+                runner = self.runner(*slow, "--start-timeout", "1s")
+                harness.until("it timed out", lambda it=runner: "event=aside" in it.words())
+                self.assertEqual(probe(runner, "/healthz")[0], 200)
+                self.assertEqual(probe(runner, "/readyz")[0], 503)
+                spare = self.runner()
+                until_probe(runner, "/readyz", 503, "for 1 min")
+                self.assertEqual(probe(runner, "/healthz")[0], 200)
+                for it in runner, spare:
+                    it.kill()
+
+    def test_hook_that_fails_before_its_timeout_is_not_healthy(self):
+        runner = self.runner("--on-goose", "false", "--start-timeout", "80s")
+        until_probe(runner, "/healthz", 503, "hook")
+
+    def test_check_that_fails_after_a_successful_start_is_not_healthy(self):
+        down = pathlib.Path(self.folder, "down")
+        runner = self.runner("--health", f"test ! -e {down}")
+        harness.until("it runs", lambda: self.lines() and probe(runner, "/readyz")[0] == 200)
+        down.touch()
+        until_probe(runner, "/healthz", 503, "health")
+
     def test_port_only_shows(self):
         runner = self.runner()
         until_probe(runner, "/status", 404, "/readyz")

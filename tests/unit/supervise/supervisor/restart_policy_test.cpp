@@ -116,6 +116,27 @@ TEST(RestartPolicy, give_an_on_goose_hook_more_time_until_it_succeeds) {
   EXPECT_EQ(policy.start_time(), 10s);
 }
 
+TEST(RestartPolicy, check_gets_more_time_until_the_longest_attempt_has_failed) {
+  RestartPolicy policy{true, 40s};
+  for (const bool expected : {true, true, false}) {
+    policy.turn_begins();
+    policy.command_starts(Instant{});
+    EXPECT_EQ(policy.check_gets_more_time(Instant{10min}, false), expected);
+    EXPECT_TRUE(policy.check_gets_more_time(Instant{89s}, true));
+    EXPECT_FALSE(policy.check_gets_more_time(Instant{90s}, true));
+  }
+}
+
+TEST(RestartPolicy, hook_gets_more_time_until_the_longest_attempt_has_failed) {
+  RestartPolicy policy{false, 40s};
+  for (const bool expected : {true, true, false}) {
+    policy.hook_starts(Instant{});
+    policy.hook_failed(Instant{policy.start_time()});
+    policy.stayed();
+    EXPECT_EQ(policy.hook_gets_more_time(), expected);
+  }
+}
+
 TEST(RestartPolicy, count_the_time_of_a_command_from_its_last_start) {
   RestartPolicy policy{false, 10s};
   policy.turn_begins();
