@@ -85,6 +85,28 @@ net::Response get_readyz(const StatusInputs& facts, const net::Request& /*reques
   return why ? response_of(unavailable("not_ready", *why + ".")) : plain("ready");
 }
 
+/// Why the command does not work on this node, as a clause. Empty: it is running here, or has not
+/// failed here recently. Failures on other nodes are ignored, because a pod with a fixed version
+/// must become ready while the old pods are still crashing.
+std::string why_command_fails(const supervise::Supervisor& supervisor, Instant now) {
+  if (supervisor.service().is_active()) {
+    const auto [state, why] = supervisor.condition(now);
+    if (state == names::ServiceState::running) return {};
+    return why.empty() ? "its command is starting" : why;
+  }
+  if (const auto* const moved = supervisor.aside().moved(now)) return moved->why();
+  if (const auto& hook = supervisor.last_hook().failure())
+    return "its on-duck hook failed: " + *hook;
+  return supervisor.is_warm() ? supervisor.service().crash_loop(now) : std::string{};
+}
+
+net::Response get_command_readyz(const StatusInputs& facts, const net::Request& request) {
+  net::Response of_node = get_readyz(facts, request);
+  const std::string why = why_command_fails(facts.work.supervisor(), net::Loop::now());
+  if (of_node.status != 200 || why.empty()) return of_node;
+  return response_of(unavailable("not_ready", "This node is not ready because " + why + "."));
+}
+
 void get_names(NameFinder& finder, const net::Request& /*request*/, net::Responder responder) {
   finder.list_all([responder = std::move(responder)](const NameFinder::Names& names) mutable {
     if (!names) return responder.answer(response_of(names.error()));
@@ -141,6 +163,7 @@ Api::Api(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder, 
       // A node ends when its disk fails, so each node that answers is healthy.
       {"/healthz", Method::get, at_once(text, "healthy")},
       {"/readyz", Method::get, at_once(get_readyz, inputs)},
+      {"/readyz/command", Method::get, at_once(get_command_readyz, inputs)},
       {"/metrics", Method::get, at_once(&MetricsPage::get, &metrics_)},
       {wire::names_path, Method::get, bind_front(get_names, std::ref(finder))},
       {"/members", Method::get, at_once(get_members, inputs), "GET, HEAD, OPTIONS, POST"},

@@ -64,6 +64,7 @@ constexpr std::string_view paths =
 /ping            pong!
 /healthz         200 while the node runs
 /readyz          200 when the next node may be stopped
+/readyz/command  like /readyz, but 503 while the command is starting or failing here
 /metrics         numbers for Prometheus
 /members         all nodes; POST invites one
 /members/ID      DELETE removes a node

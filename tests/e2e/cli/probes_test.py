@@ -1,4 +1,4 @@
-"""`duckduckgoose run --probe-port`: what Kubernetes and Prometheus see of a runner with a store."""
+"""What Kubernetes and Prometheus see of a runner with --probe-port, and of a node's command."""
 
 import pathlib
 import socket
@@ -118,6 +118,31 @@ class ProbesTest(RunTest):
                     done = harness.call("run", *words, "--", "true")
                     self.assertEqual(done[0], code, done)
                     self.assertIn(what, done[2])
+
+
+class NodeProbesTest(RunTest):
+    PATH = "/readyz/command"
+
+    def test_crashing_command_makes_only_its_own_node_unready(self):
+        broken = self.run_one(cmd=self.script("exit 3"))
+        until_probe(broken, self.PATH, 503, "exit code 3")
+        fixed = [self.run_one(DUCK_JOIN=broken.address) for _ in range(2)]
+        self.started()
+        until_probe(broken, self.PATH, 503, "again and again")
+        for it in fixed:
+            until_probe(it, self.PATH, 200)
+        self.assertEqual([probe(broken, it)[0] for it in ("/healthz", "/readyz")], [200, 200])
+
+    def test_goose_is_ready_once_its_check_succeeds(self):
+        up = pathlib.Path(self.folder, "up")
+        node = self.run_one("--health", f"test -e {up}", "--start-timeout", "10m")
+        until_probe(node, self.PATH, 503, "its check")
+        up.touch()
+        until_probe(node, self.PATH, 200)
+
+    def test_node_that_has_not_joined_its_cluster_is_unready(self):
+        node = self.run_one(DUCK_JOIN=f"localhost:{harness.free_port()}")
+        until_probe(node, self.PATH, 503, "cluster")
 
 
 if __name__ == "__main__":
