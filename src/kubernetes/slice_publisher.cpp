@@ -48,13 +48,19 @@ void SlicePublisher::read() {
 void SlicePublisher::on_read(const net::ClientResponse& response) {
   if (response.status == 404) return create(response.own_address);
   if (response.status != 200) return fail(error_in(response, "get").message);
-  const auto found = wire::parse_endpoint_slice(response.body);
+  auto found = wire::parse_endpoint_slice(response.body);
   if (!found) return fail("the API server answers with no EndpointSlice: " + found.error().reason);
+  // Another program might fill in a field that this pod does not know. Removing it would start a
+  // fight over the EndpointSlice.
+  if (settings_.node.empty()) found->node.clear();
+  if (settings_.pod.empty()) found->pod.clear();
   const wire::EndpointSlice wanted{.version = found->version,
                                    .service = settings_.service.name,
                                    .token = turn_->token,
                                    .addresses = {response.own_address},
                                    .is_ready = turn_->is_up,
+                                   .node = settings_.node,
+                                   .pod = settings_.pod,
                                    .ports = settings_.ports};
   const bool was_published = std::exchange(is_published_, *found == wanted);
   if (is_published_) {
@@ -72,7 +78,7 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
         "delete endpointslice " +
         settings_.service.name + "`");
   }
-  const std::string patch = wire::patch_of(wanted);
+  const std::string patch = wire::patch_of(wanted, settings_.service.space);
   write({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
         "patch");
 }

@@ -16,6 +16,8 @@ struct ServiceSettings {
   ApiAccess access;
   ObjectName service;  ///< The name of the Service, and of its EndpointSlice.
   std::vector<wire::SlicePort> ports;
+  std::string node;  ///< The Kubernetes node of this pod. Empty: it is not known.
+  std::string pod;   ///< The name of this pod. Empty: it is not known.
 };
 
 /// Writes the address of this pod into the EndpointSlice of a Service while the command runs here.

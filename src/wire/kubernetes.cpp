@@ -94,7 +94,9 @@ std::expected<EndpointSlice, WireError> parse_endpoint_slice(std::string_view js
   const boost::json::value* const ready = value_at(*tree, "/endpoints/0/conditions/ready");
   EndpointSlice slice{.version = text_at(*tree, "/metadata/resourceVersion"),
                       .service = text_at(*tree, "/metadata/labels/kubernetes.io~1service-name"),
-                      .is_ready = ready != nullptr && ready->is_bool() && ready->get_bool()};
+                      .is_ready = ready != nullptr && ready->is_bool() && ready->get_bool(),
+                      .node = text_at(*tree, "/endpoints/0/nodeName"),
+                      .pod = text_at(*tree, "/endpoints/0/targetRef/name")};
   if (slice.version.empty()) return invalid("it has no resourceVersion");
   const std::string token = text_at(*tree, "/metadata/annotations/duckduckgoose~1token");
   std::from_chars(token.data(), token.data() + token.size(), slice.token.value);
@@ -109,7 +111,7 @@ std::expected<EndpointSlice, WireError> parse_endpoint_slice(std::string_view js
   return slice;
 }
 
-std::string patch_of(const EndpointSlice& slice) {
+std::string patch_of(const EndpointSlice& slice, const std::string& space) {
   std::string out = R"({"metadata":{)";
   json::write_member(out, "resourceVersion", slice.version);
   write_slice_labels(out, slice.service);
@@ -117,6 +119,13 @@ std::string patch_of(const EndpointSlice& slice) {
   json::write_member(out, "duckduckgoose/token", std::to_string(slice.token.value));
   out += R"(}},"endpoints":[{)";
   json::write_member(out, "addresses", slice.addresses);
+  if (!slice.node.empty()) json::write_member(out, "nodeName", slice.node);
+  if (!slice.pod.empty()) {
+    out += R"(,"targetRef":{"kind":"Pod")";
+    json::write_member(out, "namespace", space);
+    json::write_member(out, "name", slice.pod);
+    out += '}';
+  }
   out += R"(,"conditions":{)";
   json::write_member(out, "ready", slice.is_ready);
   out += R"(}}],"ports":[)";

@@ -54,6 +54,8 @@ struct EndpointSlice {
   Token token{};          ///< The annotation `duckduckgoose/token`. 0: there is none.
   std::vector<std::string> addresses{};  ///< The first address of each endpoint.
   bool is_ready = false;                 ///< The first endpoint is ready.
+  std::string node{};  ///< The nodeName of the first endpoint. Empty: it has none.
+  std::string pod{};   ///< The targetRef.name of the first endpoint. Empty: it has none.
   std::vector<SlicePort> ports{};
   bool operator==(const EndpointSlice&) const = default;
 };
@@ -61,8 +63,8 @@ struct EndpointSlice {
 [[nodiscard]] std::expected<EndpointSlice, WireError> parse_endpoint_slice(std::string_view json);
 
 /// A merge patch that writes `slice`, which must have one address. The API server applies the patch
-/// only if the stored EndpointSlice still has `slice.version`.
-[[nodiscard]] std::string patch_of(const EndpointSlice& slice);
+/// only if the stored EndpointSlice still has `slice.version`. `space` is the namespace of the pod.
+[[nodiscard]] std::string patch_of(const EndpointSlice& slice, const std::string& space);
 
 /// An EndpointSlice without endpoints for a Service, with its name, for addresses of the same
 /// family as `address`.

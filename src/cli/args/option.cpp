@@ -126,6 +126,11 @@ constexpr auto table = std::to_array<OptionSpec>({
      "Kubernetes Service for the active pod",
      "The Service, which must have no selector, is routed to this port of the pod that runs "
      "CMD. Examples: mail:8080 or mail:http=8080,dns=53/udp."},
+    {Opt::kubernetes_node, "--kubernetes-node", "DUCK_KUBERNETES_NODE", "NAME",
+     "Name of the Kubernetes node that runs this pod",
+     "With --kubernetes-service, it becomes the endpoint's nodeName."},
+    {Opt::kubernetes_pod, "--kubernetes-pod", "DUCK_KUBERNETES_POD", "NAME", "Name of this pod",
+     "With --kubernetes-service, it becomes the endpoint's targetRef."},
     {Opt::unit, "--unit", "", "UNIT,...", "One or more systemd units to run instead of CMD",
      "They start in the order given and stop in reverse order."},
     {Opt::takeover_delay, "--takeover-delay", "DUCK_TAKEOVER_DELAY", "TIME",
@@ -172,7 +177,8 @@ constexpr auto of_work = std::to_array<Opt>(
     {Opt::vip, Opt::on_goose, Opt::on_duck, Opt::health, Opt::health_timeout, Opt::on_change,
      Opt::grace, Opt::stop_timeout, Opt::start_timeout, Opt::kill_mode, Opt::contain});
 constexpr auto of_run = std::to_array<Opt>({Opt::on_exit, Opt::once, Opt::warm, Opt::elector,
-                                            Opt::lease, Opt::probe_port, Opt::kubernetes_service});
+                                            Opt::lease, Opt::probe_port, Opt::kubernetes_service,
+                                            Opt::kubernetes_node, Opt::kubernetes_pod});
 constexpr auto of_service = std::to_array<Opt>({Opt::unit, Opt::takeover_delay, Opt::ready});
 constexpr auto hooks =
     std::to_array<Opt>({Opt::on_goose, Opt::on_duck, Opt::on_change, Opt::health, Opt::ready});

@@ -48,6 +48,8 @@ enum class Opt : std::uint8_t {
   lease,
   probe_port,
   kubernetes_service,
+  kubernetes_node,
+  kubernetes_pod,
   unit,
   takeover_delay,
   ready,

@@ -42,6 +42,14 @@ std::vector<wire::SlicePort> parse_slice_ports(std::string_view list) {
   return ports;
 }
 
+/// Reads an option that names a Kubernetes object. Empty: the option is not set.
+Expected<std::string> object_name_in(const Values& values, Opt opt) {
+  const auto given = values.find(opt);
+  if (!given) return {};
+  if (kubernetes::is_object_name(given->text)) return given->text;
+  return refuse_value(*given, "is not a valid Kubernetes name; set it through the downward API");
+}
+
 }  // namespace
 
 kubernetes::ApiAccess api_access_in(const Environment& environment) {
@@ -76,13 +84,18 @@ Expected<supervise::MakePublisher> publisher_in(const Values& values) {
                         "is no Service with the port of your application: write mail:8080, or "
                         "mail:http=8080,dns=53/udp if the ports of the Service have names");
   }
+  const auto node = object_name_in(values, Opt::kubernetes_node);
+  if (!node) return std::unexpected(node.error());
+  const auto pod = object_name_in(values, Opt::kubernetes_pod);
+  if (!pod) return std::unexpected(pod.error());
   kubernetes::ApiAccess access = api_access_in(values.environment());
   const auto space = kubernetes::own_namespace(access);
   if (!access.server || !space) {
     return refuse(exit_code::configuration,
                   "{} works only in a pod of Kubernetes that has a service account", given->source);
   }
-  const kubernetes::ServiceSettings settings{std::move(access), {*space, name}, std::move(ports)};
+  const kubernetes::ServiceSettings settings{
+      std::move(access), {*space, name}, std::move(ports), *node, *pod};
   return [settings](net::Loop& loop, Log& log, std::function<void()> on_change) {
     return std::make_unique<kubernetes::SlicePublisher>(loop, log, settings, std::move(on_change));
   };

@@ -17,7 +17,8 @@ namespace duckduckgoose::cli {
 /// error (78) says that the namespace is needed, because this process has no service account.
 [[nodiscard]] Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text);
 
-/// Reads --kubernetes-service. The function is empty if the option is not given.
+/// Reads --kubernetes-service, --kubernetes-node and --kubernetes-pod. The function is empty if the
+/// first option is not given.
 [[nodiscard]] Expected<supervise::MakePublisher> publisher_in(const Values& values);
 
 }  // namespace duckduckgoose::cli

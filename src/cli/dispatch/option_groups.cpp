@@ -26,7 +26,8 @@ std::vector<OptionGroup> candidate_groups(const Command& command) {
          {Opt::on_exit, Opt::once, Opt::warm, Opt::stop_timeout, Opt::grace, Opt::kill_mode,
           Opt::contain}},
         {"External store options",
-         {Opt::elector, Opt::lease, Opt::probe_port, Opt::kubernetes_service}},
+         {Opt::elector, Opt::lease, Opt::probe_port, Opt::kubernetes_service, Opt::kubernetes_node,
+          Opt::kubernetes_pod}},
         {"General options", {Opt::log_level, Opt::log_format, Opt::help}},
     };
   }

@@ -200,8 +200,8 @@ class ServiceTest(PodTest):
         super().setUp()
         self.api.free_lease()
 
-    def until_published(self, is_ready=True):
-        wanted = [{"addresses": ["127.0.0.1"], "conditions": {"ready": is_ready}}]
+    def until_published(self, is_ready=True, **fields):
+        wanted = [{"addresses": ["127.0.0.1"], "conditions": {"ready": is_ready}, **fields}]
 
         def published():
             it = self.api.objects.get(SLICE, {})
@@ -222,6 +222,21 @@ class ServiceTest(PodTest):
         with self.api.changed:
             del self.api.objects[SLICE]
         self.until_published()
+
+    def test_endpoint_names_its_node_and_pod(self):
+        self.api.variables |= {"DUCK_KUBERNETES_NODE": "n1.example", "DUCK_KUBERNETES_POD": "a-0"}
+        runner = self.pod("--kubernetes-service", "mail:8080")
+        self.started()
+        self.until_published(nodeName="n1.example",
+                             targetRef={"kind": "Pod", "namespace": "shop", "name": "a-0"})
+        harness.until("it has settled", lambda: "shop/mail has this pod" in runner.words())
+
+    def test_refuses_an_invalid_node_or_pod_name(self):
+        for option in "--kubernetes-node", "--kubernetes-pod":
+            code, _, errors = harness.call("run", "--kubernetes-service", "mail:80", option,
+                                           "Not_Valid", "--", "true")
+            self.assertEqual(code, harness.USAGE)
+            self.assertIn("is not a valid Kubernetes name", errors)
 
     def test_publisher_reconnects_after_a_server_error(self):
         self.pod("--kubernetes-service", "mail:8080")
