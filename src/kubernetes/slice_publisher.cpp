@@ -12,6 +12,9 @@ constexpr Duration retry_interval = std::chrono::seconds{1};
 /// The most writes that follow each other without a pause: one makes the EndpointSlice, one may
 /// lose a race, one has the address, and one says that the command is up.
 constexpr int quick_writes_max = 4;
+/// The longest time by which a withdrawal delays the exit of the pod, including all retries.
+constexpr Duration withdrawal_timeout = std::chrono::seconds{2};
+constexpr Duration withdrawal_backoff = std::chrono::milliseconds{200};
 
 }  // namespace
 
@@ -26,6 +29,7 @@ SlicePublisher::SlicePublisher(net::Loop& loop, Log& log, ServiceSettings settin
       api_{loop, settings_.access, request_timeout} {}
 
 void SlicePublisher::follow(const std::optional<Turn>& turn) {
+  if (is_withdrawing_) return;
   const bool is_same_turn = turn && turn_ && turn->token == turn_->token;
   if (is_same_turn ? turn_->is_up || !turn->is_up : !turn && !turn_) return;
   turn_ = turn;
@@ -36,11 +40,12 @@ void SlicePublisher::follow(const std::optional<Turn>& turn) {
 }
 
 void SlicePublisher::read() {
-  if (!turn_) return;
+  if (!turn_) return read_to_withdraw();
   is_busy_ = true;
   api_.send({.target = path_}, [this](const ApiClient::Result& response) {
     is_busy_ = false;
-    if (turn_) response ? on_read(*response) : fail(response.error().message);
+    if (!turn_) return read_to_withdraw();
+    response ? on_read(*response) : fail(response.error().message);
   });
 }
 
@@ -50,6 +55,7 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   if (response.status != 200) return fail(error_in(response, "get").message);
   auto found = wire::parse_endpoint_slice(response.body);
   if (!found) return fail("the API server answers with no EndpointSlice: " + found.error().reason);
+  if (found->token == written_token_) stored_token_ = written_token_;
   // Another program might fill in a field that this pod does not know. Removing it would start a
   // fight over the EndpointSlice.
   if (settings_.node.empty()) found->node.clear();
@@ -78,6 +84,7 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
         "delete endpointslice " +
         settings_.service.name + "`");
   }
+  written_token_ = wanted.token;
   const std::string patch = wire::patch_of(wanted, settings_.service.space);
   write({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
         "patch");
@@ -97,7 +104,7 @@ void SlicePublisher::write(const net::ClientRequest& request, std::string_view v
   is_busy_ = true;
   api_.send(request, [this, verb](const ApiClient::Result& response) {
     is_busy_ = false;
-    if (!turn_) return;
+    if (!turn_) return read_to_withdraw();
     if (!response) return fail(response.error().message);
     const bool has_lost_race = response->status == 409;
     if (response->status / 100 != 2 && !has_lost_race) {
@@ -108,6 +115,61 @@ void SlicePublisher::write(const net::ClientRequest& request, std::string_view v
     ++writes_;
     read_after(Duration{0});
   });
+}
+
+/// A request that is in flight finishes first. If it were cancelled, a write could still arrive
+/// after the next read, and leave the address of this pod behind.
+void SlicePublisher::withdraw(std::function<void()> done) {
+  is_withdrawing_ = true;
+  turn_.reset();
+  if (written_token_ == Token{}) return done();
+  on_withdrawn_ = std::move(done);
+  withdrawal_timer_ = loop_.timer_at(net::Loop::now() + withdrawal_timeout, [this] {
+    end_withdrawal("the API server did not accept the change in time");
+  });
+  timer_.cancel();
+  if (!is_busy_) read_to_withdraw();
+}
+
+void SlicePublisher::read_to_withdraw() {
+  if (!on_withdrawn_) return;
+  api_.send({.target = path_}, [this](const ApiClient::Result& response) {
+    if (!response) return retry_withdrawal(response.error());
+    if (response->status == 404) return end_withdrawal({});
+    if (response->status != 200) return retry_withdrawal(error_in(*response, "get"));
+    const auto found = wire::parse_endpoint_slice(response->body);
+    if (!found) return end_withdrawal(found.error().reason);
+    const bool is_own = found->token != Token{} &&
+                        (found->token == written_token_ || found->token == stored_token_);
+    is_own && !found->addresses.empty() ? remove_endpoints(found->version) : end_withdrawal({});
+  });
+}
+
+void SlicePublisher::remove_endpoints(const std::string& version) {
+  const std::string patch = wire::patch_without_endpoints(version);
+  api_.send({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
+            [this](const ApiClient::Result& response) {
+              if (!response) return retry_withdrawal(response.error());
+              if (response->status != 200) return retry_withdrawal(error_in(*response, "patch"));
+              log_.info("endpoint",
+                        "removed this pod from EndpointSlice " + settings_.service.text());
+              end_withdrawal({});
+            });
+}
+
+void SlicePublisher::retry_withdrawal(const ApiError& error) {
+  error.is_refusal() ? end_withdrawal(error.message) : read_after(withdrawal_backoff);
+}
+
+void SlicePublisher::end_withdrawal(const std::string& failure) {
+  if (!on_withdrawn_) return;
+  if (!failure.empty()) {
+    log_.warn("endpoint",
+              "cannot remove this pod from EndpointSlice " + settings_.service.text() + ": " +
+                  failure +
+                  "; if no other pod takes over, delete it, or clients might reach the wrong pod");
+  }
+  std::exchange(on_withdrawn_, nullptr)();
 }
 
 /// A Service that leads to this pod goes on to do so while the API server fails.

@@ -25,12 +25,16 @@ struct ServiceSettings {
 /// Each write has the fencing token, and replaces only the version that was read last, and never a
 /// higher token. So a late request of the previous pod changes nothing. The publisher reads again
 /// and again, because somebody may delete or edit the EndpointSlice.
+///
+/// withdraw() empties the endpoints, because Kubernetes can give the IP address of this pod to an
+/// unrelated pod. The EndpointSlice and its token stay, so that late writes are still fenced off.
 class SlicePublisher final : public supervise::EndpointPublisher {
  public:
   SlicePublisher(net::Loop& loop, Log& log, ServiceSettings settings,
                  std::function<void()> on_change);
 
   void follow(const std::optional<Turn>& turn) override;
+  void withdraw(std::function<void()> done) override;
   [[nodiscard]] std::string trouble() const override { return trouble_; }
 
  private:
@@ -38,6 +42,10 @@ class SlicePublisher final : public supervise::EndpointPublisher {
   void on_read(const net::ClientResponse& response);
   void create(const std::string& own_address);
   void write(const net::ClientRequest& request, std::string_view verb);
+  void read_to_withdraw();
+  void remove_endpoints(const std::string& version);
+  void retry_withdrawal(const ApiError& error);
+  void end_withdrawal(const std::string& failure);
   void fail(const std::string& why);
   void set_trouble(std::string trouble);
   void read_after(Duration pause);
@@ -55,9 +63,14 @@ class SlicePublisher final : public supervise::EndpointPublisher {
   bool is_busy_ = false;       ///< A request is under way.
   bool is_published_ = false;  ///< The last read of this turn has shown what this pod has written.
   int writes_ = 0;             ///< The writes since a read has last shown the wanted content.
+  Token written_token_{};      ///< The token of the last write, which might have failed. 0: none.
+  Token stored_token_{};       ///< The last token of this pod that a read has shown. 0: none.
+  bool is_withdrawing_ = false;         ///< withdraw() was called.
+  std::function<void()> on_withdrawn_;  ///< Set from withdraw() until the withdrawal is over.
   std::string trouble_;
-  net::Timer timer_;         ///< Begins the next read.
-  net::Timer change_timer_;  ///< Calls `on_change_`.
+  net::Timer timer_;             ///< Begins the next read.
+  net::Timer change_timer_;      ///< Calls `on_change_`.
+  net::Timer withdrawal_timer_;  ///< Gives the withdrawal up.
 };
 
 }  // namespace duckduckgoose::kubernetes

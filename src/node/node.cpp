@@ -26,6 +26,7 @@ struct Node::Impl {
   void begin_with_new_id(const NewId& needed);
   void stop();
   void hand_over_and_end();
+  void end_after_stop();
   void stop_without_keeper();
   void end(ProcessExit failure);
   /// Makes a callback that calls `method` of the present instance, if there is one.
@@ -239,17 +240,21 @@ void Node::Impl::hand_over_and_end() {
         keeper.tell(keeper::CleanExit{});
         history.finish();
       }
-      const supervise::HookFailure hook = instance->hook_failure();
-      if (stops_because == ReleaseReason::keeper_dead) {
-        end({exit_code::try_again, "the keeper is dead, so this node handed over and stopped"});
-      } else if (exit_with == exit_code::success && hook) {
-        end({exit_code::try_again, "the on-duck hook failed (" + *hook +
-                                       "), so what it undoes may still be there: check this host"});
-      } else {
-        end({exit_with, {}});
-      }
+      instance->withdraw_endpoint([this] { end_after_stop(); });
     });
   });
+}
+
+void Node::Impl::end_after_stop() {
+  const supervise::HookFailure hook = instance->hook_failure();
+  if (stops_because == ReleaseReason::keeper_dead) {
+    end({exit_code::try_again, "the keeper is dead, so this node handed over and stopped"});
+  } else if (exit_with == exit_code::success && hook) {
+    end({exit_code::try_again, "the on-duck hook failed (" + *hook +
+                                   "), so what it undoes may still be there: check this host"});
+  } else {
+    end({exit_with, {}});
+  }
 }
 
 /// Without a keeper no process could prove this node's death, so the node hands over and stops.

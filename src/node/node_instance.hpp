@@ -77,6 +77,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   [[nodiscard]] const supervise::HookFailure& hook_failure() const {
     return work_.supervisor().last_hook().failure();
   }
+  void withdraw_endpoint(std::function<void()> done) { work_.withdraw_endpoint(std::move(done)); }
   /// Answers the forwarded requests that still wait. To be called before this object is destroyed.
   void end_requests() { forwarder_.end(); }
 

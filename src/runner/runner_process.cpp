@@ -340,7 +340,12 @@ void RunnerProcess::resume_stopping() {
 
 void RunnerProcess::end(ProcessExit why) {
   if (std::exchange(has_ended_, true)) return;
-  timer_ = loop_.timer_at(net::Loop::now(), [this, why = std::move(why)] { on_end_(why); });
+  const auto finish = [this, why = std::move(why)] {
+    timer_ = loop_.timer_at(net::Loop::now(), [this, why] { on_end_(why); });
+  };
+  // The keeper repeats an unconfirmed release once this process has exited, and must not wait.
+  const bool may_linger = lease_source_->is_release_confirmed() || lease_source_->stop_has_failed();
+  driver_&& may_linger ? driver_->withdraw_endpoint(finish) : finish();
 }
 
 }  // namespace duckduckgoose::runner

@@ -139,6 +139,12 @@ std::string patch_of(const EndpointSlice& slice, const std::string& space) {
   return out + "]}";
 }
 
+std::string patch_without_endpoints(const std::string& version) {
+  std::string out = R"({"metadata":{)";
+  json::write_member(out, "resourceVersion", version);
+  return out + R"(},"endpoints":[]})";
+}
+
 std::string empty_endpoint_slice(const std::string& service, std::string_view address) {
   std::string out = R"({"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice")";
   json::write_member(out, "addressType", std::string{address.contains(':') ? "IPv6" : "IPv4"});

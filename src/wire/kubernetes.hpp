@@ -66,6 +66,9 @@ struct EndpointSlice {
 /// only if the stored EndpointSlice still has `slice.version`. `space` is the namespace of the pod.
 [[nodiscard]] std::string patch_of(const EndpointSlice& slice, const std::string& space);
 
+/// A merge patch that removes all endpoints if the stored EndpointSlice still has `version`.
+[[nodiscard]] std::string patch_without_endpoints(const std::string& version);
+
 /// An EndpointSlice without endpoints for a Service, with its name, for addresses of the same
 /// family as `address`.
 [[nodiscard]] std::string empty_endpoint_slice(const std::string& service,

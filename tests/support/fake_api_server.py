@@ -57,6 +57,7 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
         self.is_away = False  # Connections are closed without an answer.
         self.hangs_up = False  # A connection is closed after each write, without a word about it.
         self.silent_ports = set()  # The connections from these ports get no answer.
+        self.silent_paths = set()  # Requests for these paths get no response.
         self.failing_ports = {}  # The error status for all requests from each of these ports.
         self.watches_fail = False  # Open watches are cut off, and new ones get status 500.
         self.failed_watches = []  # The client port of each watch that got status 500.
@@ -136,7 +137,7 @@ class Request(http.server.BaseHTTPRequestHandler):
     def serve(self):
         server, port, path = self.server, self.client_address[1], self.path.split("?")[0]
         body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
-        if server.is_away or port in server.silent_ports:
+        if server.is_away or port in server.silent_ports or path in server.silent_paths:
             self.close_connection = server.is_away
             return
         if port in server.failing_ports:

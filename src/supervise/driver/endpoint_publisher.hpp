@@ -24,6 +24,11 @@ class EndpointPublisher {
   /// To be called after each step of the supervisor. None: the job is not started here.
   virtual void follow(const std::optional<Turn>& turn) = 0;
 
+  /// Stops sending clients to this machine, unless another machine has published itself since. Call
+  /// it once, just before the process exits. This is best effort: `done` is called within a few
+  /// seconds whatever the outcome, possibly before this function returns.
+  virtual void withdraw(std::function<void()> done) = 0;
+
   /// Why clients may not reach this machine in its turn, as a sentence. Empty: no reason is known.
   [[nodiscard]] virtual std::string trouble() const = 0;
 };

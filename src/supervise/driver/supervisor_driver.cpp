@@ -162,6 +162,10 @@ void SupervisorDriver::publish_endpoint() {
   publisher_->follow(EndpointPublisher::Turn{.token = lease->token, .is_up = is_up()});
 }
 
+void SupervisorDriver::withdraw_endpoint(std::function<void()> done) {
+  publisher_ ? publisher_->withdraw(std::move(done)) : done();
+}
+
 bool SupervisorDriver::is_up() const {
   const Service& service = supervisor_.service();
   return service.is_active() &&

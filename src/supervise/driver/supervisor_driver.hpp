@@ -63,6 +63,9 @@ class SupervisorDriver {
   void on_keeper_message(const keeper::FromKeeper& message);
   /// The keeper does not answer, or is dead. So this process ends the work itself.
   void take_over(ReleaseReason why) { post(Supervisor::KeeperLost{why}); }
+  /// Calls EndpointPublisher::withdraw(), or only `done` if there is no publisher. Call it after
+  /// the lease was released, so that it cannot delay the next machine.
+  void withdraw_endpoint(std::function<void()> done);
 
   [[nodiscard]] const Supervisor& supervisor() const { return supervisor_; }
   [[nodiscard]] bool is_healthy() const;

@@ -223,6 +223,56 @@ class ServiceTest(PodTest):
             del self.api.objects[SLICE]
         self.until_published()
 
+    def start_holder(self):
+        runner = self.pod("--kubernetes-service", "mail:8080")
+        self.started()
+        harness.until("it has settled", lambda: "shop/mail has this pod" in runner.words())
+        return runner
+
+    def stop(self, pod):
+        pod.signal(signal.SIGTERM)
+        self.assertEqual(pod.wait(), 0)
+
+    def test_holder_empties_the_endpoints_after_it_has_released_the_lease(self):
+        runner = self.start_holder()
+        holders = []
+        self.api.before_patch[SLICE] = lambda: holders.append(
+            self.api.objects[LEASE]["spec"]["holderIdentity"])
+        self.stop(runner)
+        harness.until("it is empty", lambda: self.api.objects[SLICE]["endpoints"] == [])
+        self.assertEqual(holders, [""])
+        self.assertEqual(self.api.objects[SLICE]["metadata"]["annotations"], {TOKEN: self.token()})
+
+    def test_goose_empties_the_endpoints_when_it_exits(self):
+        node = self.run_one("--kubernetes-service", "mail:8080", **self.api.variables)
+        self.started()
+        self.until_published()
+        self.stop(node)
+        harness.until("it is empty", lambda: self.api.objects[SLICE]["endpoints"] == [])
+
+    def test_exiting_holder_keeps_the_endpoint_of_a_successor_that_writes_first(self):
+        runner = self.start_holder()
+        later = {"metadata": {"annotations": {TOKEN: str(2 ** 53)}},
+                 "endpoints": [{"addresses": ["10.0.0.2"]}]}
+        self.api.before_patch[SLICE] = lambda: self.api.put(SLICE, later)
+        self.stop(runner)
+        harness.until("the successor stays",
+                      lambda: self.api.objects[SLICE]["endpoints"] == later["endpoints"])
+
+    def test_holder_exits_even_if_the_slice_is_unreachable(self):
+        runner = self.start_holder()
+        self.api.silent_paths = {SLICE}
+        self.stop(runner)
+        self.assertIn("cannot remove this pod from EndpointSlice shop/mail", runner.words())
+
+    def test_goose_exits_even_if_the_slice_is_unreachable(self):
+        node = self.run_one("--kubernetes-service", "mail:8080", **self.api.variables)
+        self.started()
+        self.until_published()
+        self.api.silent_paths = {SLICE}
+        self.stop(node)
+        self.assertIn("cannot remove this pod from EndpointSlice shop/mail", node.words())
+
     def test_endpoint_names_its_node_and_pod(self):
         self.api.variables |= {"DUCK_KUBERNETES_NODE": "n1.example", "DUCK_KUBERNETES_POD": "a-0"}
         runner = self.pod("--kubernetes-service", "mail:8080")
