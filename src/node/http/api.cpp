@@ -91,8 +91,8 @@ net::Response get_readyz(const StatusInputs& facts, const net::Request& /*reques
 std::string why_command_fails(const supervise::Supervisor& supervisor, Instant now) {
   if (supervisor.service().is_active()) {
     const auto [state, why] = supervisor.condition(now);
-    if (state == names::ServiceState::running) return {};
-    return why.empty() ? "its command is starting" : why;
+    if (state != names::ServiceState::running) return why.empty() ? "its command is starting" : why;
+    return supervisor.service().keeps_crashing(now) ? "its command keeps crashing" : "";
   }
   if (const auto* const moved = supervisor.aside().moved(now)) return moved->why();
   if (const auto& hook = supervisor.last_hook().failure())

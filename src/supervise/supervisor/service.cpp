@@ -9,6 +9,9 @@ namespace duckduckgoose::supervise {
 
 namespace {
 
+/// After a run of this length, Service::keeps_crashing() forgets all earlier crashes.
+constexpr Duration long_run = std::chrono::minutes{2};
+
 /// A check without a command and an on-goose hook is about a cable, or something else that runs.
 RestartPolicy restart_policy_of(const JobSettings* job) {
   if (job == nullptr) return {false, Duration{0}};
@@ -25,7 +28,7 @@ Service::Service(const JobSettings* job)
 
 void Service::start(Step& step) {
   policy_.turn_begins();
-  if (!is_warm_) bad_exits_ = 0;
+  if (!is_warm_) bad_exits_ = short_runs_ = 0;
   step.out.status_changed = true;
   has_addresses_ = step.job->job.addresses.empty();
   state_ = step.job->job.on_goose.empty() ? State::start_command : State::start_hook;
@@ -160,6 +163,8 @@ void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
   const bool was_brief = policy_.uptime(step.in.now) < RestartPolicy::backoff_min;
   const bool is_bad = exit.exit_code != 0 || (should_stay && (was_brief || exit.left_others));
   if (!is_bad || is_stable(step.in.now)) bad_exits_ = 0;
+  last_uptime_ = policy_.uptime(step.in.now);
+  short_runs_ = is_bad && last_uptime_ < long_run ? std::min(short_runs_ + 1, 2) : 0;
   step.out.status_changed = true;
   if (!is_bad) return;
   bad_exits_ = std::min(bad_exits_ + 1, RestartPolicy::failures_max);
@@ -175,6 +180,10 @@ void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
 
 std::string Service::crash_loop(Instant now) const {
   return bad_exits_ > 1 && !is_stable(now) ? last_exit_ : std::string{};
+}
+
+bool Service::keeps_crashing(Instant now) const {
+  return short_runs_ > 1 && policy_.uptime(now) < std::min(2 * last_uptime_, long_run);
 }
 
 bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {

@@ -105,6 +105,10 @@ class Service {
   /// How the command keeps ending, as a clause. Empty: the command has not ended too early twice in
   /// a row, or is stable now.
   [[nodiscard]] std::string crash_loop(Instant now) const;
+  /// True if the last two runs of the command each failed within 2 minutes, and the current run has
+  /// not yet lasted twice as long as the last one, or 2 minutes. This also detects crashes that are
+  /// too far apart for crash_loop().
+  [[nodiscard]] bool keeps_crashing(Instant now) const;
   /// True if the recent failure with this cause was a start timeout, and a longer attempt is in
   /// progress or still to come.
   [[nodiscard]] bool might_be_slow_start(GiveUpCause cause, Instant now) const;
@@ -137,7 +141,9 @@ class Service {
   /// How many runs of the command in a row have ended although they should have gone on. Unlike the
   /// counts of `policy_`, this one decides nothing, and is only shown.
   int bad_exits_ = 0;
-  std::string last_exit_;  ///< How the last of these runs has ended, as a clause.
+  std::string last_exit_;   ///< How the last of these runs has ended, as a clause.
+  int short_runs_ = 0;      ///< The consecutive failed runs for keeps_crashing(), at most 2.
+  Duration last_uptime_{};  ///< How long the last run of the command lasted.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -133,6 +133,12 @@ class NodeProbesTest(RunTest):
             until_probe(it, self.PATH, 200)
         self.assertEqual([probe(broken, it)[0] for it in ("/healthz", "/readyz")], [200, 200])
 
+    def test_command_that_crashes_too_slowly_to_be_moved_makes_its_node_unready(self):
+        node = self.run_one(cmd=self.script(
+            "echo run >>$BOOK; [ $(wc -l <$BOOK) -gt 2 ] && exec sleep 1000; sleep 11; exit 3"))
+        until_probe(node, self.PATH, 503, "keeps crashing", 2 * harness.LIMIT)
+        until_probe(node, self.PATH, 200, seconds=3 * harness.LIMIT)
+
     def test_goose_is_ready_once_its_check_succeeds(self):
         up = pathlib.Path(self.folder, "up")
         node = self.run_one("--health", f"test -e {up}", "--start-timeout", "10m")
