@@ -130,9 +130,13 @@ class LeaseTest(PodTest):
         harness.until("the watch is closed", lambda: not self.api.watchers)
 
     def test_spare_polls_frequently_while_watches_fail(self):
-        """With a working watch, four reads would take at least 60 s."""
-        self.start_spare_and_break_its_watch(lease="200s")
-        self.until_requests("GET", LEASE, 4)
+        """It reads every 2 s instead of every 10 s, and retries the watch every 5 s."""
+        self.start_spare_and_break_its_watch(lease="100s")
+
+        def surplus():
+            return len(self.api.bodies("GET", LEASE)) - len(self.api.failed_watches)
+        before = surplus()
+        harness.until("reads outnumber watches", lambda: surplus() >= before + 4)
         self.assertEqual(self.lines(), [])
 
     def test_spare_takes_over_promptly_after_its_watch_has_failed(self):
