@@ -1,5 +1,6 @@
 """DUCK_READY: a machine gets a service only while its check succeeds."""
 
+import os
 import pathlib
 import signal
 
@@ -25,6 +26,11 @@ class Ready(ServiceTest):
 
     def holder(self):
         return self.entry()["goose"]["address"]
+
+    def until_aside(self, why):
+        harness.until(f"a machine stands aside: {why}", lambda: any(
+            it["state"] == "aside" and why in it.get("why", "")
+            for it in self.entry().get("machines", [])))
 
     def test_the_service_goes_only_to_a_machine_that_is_ready(self):
         for node in (self.a, self.b, self.c):
@@ -68,6 +74,46 @@ class Ready(ServiceTest):
         self.until_machines("running", "aside")
         self.file_of(self.a).touch()
         self.until_machines("running", "waiting")  # The limit of this wait is less than a minute.
+
+    def test_a_check_that_never_failed_does_not_make_an_unhealthy_machine_a_spare_again(self):
+        self.switch.touch()
+        self.run_at(self.a.port, "--ready", self.hook("echo ready >>$BOOK"),
+                    "--health", f"test -e {self.switch}")
+        self.until_state("running")
+        self.run_at(self.b.port)
+        self.until_machines("running", "waiting")
+        self.switch.unlink()
+        self.started(2)
+        checks = self.lines().count("ready")
+        harness.until("two more checks have succeeded",
+                      lambda: self.lines().count("ready") > checks + 2)
+        self.assertEqual(self.entry()["waiting"], [])
+        self.until_aside("its health command fails")
+
+    def test_a_success_from_before_the_service_ran_here_is_ignored_after_a_handover(self):
+        self.switch.touch()
+        self.run_at(self.a.port, "--ready", f"test -e {self.switch} || sleep 1000",
+                    "--health-timeout", "5m")
+        self.started()
+        self.run_at(self.b.port)
+        self.until_machines("running", "waiting")
+        self.switch.unlink()
+        self.assertEqual(self.a.command("handover", "--name", self.name)[0], 0)
+        self.started(2)
+        self.until_aside("its DUCK_READY has not ended yet")
+        self.assert_refused(self.a.command("handover", "--name", self.name), 1, "DUCK_READY")
+
+    def test_a_spare_is_not_ready_while_the_process_that_runs_its_check_is_frozen(self):
+        self.run_at(self.a.port)
+        self.started()
+        spare = self.run_at(self.b.port, "--ready", "true")
+        self.until_machines("running", "waiting")
+        checker = child_named(spare.process.pid, "ddg-ready")
+        self.addCleanup(kill, checker)
+        os.kill(checker, signal.SIGSTOP)
+        self.until_aside("its process does not answer")
+        os.kill(checker, signal.SIGCONT)
+        self.until_machines("running", "waiting")
 
     def test_the_next_runner_frees_the_service_of_a_dead_one_although_it_is_not_ready(self):
         self.file_of(self.a).touch()

@@ -193,6 +193,17 @@ class Units(StatesTest):
         self.assertRegex(repeated, "line 3 of .*DUCK_HEALTH is set more than once")
         self.assertRegex(misspelt, "line 4 of .*DUCK_HEALHT")
 
+    def test_a_spare_whose_runner_does_not_reach_its_node_counts_as_failed(self):
+        self.run_at(self.b.port, cmd=["sleep", "1000"])
+        self.until_state("running")
+        spare = self.start_unit("CMD=sleep 1000\n")
+        self.until_machines("running", "waiting")
+        spare.kill()  # Without end_unit(), its record still says that it is running.
+        self.until_machines("running", "failed")
+        code, out, _ = self.c.command("status", "--all", "--json")
+        self.assertEqual(code, 1)
+        self.assertIn("its runner does not reach the node", out)
+
     def test_a_runner_that_is_enabled_and_has_not_started_is_missed(self):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\n")
         self.assertIn("has not started", self.until_findings("name_nowhere"))

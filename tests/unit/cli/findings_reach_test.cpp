@@ -33,6 +33,17 @@ Answers asked_on_a(NoAnswer silence, const std::string& error) {
   return answers;
 }
 
+TEST(Reach, of_a_runner_that_uses_another_port_is_reported_because_it_might_run_twice) {
+  Answers answers = test::three_nodes();
+  answers.names = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
+  answers.nodes[0].figures.names = answers.nodes[1].figures.names = {"web"};
+  const auto finding = testing::HasSubstr("c:4001 has another DUCK_PORT or a DUCK_ELECTOR for web");
+  answers.nodes[2].figures.foreign_names = {"report"};
+  EXPECT_THAT(told(answers), testing::Not(testing::Contains(testing::HasSubstr("DUCK_PORT"))));
+  answers.nodes[2].figures.foreign_names = {"report", "web"};
+  EXPECT_THAT(told(answers), testing::Contains(finding));
+}
+
 TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
   for (const auto& [silence, error] :
        {std::pair{NoAnswer::silent, "does not answer"},

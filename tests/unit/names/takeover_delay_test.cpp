@@ -40,6 +40,25 @@ TEST(TakeoverDelay, is_the_longest_that_the_holder_or_a_waiting_machine_has_name
   }
 }
 
+TEST(TakeoverDelay, is_learned_by_a_new_goose_from_a_single_claim_of_the_holder) {
+  Goose goose;
+  goose.ask(1s, node(3), {delayed(runs("db", earlier))});
+  for (Duration now = 1s; now < 23s; now += 1s) {
+    EXPECT_EQ(goose.ask(now, node(2), {waits("db")}), "");
+  }
+  EXPECT_EQ(goose.ask(23s, node(2), {waits("db")}), "db 1011001 late");
+}
+
+// The runner on n3 was restarted without its delay, and the old processes might still be stopping.
+TEST(TakeoverDelay, is_not_shortened_by_a_later_claim_of_the_holder) {
+  Goose goose = with_holder();
+  goose.ask(31s, node(3), {over("db", first)});
+  for (Duration now = 31s; now < 52s; now += 1s) {
+    EXPECT_EQ(goose.ask(now, node(2), {waits("db")}), "");
+  }
+  EXPECT_EQ(goose.ask(52s, node(2), {waits("db")}), "db 1011002 late");
+}
+
 TEST(TakeoverDelay, is_five_minutes_at_most) {
   Goose goose;
   EXPECT_EQ(goose.ask(302s, node(2), {delayed(waits("db"), 24h)}), "db 1011001 late");

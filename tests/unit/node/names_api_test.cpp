@@ -61,6 +61,21 @@ TEST_F(SharedNames, have_no_state_if_their_runner_tells_none) {
   EXPECT_EQ(code("b", "GET", "/running"), 404U);
 }
 
+TEST_F(SharedNames, keep_their_states_after_a_connection_to_the_goose_drops) {
+  const std::string goose = cluster.goose();
+  const std::string duck = goose == "b" ? "c" : "b";
+  const NameRunner runner{cluster, duck, "web", {.version = "library"}};
+  cluster.run_for(5s);
+  ASSERT_EQ(names(goose).names.at(0).state, names::ServiceState::running);
+  const auto term = cluster.status(goose).term;
+  cluster.cut_off(duck, true);
+  cluster.run_for(20ms);
+  cluster.cut_off(duck, false);
+  cluster.run_for(5s);
+  ASSERT_EQ(cluster.status(goose).term, term) << "a new goose would be told everything anyway";
+  EXPECT_EQ(names(goose).names.at(0).state, names::ServiceState::running);
+}
+
 // So many reports need several calls, and several pages.
 TEST_F(SharedNames, bring_all_states_to_the_goose_and_then_send_nothing_more) {
   const std::string duck = cluster.goose() == "b" ? "c" : "b";
