@@ -108,7 +108,7 @@ enum class ServiceState : std::uint8_t {
 }
 
 /// A runner's report about its service on this machine, for people. The node decides only one thing
-/// by it: it stops waiting for an on-duck hook that fails, or that an unready runner has run.
+/// by it: whether it still has to wait for the on-duck hook on behalf of a dead runner.
 struct Report {
   /// Why this machine may not do the work, as a sentence. Empty: nothing is wrong.
   std::string trouble{};
@@ -122,6 +122,9 @@ struct Report {
   /// "unit=3f2a", "vip=10.0.0.7". "3f2a" is a hash, because a command line may have a password.
   std::vector<std::string> job{};
   bool unready = false;  ///< Nothing of an earlier run is left, but --ready has not succeeded.
+  /// Set only with --warm: all processes of the earlier run are dead. A warm command that is dead
+  /// needs no on-duck hook (docs/protocol.md, rule N11).
+  bool reaped = false;
   bool operator==(const Report&) const = default;
 };
 

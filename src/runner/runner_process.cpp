@@ -140,9 +140,7 @@ void RunnerProcess::begin() {
           .on_done = [this](int code, ReleaseReason why) { stop(why, {code, {}}); },
           .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); }});
   driver_->start();
-  if (settings_.job->takeover_delay > Duration{0}) {
-    lease_source_->set_owes_stop(directory_->owes_stop());
-  }
+  if (settings_.job->takeover_delay > Duration{0} && directory_->owes_stop()) inherit_owed_stop();
   keeper_.beat();
   lease_source_->start(last_run);
   if (settings_.unit_problems) poll_unit();
@@ -206,8 +204,32 @@ void RunnerProcess::on_ready_changed(bool had_failed) {
 /// The marker lets the next runner block the service too, if this one ends before it has seen the
 /// stop. Otherwise a restart of the runner would let the service run twice.
 void RunnerProcess::note_owes_stop(bool owes_stop) {
+  block_timer_.cancel();
+  owed_start_ = driver_->supervisor().service().counts().starts;
   const auto noted = directory_->set_owes_stop(owes_stop);
   if (!noted) log_.warn("earlier_run", noted.error().message);
+}
+
+/// The earlier runner exited before it saw the stop of the service. The goose keeps a block for a
+/// whole takeover delay unless this machine asks for the service, and a warm command might need
+/// minutes to get that far. So a warm runner blocks only if the old processes survive half the
+/// delay.
+void RunnerProcess::inherit_owed_stop() {
+  if (!driver_->supervisor().is_warm()) return lease_source_->set_owes_stop(true);
+  block_timer_ = loop_.timer_at(net::Loop::now() + settings_.job->takeover_delay / 2, [this] {
+    if (is_stop_seen()) return note_owes_stop(false);
+    lease_source_->set_owes_stop(true);
+    report_state();
+  });
+}
+
+/// A last hook that has failed runs again without a lease, and its success confirms the stop. A
+/// warm command that is dead needs no hook (docs/protocol.md, rule N11), and the next warm command
+/// starts only after that death.
+bool RunnerProcess::is_stop_seen() const {
+  const supervise::Supervisor& supervisor = driver_->supervisor();
+  return supervisor.is_clean() ||
+         (supervisor.is_warm() && supervisor.service().counts().starts > owed_start_);
 }
 
 void RunnerProcess::on_lease_changed() {
@@ -238,10 +260,7 @@ void RunnerProcess::report_state() {
         "another runner for " + settings_.name + " runs on this machine: this one waits for it",
         "");
   }
-  // A last hook that has failed runs again without a lease, and its success confirms the stop.
-  if (driver_->supervisor().is_clean() && !lease_source_->has_lease()) {
-    lease_source_->set_owes_stop(false);
-  }
+  if (is_stop_seen() && !lease_source_->has_lease()) lease_source_->set_owes_stop(false);
   const names::Report report = report_of(facts());
   const supervise::StandAside& aside = driver_->supervisor().aside();
   lease_source_->set_failures(aside.kept(net::Loop::now()) != nullptr, aside.distrust().until);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -48,6 +49,8 @@ class RunnerProcess {
   void follow_readiness();
   void on_ready_changed(bool had_failed);
   void note_owes_stop(bool owes_stop);
+  void inherit_owed_stop();
+  [[nodiscard]] bool is_stop_seen() const;
   void on_lease_changed();
   void publish_soon();
   void publish_state();
@@ -88,11 +91,15 @@ class RunnerProcess {
   ProcessExit exit_;            ///< The exit code and the message with which a stop ends.
   /// Until when a runner that stops waits for the confirmation of its release.
   Instant release_deadline_;
+  /// The number of the start of the warm command whose stop this runner owes. 0: that command
+  /// belonged to the earlier run.
+  std::uint64_t owed_start_ = 0;
   /// The wait before the next try to lock the directory.
   Duration lock_backoff_ = std::chrono::milliseconds{50};
   net::Timer timer_;          ///< Tries the lock again, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().
   net::Timer publish_timer_;  ///< Calls publish_state().
+  net::Timer block_timer_;    ///< Blocks the service if a warm command of the earlier run lives.
 };
 
 }  // namespace duckduckgoose::runner

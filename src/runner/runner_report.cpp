@@ -120,6 +120,9 @@ names::Report report_of(const RunnerFacts& facts) {
   report.why = std::move(why);
   report.unready = state == names::ServiceState::aside && !why_not_ready(facts).empty() &&
                    facts.driver.supervisor().is_clean();
+  // The supervisor starts a warm command only after the processes of the earlier run are dead.
+  report.reaped = facts.driver.supervisor().is_warm() &&
+                  facts.driver.supervisor().service().counts().starts > 0;
   return report;
 }
 

@@ -12,7 +12,8 @@ namespace names {
 BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay))
 BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused, delays))
-BOOST_DESCRIBE_STRUCT(Report, (), (trouble, on_duck_failure, notes, state, why, job, unready))
+BOOST_DESCRIBE_STRUCT(Report, (),
+                      (trouble, on_duck_failure, notes, state, why, job, unready, reaped))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 
 }  // namespace names
@@ -94,6 +95,8 @@ template <>
 inline constexpr bool mostly_usual<&names::Report::job> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Report::unready> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Report::reaped> = true;
 template <>
 inline constexpr bool mostly_usual<&names::RunnerHello::delay> = true;
 template <>

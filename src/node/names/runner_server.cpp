@@ -43,6 +43,12 @@ bool is_dead(const os::Process& process) {
   return !os::is_still(process) || !os::is_alive(process.id);
 }
 
+/// True if the runner `next` has seen the stop of the work that the runner `dead` had started.
+bool has_seen_stop(const auto& next, const auto& dead) {
+  const bool was_warm = std::ranges::count(dead.report.job, "kind=warm") > 0;
+  return next.is_clean || (was_warm && next.report.reaped);
+}
+
 }  // namespace
 
 RunnerServer::RunnerServer(const Context& context, NodeId me, Listener listener)
@@ -263,7 +269,7 @@ bool RunnerServer::owes_hook(const Connection& dead) const {
   const bool hook_fails = report.state == names::ServiceState::unknown
                               ? !report.trouble.empty()
                               : report.on_duck_failure.has_value();
-  return !next->is_clean && !hook_fails && since < hook_time;
+  return !has_seen_stop(*next, dead) && !hook_fails && since < hook_time;
 }
 
 /// Goes on until all processes of a dead runner are dead, and its on-duck hook has run.
@@ -284,7 +290,8 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
   const Instant now = net::Loop::now();
   if (!runner.reaper && !owes_hook(runner)) {
     const Connection* const next = successor_of(runner);
-    const bool is_undone = runner.has_hook && runner.frees_vip && next != nullptr && next->is_clean;
+    const bool is_undone =
+        runner.has_hook && runner.frees_vip && next != nullptr && has_seen_stop(*next, runner);
     if (!is_undone) return forget(which);
     if (now >= runner.until) {
       listener_.on_request(which, {.is = names::ClaimState::over, .token = runner.token});

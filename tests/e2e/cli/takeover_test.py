@@ -5,7 +5,7 @@ import signal
 import time
 
 from tests.support import harness
-from tests.support.processes import alive
+from tests.support.processes import alive, children, kill
 from tests.support.runner_fixture import ServiceTest
 
 
@@ -108,6 +108,57 @@ class FailingHook(TakeoverTest):
         self.started(2)
         again.wait()
         restarted()
+
+
+class Warm(TakeoverTest):
+    """The delay is longer than any wait of these tests, so only a confirmed stop lets them pass."""
+
+    def setUp(self):
+        super().setUp()
+        self.holder, _ = self.two_runners("300s", *self.options("true"))
+        self.until_line("works")
+        self.started(2)
+
+    def options(self, on_duck):
+        return ["--warm", "--on-goose", self.hook("echo works >>$BOOK"), "--on-duck", on_duck]
+
+    def restart(self, on_duck, cmd=None):
+        return self.run_at(self.b.port, "--takeover-delay", "300s", "--stop-timeout", "5m",
+                           "--kill-mode", "mixed", *self.options(on_duck), cmd=cmd)
+
+    def until_works(self, times):
+        harness.until("a spare takes over", lambda: self.lines().count("works") == times)
+
+    def assert_moves_after_a_crash(self, on_duck, cmd=None):
+        old = children(self.holder.process.pid)
+        self.holder.kill()
+        self.restart(on_duck, cmd)
+        self.until_works(2)
+        self.assertFalse(any(map(alive, old)))
+        self.assertEqual(self.entry()["goose"]["address"], self.c.address)
+
+    def test_service_moves_although_the_hook_of_the_restarted_runner_fails(self):
+        self.assert_moves_after_a_crash("false")
+
+    def test_service_moves_although_the_hook_of_the_restarted_runner_hangs(self):
+        self.addCleanup(self.switch.touch)
+        self.assert_moves_after_a_crash(f"until [ -e {self.switch} ]; do sleep 0.1; done")
+
+    def test_service_moves_although_the_command_of_the_restarted_runner_exits(self):
+        self.assert_moves_after_a_crash("sleep 0.5; false", cmd=["false"])
+
+    def test_runner_that_restarts_after_the_failover_does_not_block_the_next_move(self):
+        kill(self.holder.pid())  # Its keeper confirms the stop.
+        self.holder.wait()
+        self.until_works(2)
+        self.b.kill()  # The next start of this node knows nothing about that stop.
+        self.b.start(DUCK_PROMISE="2s")
+        self.restart("false")
+        self.run_at(self.a.port, "--takeover-delay", "300s", *self.options("true"))
+        self.until_machines("running", "waiting", "aside")
+        code, out, err = self.a.command("handover", "--name", self.name)
+        self.assertEqual(code, 0, out + err)
+        self.until_works(3)
 
 
 class Refusals(harness.ClusterTest):
