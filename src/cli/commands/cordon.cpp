@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -59,10 +60,10 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
          leaving(names, node).front().name + "` moves that service";
 }
 
-/// Returns when the machine has no name left that another one waits for. An operator may turn the
-/// machine off then.
-Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId node,
-                          Clock::time_point end) {
+/// Returns when the machine has no name left that another one waits for. The result is the list of
+/// all names at that time.
+Expected<NameList> await_names(const ParsedCommand& call, TargetNode asked, NodeId node,
+                               Clock::time_point end) {
   asked.timeout = std::min(asked.timeout, goose_query_timeout);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   const bool is_json = call.values.has_flag(Opt::json);
@@ -75,18 +76,13 @@ Expected<int> await_names(const ParsedCommand& call, TargetNode asked, NodeId no
     if (!names) {
       const int code = names.error().exit_code;
       const bool may_answer_later = code == exit_code::try_again || code == exit_code::nobody;
-      if (!may_answer_later) return exit_code::success;  // a release without names
+      if (!may_answer_later) return NameList{};  // a release without names
       if (!is_over) continue;
       return refuse(exit_code::try_again, "nobody says which services are still there: {}",
                     names.error().message);
     }
     const auto left = leaving(*names, node);
-    if (left.empty()) {
-      for (const std::string& line : staying_lines(*names, node)) {
-        if (!is_quiet) is_json ? print_error(line) : print_line(line);
-      }
-      return exit_code::success;
-    }
+    if (left.empty()) return *names;
     if (auto can = check_blocks(call.values, left); !can) return std::unexpected(can.error());
     const std::string what = still_there_text(left);
     if (is_over) {
@@ -135,6 +131,152 @@ std::vector<Held> held_by(TargetNode asked, NodeId node) {
   return held;
 }
 
+/// The services that the node has or had, and that no other machine has or is waiting for.
+std::vector<std::string> stranded(const NameList& names, const std::vector<Held>& held,
+                                  NodeId node) {
+  std::set<std::string> services;
+  for (const Held& it : held) {
+    if (!it.name.empty()) services.insert(it.name);
+  }
+  for (const wire::SharedName& it : names) {
+    const bool is_there = it.goose ? it.goose->id == node : it.stopping && it.stopping->id == node;
+    if (is_there) {
+      services.insert(it.name);
+    } else if (it.goose || !it.waiting.empty()) {
+      services.erase(it.name);
+    }
+  }
+  return {services.begin(), services.end()};
+}
+
+/// Another member of the cluster, and its own account of its machine.
+struct OtherMember {
+  wire::MemberStatus listed;
+  std::optional<wire::Status> status{};  ///< None: the member is unreachable.
+};
+
+/// Asks each member itself, because the goose does not learn of a runner that is not waiting if
+/// that runner, its node or the goose runs an older version.
+std::vector<OtherMember> ask_other_members(const Values& values,
+                                           const std::vector<wire::MemberStatus>& members,
+                                           NodeId node) {
+  std::vector<OtherMember> others;
+  std::vector<std::string> addresses;
+  for (const wire::MemberStatus& it : members) {
+    if (it.id == node) continue;
+    others.push_back({.listed = it});
+    addresses.push_back(it.address);
+  }
+  ask_in_parallel(addresses, [&](std::size_t i) {
+    const auto there = target_at(values, addresses[i], goose_query_timeout);
+    if (!there || !others[i].listed.connected) return;
+    const auto answer = ask_for(*there, "/status?figures", wire::parse_status);
+    if (answer && answer->second.id == others[i].listed.id) others[i].status = answer->second;
+  });
+  return others;
+}
+
+/// Why a service, or the work of the goose, has not moved although another machine is or might be
+/// set up for it.
+struct Obstacle {
+  std::string what;
+  std::string cause;
+  bool is_transient = false;  ///< A machine can take over, and the goose is about to learn that.
+};
+
+/// None: the member has no runner for the service.
+std::optional<Obstacle> obstacle_to_service(const OtherMember& member, const std::string& name) {
+  using enum names::ServiceState;
+  const std::string& address = member.listed.address;
+  if (!member.status) return Obstacle{name, address + " is unreachable"};
+  const wire::Figures figures = member.status->figures.value_or(wire::Figures{});
+  const auto runner = std::ranges::find(figures.runners, name, &wire::RunnerStatus::name);
+  const bool has_state = runner != figures.runners.end();
+  if (!has_state && std::ranges::count(figures.names, name) == 0) return std::nullopt;
+  const std::string why = has_state && !runner->why.empty() ? " (" + runner->why + ")" : "";
+  const names::ServiceState state = has_state ? runner->state : unknown;
+  return Obstacle{name, address + " is not taking it" + why,
+                  state == waiting || state == running || is_down(state)};
+}
+
+/// True if the member is configured with a part of `work`.
+bool is_set_up_for(const wire::MemberStatus& member, const std::vector<std::string>& work) {
+  const auto lacks = member.lacks.value_or(std::vector<std::string>{});
+  return std::ranges::any_of(work,
+                             [&](const auto& it) { return std::ranges::count(lacks, it) == 0; });
+}
+
+/// None: the member is not set up for `undone`, the work that the present goose cannot do.
+std::optional<Obstacle> obstacle_to_goose_work(const OtherMember& member,
+                                               const std::vector<std::string>& undone) {
+  const std::string what = "the work of the goose (" + wire::options_text(undone) + ")";
+  const std::string& address = member.listed.address;
+  if (!member.status) return Obstacle{what, address + " is unreachable"};
+  const bool is_witness = member.status->role == wire::ShownRole::witness;
+  if (is_witness || !is_set_up_for(member.listed, undone)) return std::nullopt;
+  if (member.listed.cordoned.value_or(false)) return Obstacle{what, address + " is cordoned"};
+  if (!member.status->healthy) return Obstacle{what, address + " is unhealthy"};
+  return Obstacle{what, address + " is not becoming the goose", true};
+}
+
+/// Finds out why `services`, or the command, hooks and VIPs of the goose, have not left the node.
+/// Empty: they have left, or all other members are reachable and none is set up for them.
+Expected<std::vector<Obstacle>> find_obstacles(const Values& values, TargetNode asked, NodeId node,
+                                               const std::vector<std::string>& services) {
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  const auto own = ask_status(asked);
+  if (!own) return std::unexpected(own.error());
+  std::vector<std::string> undone = own->status.undone.value_or(std::vector<std::string>{});
+  const wire::MemberStatus* const cordoned = own->status.find(node);
+  if (cordoned == nullptr || !cordoned->voter || !is_set_up_for(*cordoned, undone)) undone.clear();
+  std::vector<Obstacle> obstacles;
+  if (services.empty() && undone.empty()) return obstacles;
+  const auto known = ask_members(values, asked);
+  if (!known) return std::unexpected(known.error());
+  for (const OtherMember& member : ask_other_members(values, known->members, node)) {
+    for (const std::string& name : services) {
+      if (auto it = obstacle_to_service(member, name)) obstacles.push_back(*std::move(it));
+    }
+    if (undone.empty()) continue;
+    if (auto it = obstacle_to_goose_work(member, undone)) obstacles.push_back(*std::move(it));
+  }
+  return obstacles;
+}
+
+/// Waits until everything that can move has left the machine. The result says why the rest cannot
+/// move. Empty: an operator can turn the machine off.
+Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const TargetNode& asked,
+                                            NodeId node, const std::vector<Held>& held,
+                                            Clock::time_point end) {
+  for (;; std::this_thread::sleep_for(names_poll_interval)) {
+    const auto names = await_names(call, asked, node, end);
+    if (!names) return std::unexpected(names.error());
+    auto obstacles = find_obstacles(call.values, asked, node, stranded(*names, held, node));
+    const bool might_pass = !obstacles || std::ranges::any_of(*obstacles, &Obstacle::is_transient);
+    if (might_pass && Clock::now() < end) continue;
+    if (!obstacles || !obstacles->empty() || call.values.has_flag(Opt::quiet)) return obstacles;
+    for (const std::string& line : staying_lines(*names, node)) {
+      call.values.has_flag(Opt::json) ? print_error(line) : print_line(line);
+    }
+    return obstacles;
+  }
+}
+
+/// The error names all that could not move, and the causes for the first of them.
+std::unexpected<CliError> refuse_drain(const std::vector<Obstacle>& obstacles) {
+  std::vector<std::string> stuck;
+  std::vector<std::string> causes;
+  for (const Obstacle& it : obstacles) {
+    if (std::ranges::count(stuck, it.what) == 0) stuck.push_back(it.what);
+    if (it.what == stuck.front()) causes.push_back(it.cause);
+  }
+  const std::string subject = stuck.size() == 1 ? "" : "for " + stuck.front() + ", ";
+  return refuse(exit_code::no,
+                "cannot move {} to another machine: {}{}; the node stays cordoned, so fix what "
+                "`duckduckgoose status --all` reports and run this command again",
+                few_of(stuck), subject, few_of(causes));
+}
+
 }  // namespace
 
 Expected<int> run_cordon(const ParsedCommand& call) {
@@ -152,12 +294,14 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   auto done = show_change(
       call, *by_operator,
       ask_until_cordoned(*by_operator, "/" + std::string{call.command.name}, body, end));
-  if (done && is_cordon) done = await_names(call, *asked, node, end);
-  if (!done) return done;
+  if (!done || !is_cordon) return done;
+  const auto obstacles = await_drain(call, *asked, node, held, end);
+  if (!obstacles) return std::unexpected(obstacles.error());
   for (const Held& it : held) {
     const auto undone = check_on_duck_hook(call.values, it.address, it.name);
     if (!undone) return std::unexpected(undone.error());
   }
+  if (!obstacles->empty()) return refuse_drain(*obstacles);
   return done;
 }
 

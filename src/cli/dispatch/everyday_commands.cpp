@@ -208,8 +208,10 @@ const std::vector<Command> everyday_table{
          "default is the contacted node.\n\n"
          "The node's machine also hands over its services and gets no new ones. The command "
          "returns once they have moved, so you can run `duckduckgoose cordon && reboot`. A "
-         "service that has no spare stays where it is, and the command reports this. The exit "
-         "code is 75 if a service has not stopped within --timeout.",
+         "service that is set up on no other machine stays, and the command reports this.\n\n"
+         "The exit code is 1 if a service cannot move, for example because its spare is not "
+         "ready or a member is unreachable. The node then stays cordoned. The exit code is 75 "
+         "if a service has not stopped within --timeout.",
      .options = options_in({client_options}),
      .examples = {{"duckduckgoose cordon", "Cordon the local node"},
                   {"duckduckgoose cordon b", "Cordon the node on host b, from any machine"}},

@@ -3,10 +3,11 @@ runners speak as docs/protocol.md says.
 """
 
 import json
+import signal
 import subprocess
 import threading
 
-from tests.support import fake_runner, harness, run_fixture
+from tests.support import fake_runner, harness, run_fixture, runner_fixture
 
 
 class SlowRunner(fake_runner.FakeRunner):
@@ -103,7 +104,106 @@ class Cordon(fake_runner.FakeRunnersTest):
                    if known["name"] == name for waiting in known["waiting"]))
 
 
+class DecliningRunner(fake_runner.FakeRunner):
+    """Like a runner of an older version that stands aside: it does not report a state."""
+
+    def ask(self, line, state=None):
+        super().ask(line, "over")
+
+
+class OlderRunner(fake_runner.FakeRunnersTest):
+    def test_that_does_not_take_the_service_makes_cordon_fail(self):
+        first, second, _ = self.cluster(3, DUCK_PROMISE="2s")
+        self.runners += [fake_runner.FakeRunner(self.book, first, "mail"),
+                         DecliningRunner(self.book, second, "mail")]
+        harness.until("both are connected", lambda: self.book.holder("mail") and
+                      self.runners[1].hello)
+        code, _, err = first.command("cordon")
+        self.assertEqual(code, 1, err)
+        self.assertIn(f"{second.address} is not taking it", err)
+
+
+class ServiceThatCannotMove(runner_fixture.ServiceTest):
+    def setUp(self):
+        super().setUp()
+        self.run_at(self.a.port)
+        self.started()
+
+    def assert_cordon_fails(self, cause, *words):
+        code, out, err = self.c.command("cordon", self.a.address, *words)
+        self.assertEqual(code, 1, out + err)
+        self.assertIn(f"cannot move {self.name} to another machine: {cause}", err)
+        harness.until("the node stays cordoned", lambda: any(
+            it.get("cordoned") for it in self.a.status()["members"]
+            if it["address"] == self.a.address))
+        return out
+
+    def test_fails_cordon_until_the_spare_is_ready(self):
+        self.run_at(self.b.port, "--ready", f"test -e {self.switch}")
+        self.until_machines("running", "aside")
+        cause = f"{self.b.address} is not taking it (its DUCK_READY "
+        self.assert_cordon_fails(cause)
+        self.assertTrue(json.loads(self.assert_cordon_fails(cause, "--json"))["in_force"])
+        self.assertEqual(self.a.command("cordon", "--quiet"), (1, "", ""))
+        self.assertEqual(self.entry()["goose"]["address"], self.a.address)
+        self.switch.touch()
+        self.started(2)
+        self.assertEqual(self.a.command("cordon")[0], 0)
+
+    def test_fails_cordon_if_the_spare_is_cordoned(self):
+        self.run_at(self.b.port)
+        self.assertEqual(self.b.command("cordon")[0], 0)
+        self.until_machines("running", "aside")
+        self.assert_cordon_fails(f"{self.b.address} is not taking it (its node is cordoned)")
+
+    def test_fails_cordon_if_the_hook_of_the_spare_fails(self):
+        self.run_at(self.b.port, "--on-duck", "false")
+        self.until_machines("running", "aside")
+        self.assert_cordon_fails(f"{self.b.address} is not taking it")
+
+    def test_fails_cordon_while_a_member_is_unreachable_because_it_might_be_a_spare(self):
+        self.hand_over_to(self.c, self.c)
+        self.b.kill()
+        self.assert_cordon_fails(f"{self.b.address} is unreachable")
+        self.b.start(DUCK_PROMISE="2s")
+        self.until_voters([self.a, self.b, self.c], 3)
+        code, out, err = self.a.command("cordon")
+        self.assertEqual((code, err), (0, ""))
+        self.assertIn(f"{self.name} stays on {self.a.address}", out)
+
+    def test_fails_cordon_if_the_spare_stops_being_ready_during_the_stop(self):
+        holder = self.nodes[-1]
+        holder.signal(signal.SIGTERM)
+        holder.wait()
+        self.run_at(self.a.port, "--stop-timeout", "5m", "--kill-mode", "mixed", cmd=self.stays(
+            f"trap 'touch {self.switch}' TERM"))
+        self.started(2)
+        self.run_at(self.b.port, "--ready", f"test ! -e {self.switch}")
+        self.until_machines("running", "waiting")
+        self.assert_cordon_fails(f"{self.b.address} is not taking it", "--timeout", "40s")
+        self.until_machines("stopping", "aside")
+
+
 class Goose(run_fixture.RunTest):
+    def test_whose_command_cannot_move_fails_cordon_only_if_another_node_has_the_command(self):
+        goose = self.run_one()
+        self.started()
+        plain = [self.joined(goose) for _ in range(2)]
+        self.until_voters([goose, *plain], 3)
+        code, out, err = goose.command("cordon")
+        self.assertEqual((code, err), (0, ""), out)
+        self.assertEqual(goose.command("uncordon")[0], 0)
+        plain[0].kill()
+        spare = plain[0].start("run", "--", *self.stays())
+        self.until_voters([goose, *plain], 3)
+        harness.until("the spare is cordoned", lambda: spare.command("cordon")[0] == 0)
+        harness.until("the first node is the goose", goose.is_goose)
+        self.until_voters([goose, *plain], 3)
+        code, out, err = goose.command("cordon")
+        self.assertEqual(code, 1, out + err)
+        self.assertIn("cannot move the work of the goose (a command) to another machine: "
+                      f"{spare.address} is cordoned", err)
+
     def test_that_hands_over_says_that_its_command_still_runs(self):
         goose = self.cluster_of_three(cmd=self.stays("trap '' TERM"), DUCK_STOP_TIMEOUT="60s")[0]
         self.started()

@@ -204,6 +204,23 @@ class Units(StatesTest):
         self.assertEqual(code, 1)
         self.assertIn("its runner does not reach the node", out)
 
+    def test_cordon_fails_if_the_runner_of_the_only_spare_has_failed_or_is_stopped(self):
+        self.run_at(self.b.port, cmd=["sleep", "1000"])
+        self.until_state("running")
+        self.end_unit(self.start_unit("CDM=sleep 1000\n"))
+        code, _, err = self.b.command("cordon")
+        self.assertEqual(code, 1, err)
+        self.assertIn(f"{self.a.address} is not taking it (its runner refuses its settings", err)
+        spare = self.start_unit("CMD=sleep 1000\nDUCK_READY=false\n")
+        self.until_machines("running", "aside")
+        spare.signal(signal.SIGTERM)
+        self.end_unit(spare)
+        self.until_machines("running", "stopped")
+        self.assertEqual(self.b.command("cordon")[0], 1)
+        self.link.unlink()
+        self.until_machines("running")
+        self.assertEqual(self.b.command("cordon")[0], 0)
+
     def test_a_runner_that_is_enabled_and_has_not_started_is_missed(self):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\n")
         self.assertIn("has not started", self.until_findings("name_nowhere"))
