@@ -15,6 +15,7 @@
 #include "cli/args/terminal.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/config/elector_store.hpp"
+#include "cli/config/ignored_settings.hpp"
 #include "cli/config/job.hpp"
 #include "cli/config/kubernetes.hpp"
 #include "cli/config/marks.hpp"
@@ -289,6 +290,9 @@ Expected<int> run_name(const ParsedCommand& call) {
   settings->file_warnings = file.warnings;
   if (is_runner_unit(values.environment(), name) && !os::is_runner_enabled(name)) {
     report(&call.command, call.values, LogLevel::warn, os::not_enabled_warning(name));
+  }
+  if (auto it = ignored_variables_warning(call, values, name, unit_of_node(*values.port()))) {
+    settings->job->warnings.push_back(*std::move(it));
   }
   mark_settings(*settings, call, file, *units);
   if (!units->empty()) {

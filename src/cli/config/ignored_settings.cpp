@@ -1,11 +1,16 @@
 #include "cli/config/ignored_settings.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <vector>
 
 #include "cli/args/error_output.hpp"
+#include "os/runner_unit.hpp"
 #include "os/text_file.hpp"
+#include "raft/text.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
 
@@ -64,6 +69,21 @@ std::string why_line_is_ignored(std::string_view line, const std::string& place,
   if (!is_lost(beginning)) return {};
   return "systemd ignores " + place + ", because it begins with " + wire::quoted(beginning) +
          " and not like DUCK_JOIN=";
+}
+
+std::string without_quoting(std::string_view text) {
+  std::string bare{text};
+  std::erase_if(bare, [](char c) { return std::string_view{" \t\r\n\"'\\"}.contains(c); });
+  return bare;
+}
+
+/// True if the value of `variable` comes from the configuration file at `path`. systemd also reads
+/// that file for a runner whose user cannot read it.
+bool comes_from(const std::string& path, const Environment& environment,
+                std::string_view variable) {
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
+  if (!file) return file.error() == EACCES && environment.has("INVOCATION_ID");
+  return sets_variable(file->text, variable, environment.find(variable).value_or(""));
 }
 
 }  // namespace
@@ -142,6 +162,45 @@ void warn_of_ignored_settings(const ParsedCommand& call) {
   for (const std::string& it : messages) {
     if (!it.empty()) report(&call.command, call.values, LogLevel::warn, it);
   }
+}
+
+bool sets_variable(std::string_view text, std::string_view variable, std::string_view value) {
+  const std::string wanted = std::string{variable} + "=" + without_quoting(value);
+  std::string seen;  // A value can continue on the next lines.
+  for (const std::string_view line : lines_in(text)) {
+    std::string bare = without_quoting(line);
+    if (seen.empty() && bare.starts_with("export")) bare.erase(0, bare.find("DUCK_"));
+    seen = wanted.starts_with(seen + bare) ? seen + bare : wanted.starts_with(bare) ? bare : "";
+    if (seen == wanted) return true;
+  }
+  return false;
+}
+
+std::optional<std::string> ignored_variables_warning(const ParsedCommand& call, const Values& used,
+                                                     const std::string& name,
+                                                     const std::string& node_unit) {
+  const Environment& environment = call.values.environment();
+  std::vector<std::string_view> variables;
+  std::vector<std::string_view> flags;
+  for (const OptionSpec& it : all_options()) {
+    const auto given = call.values.find(it.opt);
+    if (!given || given == used.find(it.opt)) continue;
+    const bool is_for_node = it.opt == Opt::on_change ||  // A runner has no such hook.
+                             comes_from(std::string{settings_file}, environment, it.variable) ||
+                             comes_from("/etc/default/" + node_unit, environment, it.variable);
+    if (is_for_node) continue;
+    variables.push_back(it.variable);
+    flags.push_back(it.flag);
+  }
+  if (variables.empty()) return std::nullopt;
+  const bool reads_file = call.program.empty() && !call.values.has_flag(Opt::unit);
+  const std::string instead =
+      reads_file ? fmt::format("set {} in {}/{}", variables.size() == 1 ? "it" : "them",
+                               os::names_folder, name)
+                 : "use " + joined(flags);
+  return fmt::format(
+      "ignoring {} because the environment of `run --name` might be meant for the node; {} instead",
+      joined(variables), instead);
 }
 
 }  // namespace duckduckgoose::cli

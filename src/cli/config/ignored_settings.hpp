@@ -36,4 +36,17 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 /// systemd ignores, and placeholders that nothing has replaced.
 void warn_of_ignored_settings(const ParsedCommand& call);
 
+/// True if `text`, the content of a configuration file, sets the environment variable to `value`.
+/// Quotes, backslashes and spaces are not compared, because systemd and shells remove some of them.
+[[nodiscard]] bool sets_variable(std::string_view text, std::string_view variable,
+                                 std::string_view value);
+
+/// The warning about the environment variables in `call` that the runner of the service `name`
+/// ignores. `used` has the values that the runner uses. Variables from the configuration file of
+/// the node, whose systemd unit is `node_unit`, are left out. None: no variable is left.
+[[nodiscard]] std::optional<std::string> ignored_variables_warning(const ParsedCommand& call,
+                                                                   const Values& used,
+                                                                   const std::string& name,
+                                                                   const std::string& node_unit);
+
 }  // namespace duckduckgoose::cli

@@ -237,6 +237,45 @@ class Units(StatesTest):
         self.assertEqual(self.entry(), {})
 
 
+class IgnoredVariables(StatesTest):
+    def warnings_of(self, runner):
+        """Checks that the log and `status --all` have the same warnings, and returns them."""
+        self.until_state("running")
+        notes = json.loads(self.c.command("status", "--all", "--json")[1])["notes"]
+        warnings = [it["what"].partition("ignoring ")[2] for it in notes
+                    if "ignoring " in it["what"]]
+        self.assert_says(runner, "is on this machine")
+        self.assertEqual(runner.words().count("ignoring "), len(warnings))
+        for it in warnings:
+            self.assertIn(it, runner.words())
+        return warnings
+
+    def test_are_named_with_the_options_to_use_instead(self):
+        warning, = self.warnings_of(self.run_at(
+            self.a.port, "--grace", "100ms", DUCK_GRACE="200ms", DUCK_TAKEOVER_DELAY="20s",
+            DUCK_KILL_MODE="mixed", DUCK_PRIORITY=7, DUCK_HEALTH="curl -u me:password", DUCK_VIP="",
+            DUCK_LOG_LEVEL="info"))
+        self.assertRegex(warning, "^DUCK_PRIORITY, DUCK_HEALTH, DUCK_KILL_MODE, "
+                         "DUCK_TAKEOVER_DELAY because .*; use --priority, --health, --kill-mode, "
+                         "--takeover-delay instead$")
+        self.assertNotIn("password", warning)
+
+    def test_leave_out_those_from_the_configuration_file_of_the_node(self):
+        defaults = pathlib.Path("/etc/default/duckduckgoose")
+        self.addCleanup(defaults.unlink)
+        defaults.write_text('DUCK_ON_GOOSE="echo \\"a b\\""\nDUCK_PRIORITY=10\n')
+        (NAMES / self.name).write_text("CMD=sleep 1000\nDUCK_KILL_MODE=mixed\n")
+        self.nodes.append(Runner(self.folder, harness.free_port()))
+        runner = self.nodes[-1].start_as(
+            [harness.PROGRAM, "run", "--name", self.name], DUCK_PORT=self.a.port,
+            DUCK_ON_GOOSE='echo "a b"', DUCK_PRIORITY=100, DUCK_KILL_MODE="mixed")
+        warning, = self.warnings_of(runner)
+        self.assertRegex(warning, f"^DUCK_PRIORITY because .*; set it in {NAMES / self.name} ")
+
+    def test_are_not_reported_if_there_are_none(self):
+        self.assertEqual(self.warnings_of(self.run_at(self.a.port, "--kill-mode", "mixed")), [])
+
+
 class Disk(harness.ClusterTest):
     def test_that_is_full_is_a_finding(self):
         node = self.node()

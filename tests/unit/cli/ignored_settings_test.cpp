@@ -16,6 +16,19 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
 
+TEST(ConfigurationFile, sets_a_variable_however_the_value_is_quoted) {
+  for (const char* text :
+       {"DUCK_HEALTH=test -e /up", "# a\n DUCK_HEALTH = 'test -e /up'\r\nDUCK_PORT=1\n",
+        "export DUCK_HEALTH=\"test -e /up\"", "DUCK_HEALTH=test \\\n  -e /up\n",
+        "DUCK_HEALTH=\nDUCK_HEALTH=\"test\n-e /up\"\n"}) {
+    EXPECT_TRUE(sets_variable(text, "DUCK_HEALTH", "test -e /up")) << text;
+  }
+  for (const char* text : {"", "#DUCK_HEALTH=test -e /up", "DUCK_HEALTH=test -e /upper",
+                           "DUCK_HEALTH=test", "DUCK_READY=test -e /up"}) {
+    EXPECT_FALSE(sets_variable(text, "DUCK_HEALTH", "test -e /up")) << text;
+  }
+}
+
 TEST(IgnoredSettings, are_found_in_lines_that_systemd_ignores) {
   EXPECT_THAT(why_ignored("# like this:\nexport DUCK_JOIN=a:4001\n"),
               AllOf(HasSubstr("line 2 of /etc/default/duckduckgoose"),
