@@ -72,10 +72,8 @@ static int copy_text(const char* json, const char* key, char* text) {
     if (*at == '\0') return 0;
     // The node escapes only these three and control characters. All others are UTF-8.
     const int is_control = is_escaped && strchr("\"\\/", *at) == NULL;
-    *text = *at;
-    if (is_control) *text = '?';
+    *text++ = (char)(is_control ? '?' : *at);
     if (is_control && *at == 'u') at += strnlen(at + 1, 4);  // \u001b
-    ++text;
   }
   *text = '\0';
   return 1;
@@ -224,7 +222,8 @@ struct ddg_election {
   int place;                          // The next one to try.
   int line;                           // To the node. -1: there is none.
   int is_greeted;                     // The node has said its first line.
-  int64_t retry_at;                   // If it has not said it by then, the next place is tried.
+  int is_refused;                     // That line was a refusal, and `why` has the reason.
+  int64_t retry_at;                   // Without that line by then, the next place is tried.
   int64_t pause;                      // Between two tries.
   char heard[line_max + 1];
   size_t heard_size;
@@ -356,7 +355,7 @@ static void dial(ddg_election* e, int64_t now) {
     if (e->line >= 0 && connect(e->line, any, sizeof at) == 0 && say(e, hello)) return;
     hang_up(e, e->retry_at);
   }
-  e->place = 0;
+  e->place = e->is_refused = 0;
   try_later(e, now);
   if (e->rules.until == 0) {
     snprintf(e->rules.why, line_max, "no node answers at %s: start it with `duckduckgoose`",
@@ -375,7 +374,9 @@ static void hear(ddg_election* e, int64_t now, const char* line) {
   const char* const versions = value_of(line, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
   if (!is_known) strcpy(e->rules.why, "the node of this machine is too new for this program");
-  if (!is_known || copy_text(line, "refused", e->rules.why)) {
+  e->is_refused = !is_known || copy_text(line, "refused", e->rules.why);
+  if (e->is_refused) {
+    e->rules.has_news = 1;
     hang_up(e, now + 5000 * MS);
     return;
   }
@@ -664,6 +665,7 @@ size_t ddg_why(ddg_election* e, char* text, size_t size) {
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
   const int length = snprintf(text, size, "%s", why);
+  if (e->is_refused) errno = EACCES;
   end(e);
   return (size_t)length;
 }

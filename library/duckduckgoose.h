@@ -77,7 +77,9 @@ void ddg_wake(ddg_election* election);
 /* These two copy a text with a zero at its end, and return its full length, which is below 4096.
  *
  * ddg_why(): why there is no turn, or why it ends, for people. It is empty only while a turn goes
- * on. ddg_goose(): the node whose machine has the name, such as "b:4001". Empty: not known. */
+ * on. It sets errno to EACCES if the node refuses this program, for example because of its user.
+ *
+ * ddg_goose(): the node whose machine has the name, such as "b:4001". Empty: not known. */
 size_t ddg_why(ddg_election* election, char* text, size_t size);
 size_t ddg_goose(ddg_election* election, char* text, size_t size);
 

@@ -13,6 +13,7 @@ Times are seconds. duckduckgoose.h has the contracts of the functions.
 import ctypes
 import dis
 import errno
+import logging
 import os
 import select
 import sys
@@ -77,9 +78,12 @@ def _call(function: Callable[..., int], handle: Optional[_Handle], *arguments: o
 
 
 def _text(function: Callable[..., int], handle: Optional[_Handle]) -> str:
-    text = ctypes.create_string_buffer(4096)
-    function(handle, text, len(text))
-    return text.value.decode(errors="replace")
+    try:
+        text = ctypes.create_string_buffer(4096)
+        function(handle, text, len(text))
+        return text.value.decode(errors="replace")
+    finally:
+        del handle  # as in _call()
 
 
 def _await_readable(fd: int, timeout: float) -> None:
@@ -177,7 +181,8 @@ class Election:
             raise OSError(error, f"cannot wait for {name!r}: {why}")
         self._handle: Optional[_Handle] = _Handle(pointer)  # None: the election is closed.
         self.turn: Optional[Turn] = None
-        self._is_woken = False
+        self._name = name
+        self._is_woken = self._has_logged_refusal = False
         self._process = os.getpid()
 
     def close(self) -> None:
@@ -229,9 +234,21 @@ class Election:
                 handle.stopped(handle.token.value)
                 _library.ddg_wake(handle)  # ddg_wait() may have taken the news from the other waits
                 turn = self.turn = None
+            if not turn and not self._has_logged_refusal:
+                self._log_refusal()
             return turn
         finally:
             del handle  # as in _call()
+
+    def _log_refusal(self) -> None:
+        """Without this warning a `for` loop would wait indefinitely and print nothing."""
+        ctypes.set_errno(0)
+        why = self.why()
+        if ctypes.get_errno() == errno.EACCES:
+            self._has_logged_refusal = True
+            logging.getLogger("duckduckgoose").warning(
+                "the local node refused to give %s to this program, which keeps waiting: %s",
+                self._name, why)
 
     def wake(self) -> None:
         self._is_woken = True
@@ -242,7 +259,10 @@ class Election:
 
     def why(self) -> str:
         handle = self._handle
-        return _text(_library.ddg_why, handle) if handle else "this election is closed"
+        try:
+            return _text(_library.ddg_why, handle) if handle else "this election is closed"
+        finally:
+            del handle  # as in _call()
 
     def goose(self) -> str:
         handle = self._handle

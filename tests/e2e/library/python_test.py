@@ -12,12 +12,14 @@ import pathlib
 import signal
 import subprocess
 import sys
+import tempfile
 import textwrap
 import threading
 import time
 import unittest
 
 from tests.support import ROOT
+from tests.support.fake_socket_node import FakeSocketNode
 
 LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
 MODULES = ROOT / "library"
@@ -204,6 +206,39 @@ class Waits(MemoryTest):
             mail.close()
             print(results.get())
             """).split(), ["True", "False"])
+
+
+class Refusal(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="ddg-test-")
+        self.addCleanup(folder.cleanup)
+        self.node = FakeSocketNode(pathlib.Path(folder.name, "node.sock"), token=7)
+        self.addCleanup(self.node.close)
+
+    def test_is_logged_once_and_the_loop_keeps_waiting(self):
+        accepting = self.node.hello
+        self.node.hello = accepting | {"refused": "user 1000 is not allowed"}
+        hear = self.node.hear
+
+        def refuse_twice(line, said):
+            if len(self.node.lines) > 2:
+                self.node.hello = accepting
+            hear(line, said)
+        self.node.hear = refuse_twice
+        with self.assertLogs("duckduckgoose") as log:
+            with duckduckgoose.join("mail", self.node.path, kill=False) as mail:
+                self.assertEqual(mail.wait(LIMIT).token, 7)
+        warning, = log.output
+        self.assertRegex(warning, "^WARNING:.* mail .*: user 1000 is not allowed$")
+
+    def test_is_not_logged_while_the_program_is_only_a_spare(self):
+        self.node.token = None
+        with self.assertNoLogs("duckduckgoose"), duckduckgoose.join("mail", self.node.path) as mail:
+            end = time.monotonic() + LIMIT
+            while not self.node.asks() and time.monotonic() < end:
+                self.assertIsNone(mail.wait(0.01))
+            self.assertIsNone(mail.wait(0))
+        self.assertTrue(self.node.asks())
 
 
 class Errors(unittest.TestCase):
