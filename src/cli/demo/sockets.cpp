@@ -5,6 +5,7 @@
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -40,9 +41,19 @@ std::uint16_t port_by(int (*get)(int, sockaddr*, socklen_t*), int socket) {
   return ntohs(address.sin_port);
 }
 
+/// A socket that sends immediately, like those of the nodes. Otherwise Nagle's algorithm would hold
+/// back a vote until a delayed ACK arrives, up to 40 ms later. The connections that a listening
+/// socket accepts inherit the option.
+Descriptor socket_without_delay() {
+  Descriptor socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  const int on = 1;
+  setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  return socket;
+}
+
 /// Bound to any free port of 127.0.0.1.
 Descriptor bound() {
-  Descriptor socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  Descriptor socket = socket_without_delay();
   const sockaddr_in address = loopback(0);
   if (!socket.is_open() || bind(socket.get(), generic(&address), sizeof address) != 0) return {};
   return socket;
@@ -113,7 +124,7 @@ std::uint16_t port_of(const Descriptor& socket) { return port_by(getsockname, so
 std::uint16_t peer_port_of(const Descriptor& socket) { return port_by(getpeername, socket.get()); }
 
 Descriptor begin_connect(std::uint16_t port) {
-  Descriptor socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  Descriptor socket = socket_without_delay();
   const sockaddr_in address = loopback(port);
   if (connect(socket.get(), generic(&address), sizeof address) != 0 && errno != EINPROGRESS) {
     return {};

@@ -1,6 +1,9 @@
 #include "cli/demo/relay.hpp"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -68,6 +71,29 @@ TEST_F(RelayTest, passes_bytes_and_the_end_both_ways) {
   EXPECT_EQ(hear(dialler), "honk");
   dialler.close();
   EXPECT_EQ(hear(node), "(end)");
+}
+
+/// The value of TCP_NODELAY on the socket of this process at the other end of `socket`.
+int no_delay_at_peer_of(const Descriptor& socket) {
+  constexpr int descriptors_max = 1024;
+  for (int fd = 0; fd < descriptors_max; ++fd) {
+    const Descriptor other{fcntl(fd, F_DUPFD_CLOEXEC, 0)};
+    if (port_of(other) != peer_port_of(socket) || peer_port_of(other) != port_of(socket)) continue;
+    int value = 0;
+    socklen_t size = sizeof value;
+    return getsockopt(other.get(), IPPROTO_TCP, TCP_NODELAY, &value, &size) == 0 ? value : -1;
+  }
+  return -1;
+}
+
+// Nagle's algorithm would make the demo's failover ten times as slow as that of real nodes.
+TEST_F(RelayTest, sends_small_messages_immediately_in_both_directions) {
+  const Descriptor dialler = begin_connect(relay_port);
+  say(dialler, "quack");
+  const Descriptor node = accepted(listener);
+  ASSERT_EQ(hear(node), "quack");
+  EXPECT_EQ(no_delay_at_peer_of(dialler), 1);
+  EXPECT_EQ(no_delay_at_peer_of(node), 1);
 }
 
 TEST_F(RelayTest, holds_everything_back_while_the_target_is_cut_off) {
