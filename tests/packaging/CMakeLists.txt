@@ -23,8 +23,10 @@ ddg_add_process_test(packaging.upgrade upgrade_test.py LABEL slow TIMEOUT 1800
   ARGS ${folder} WithDropIns)
 ddg_add_process_test(packaging.upgrade_services upgrade_test.py LABEL slow TIMEOUT 1800
   ARGS ${folder} WithEachKindOfService)
+ddg_add_process_test(packaging.upgrade_delay upgrade_test.py LABEL slow TIMEOUT 1800
+  ARGS ${folder} WithTakeoverDelay)
 set(with_machines packaging.machines packaging.recipes packaging.units packaging.groups
-  packaging.oneshot packaging.upgrade packaging.upgrade_services)
+  packaging.oneshot packaging.upgrade packaging.upgrade_services packaging.upgrade_delay)
 set_tests_properties(packaging.package packaging.installed ${with_machines}
   PROPERTIES FIXTURES_REQUIRED packages)
 ddg_add_process_test(packaging.static static_test.py LABEL slow

@@ -89,6 +89,25 @@ printf 'CMD=stored\\nDUCK_ELECTOR=script:/usr/local/bin/store\\nDUCK_LEASE=15s\\
 systemctl enable --now duckduckgoose@stored duckduckgoose@warm
 systemd-run --unit=linked /usr/local/bin/linked
 """
+DELAY_S = 5
+# Like SERVICE, but it keeps running for 1 s after SIGTERM.
+SLOW_TO_STOP = SERVICE.replace("while true;", """trap 'left=50' TERM
+while [ -z "$left" ] || ((--left));""")
+GROUP = f"""
+install service /usr/local/bin/cache
+install slow /usr/local/bin/shop
+for it in cache shop; do
+  printf '[Service]\\nExecStart=/usr/local/bin/%s\\n' $it >/etc/systemd/system/$it.service
+done
+cat >/etc/duckduckgoose/names.d/group <<END
+UNIT=cache shop
+DUCK_TAKEOVER_DELAY={DELAY_S}s
+DUCK_READY=test ! -e /run/unready
+END
+systemctl daemon-reload
+systemctl disable --now duckduckgoose@mail duckduckgoose@web duckduckgoose@render
+systemctl enable --now duckduckgoose@group
+"""
 
 
 class Beats(threading.Thread):
@@ -320,6 +339,72 @@ class WithEachKindOfService(Upgrade):
             self.copy_library(folder)
             self.replace(folder)
         self.assert_none_ran_twice()
+
+
+class WithTakeoverDelay(Upgrade):
+    """A group of units with a takeover delay and a readiness check."""
+
+    commit = "21f35de4ca6bd166a9fb677adac31b5d4b36d773"
+    names = ("group",)
+
+    def setUp(self):
+        super().setUp()
+        self.machines["a"].run(f"duckduckgoose set promise {PROMISE_S}s")
+        (self.shared / "package/slow").write_text(SLOW_TO_STOP)
+        self.on_each(GROUP)
+        self.machines["a"].until_printed(["group ... running ... 3"], "duckduckgoose status")
+        self.until_all_run(2)
+
+    def holder(self):
+        (machine, _, _), _, _ = self.beats.starts("shop")[-1]
+        return self.machines[machine]
+
+    def move(self, text):
+        """Runs this on the active machine, and waits until the group is running on another one."""
+        old = self.holder()
+        old.run(text)
+        harness.until("the group moves", lambda: self.holder() is not old)
+        self.holder().until_printed(["group ... running ..."], "duckduckgoose status")
+
+    def check_readiness_and_confirmed_stop(self):
+        unready, ready = (it for it in self.machines.values() if it is not self.holder())
+        unready.run("touch /run/unready")
+        ready.until_printed([f"{unready.name}:4001 stands aside: its DUCK_READY fails..."],
+                            "duckduckgoose status --name group")
+        handover = "duckduckgoose handover --name group"
+        self.assertEqual(ready.call(f"{handover} --to {unready.name}")[0], 1)
+        self.move(handover)
+        self.assertIs(self.holder(), ready)
+        self.assertLess(self.beats.away("shop"), DELAY_S)
+        unready.run("rm /run/unready")
+        ready.until_printed(["group ... running ... 3"], "duckduckgoose status")
+
+    def check_delay(self):
+        """Without its node the machine cannot confirm the stop, so the next one has to wait."""
+        old = self.holder()
+        self.move("systemctl stop duckduckgoose")
+        self.assertGreater(self.beats.away("cache"), DELAY_S - 2)  # `shop` stops before `cache`.
+        old.run("systemctl start duckduckgoose && duckduckgoose wait")
+        old.until_printed(["group ... running ... 3"], "duckduckgoose status")
+
+    def restart_runners(self):
+        """The runners of the other version call the installed binary, and use its node."""
+        self.check_readiness_and_confirmed_stop()
+        self.check_delay()
+        for machine in self.machines.values():
+            machine.run("systemctl restart duckduckgoose@group")
+            machine.until_printed(["group ... running ... 3"], "duckduckgoose status")
+
+    def test_keeps_the_group_on_one_ready_machine(self):
+        for folder in machines.PACKAGES, self.packages:
+            self.replace(folder)
+            self.check_readiness_and_confirmed_stop()
+        self.assert_none_ran_twice()
+        # If one unit started before the other had stopped, the machines would alternate.
+        beats = sorted(self.beats.heard["cache"] + self.beats.heard["shop"])
+        visits = [machine for machine, _ in itertools.groupby(it[1][0] for it in beats)]
+        starts = (start[0] for start, *_ in self.beats.starts("shop"))
+        self.assertEqual(visits, [machine for machine, _ in itertools.groupby(starts)])
 
 
 if __name__ == "__main__":
