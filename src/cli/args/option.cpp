@@ -134,7 +134,7 @@ constexpr auto table = std::to_array<OptionSpec>({
     {Opt::unit, "--unit", "", "UNIT,...", "One or more systemd units to run instead of CMD",
      "They start in the order given and stop in reverse order."},
     {Opt::takeover_delay, "--takeover-delay", "DUCK_TAKEOVER_DELAY", "TIME",
-     "Extra time to stop during a network partition",
+     "Extra time for a partitioned service to stop",
      "The service gets this much longer to stop when its machine is isolated, and the next "
      "machine waits for the same time. The maximum is 5m; use the same value on all machines.",
      "0s"},
