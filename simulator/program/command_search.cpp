@@ -7,6 +7,7 @@
 #include "explore/holder_search.hpp"
 #include "explore/record_search.hpp"
 #include "explore/search.hpp"
+#include "explore/supervisor/coverage.hpp"
 #include "explore/supervisor/search.hpp"
 #include "program/commands.hpp"
 
@@ -36,6 +37,17 @@ bool search_one(const World& world, std::size_t states_max) {
   return false;
 }
 
+/// False if the tables of the supervisor or the keeper list a transition that no run has made.
+bool has_exercised_all_transitions() {
+  const auto unexercised = TransitionCoverage::install().unexercised();
+  for (const std::string& it : unexercised) std::printf("never exercised: %s\n", it.c_str());
+  if (unexercised.empty()) std::puts("all transitions were exercised");
+  return unexercised.empty();
+}
+
+/// A search with fewer states in each world does not reach all transitions.
+constexpr std::size_t states_for_all_transitions = 250'000;
+
 }  // namespace
 
 int search(std::size_t states_max, const std::optional<std::string>& only) {
@@ -43,7 +55,8 @@ int search(std::size_t states_max, const std::optional<std::string>& only) {
   bool is_known = false;
   const auto search_each = [&]<class Search>(const auto& worlds, std::type_identity<Search>) {
     for (const auto& world : worlds) {
-      if (only && *only != world.name) continue;
+      if (only && *only != world.name && !(only == "work" && world.name.starts_with("work-")))
+        continue;
       is_known = true;
       all_held &= search_one<Search>(world, states_max);
     }
@@ -51,6 +64,9 @@ int search(std::size_t states_max, const std::optional<std::string>& only) {
   search_each(small_worlds(), std::type_identity<Search>{});
   search_each(holder_worlds(), std::type_identity<HolderSearch>{});
   search_each(supervisor_worlds(), std::type_identity<SupervisorSearch>{});
+  if (only.value_or("work") == "work" && states_max >= states_for_all_transitions) {
+    all_held &= has_exercised_all_transitions();
+  }
   // Each of these states needs some kilobytes while it waits for its turn.
   states_max = std::max<std::size_t>(1, states_max / 10);
   search_each(record_worlds(), std::type_identity<RecordSearch>{});

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/state_machine.hpp"
 #include "cli/args/environment.hpp"
 #include "cli/args/error_output.hpp"
 #include "cli/args/terminal.hpp"
@@ -45,6 +46,9 @@ void survive_signals_for_services() {
 }  // namespace
 
 int main(int argc, char** argv) {
+#ifdef NDEBUG
+  duckduckgoose::transition_observer = nullptr;
+#endif
   const std::vector<std::string> words{argv + (argc > 0 ? 1 : 0), argv + argc};
   if (const auto exit_code = cli::run_hidden_command(words)) return *exit_code;
   const bool is_node = words.empty() || words.front().starts_with('-') ||

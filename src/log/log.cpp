@@ -116,6 +116,14 @@ std::string Log::terminal_text(LogLevel level, std::string_view message) const {
   return colour_ && !colour.empty() ? std::string{colour} + line + "\x1b[0m" : line;
 }
 
+void Log::transition(const Transition& it) {
+  const LogLevel level = it.is_listed ? LogLevel::debug : LogLevel::error;
+  if (!shows(level)) return;
+  write(level, "transition",
+        fmt::format("{} changed from {} to {}{}", it.machine, it.from, it.to,
+                    it.is_listed ? "" : " unexpectedly; please report this bug"));
+}
+
 void Log::repeat(LogLevel level, std::string_view event, const std::string& topic,
                  std::string_view message, Instant now) {
   if (!shows(level)) return;

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/state_machine.hpp"
 #include "base/types.hpp"
 #include "log/settings.hpp"
 #include "log/throttle.hpp"
@@ -51,6 +52,9 @@ class Log {
   void error(std::string_view event, std::string_view message, Fields fields = {}) {
     write(LogLevel::error, event, message, fields);
   }
+
+  /// Writes a debug line, or an error if the transition is not in the table of its machine.
+  void transition(const Transition& it);
 
   /// Writes a line that may recur often, rate-limited by LogThrottle. Lines with the same `topic`
   /// share one backoff.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/names.hpp"
+#include "explore/supervisor/coverage.hpp"
 
 namespace duckduckgoose::sim {
 
@@ -76,6 +77,8 @@ void SupervisorRun::note(std::string_view what) {
 
 void SupervisorRun::play() {
   const Instant end = world_.now() + run_time_max;
+  TransitionCoverage& transitions = TransitionCoverage::install();
+  static_cast<void>(transitions.take_unlisted());  // from the teardown of the previous run
   node_.start();
   for (int events = 0; !checker_.violation(); ++events) {
     if (events == events_max || world_.now() >= end || !world_.run_once()) {
@@ -92,6 +95,8 @@ void SupervisorRun::play() {
     apply(setup_.plot);
     calm_since_.reset();
   }
+  // Reported last, because a broken invariant says more about the bug.
+  if (const auto it = transitions.take_unlisted()) checker_.fail("transition", *it);
   story_ = nullptr;
 }
 

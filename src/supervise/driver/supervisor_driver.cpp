@@ -123,6 +123,7 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
       timers_.at(i) = context_.loop.timer_at(*at, [this, i] { post(Timer(i)); });
     }
   }
+  for (const Transition& it : effects.transitions) context_.log.transition(it);
   for (const Effects::LogEntry& entry : effects.log) write(entry);
   if (effects.disarm_watchdog) fallback_->disarm();
   if (effects.arm_watchdog) fallback_->arm(*effects.arm_watchdog);

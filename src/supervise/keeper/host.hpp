@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/state_machine.hpp"
 #include "base/types.hpp"
 #include "os/liveness.hpp"
 #include "supervise/keeper_core/messages.hpp"
@@ -48,6 +49,8 @@ class Host {
 
   /// Writes one sentence to the log.
   virtual void say(const std::string& message) = 0;
+  /// Logs a change of state in the keeper.
+  virtual void trace(const Transition& /*transition*/) {}
 
   /// Keeps the proof of the node's death until it is needed. Returns the number of voters to which
   /// the proof can be sent.

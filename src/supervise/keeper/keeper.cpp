@@ -319,6 +319,7 @@ void Keeper::step(const Event& event) {
   }
   if (effects.end && !ended_at_) ended_at_ = host_.now();
   schedule_wakeup(effects.wake_at);
+  for (const Transition& it : effects.transitions) host_.trace(it);
   if (skips_hook) step(WorkEnded{});
 }
 

@@ -53,10 +53,11 @@ using Ignore = std::function<void(int signal)>;
 /// The system calls of one keeper.
 class SystemHost final : public Host {
  public:
-  SystemHost(pid_t node, const Say& say, const Ignore& ignore, os::Liveness& liveness,
-             Descriptor keeper_end, Descriptor signals, Descriptor clock)
+  SystemHost(pid_t node, const Say& say, const Trace& trace, const Ignore& ignore,
+             os::Liveness& liveness, Descriptor keeper_end, Descriptor signals, Descriptor clock)
       : node_{node},
         say_{say},
+        trace_{trace},
         ignore_{ignore},
         liveness_{liveness},
         socket_{std::move(keeper_end)},
@@ -131,6 +132,7 @@ class SystemHost final : public Host {
 
   void kill_node() override { kill(node_, SIGKILL); }
   void say(const std::string& message) override { say_(message); }
+  void trace(const Transition& transition) override { trace_(transition); }
 
   std::size_t prepare(Proof proof) override {
     death_notice_.set(std::move(proof));
@@ -160,6 +162,7 @@ class SystemHost final : public Host {
 
   pid_t node_;
   const Say& say_;
+  const Trace& trace_;
   const Ignore& ignore_;
   os::Liveness& liveness_;
   Descriptor socket_;
@@ -179,8 +182,8 @@ int refused(const Say& say, const char* call) {
 
 }  // namespace
 
-int keep(std::optional<os::Job> job, const Say& say, const BeNode& be_node, const Ignore& ignore,
-         LogNames words) {
+int keep(std::optional<os::Job> job, const Say& say, const Trace& trace, const BeNode& be_node,
+         const Ignore& ignore, LogNames words) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return refused(say, "socketpair");
@@ -219,8 +222,14 @@ int keep(std::optional<os::Job> job, const Say& say, const BeNode& be_node, cons
   node_end.close();
   static_cast<void>(os::keep_code_in_memory(false));  // the node says so if it cannot be done
   signal(SIGTSTP, SIG_IGN);                           // a stopped keeper is as bad as none
-  SystemHost system{
-      node, say, ignore, *liveness, std::move(keeper_end), std::move(signal_fd), std::move(clock)};
+  SystemHost system{node,
+                    say,
+                    trace,
+                    ignore,
+                    *liveness,
+                    std::move(keeper_end),
+                    std::move(signal_fd),
+                    std::move(clock)};
   Keeper keeper{system, node, std::move(job), std::move(words)};
   while (!keeper.has_ended()) {
     system.wait();

@@ -54,7 +54,7 @@ void KeeperCore::on(const Saved& /*saved*/) {
 void KeeperCore::on(const Held& held) { held_until_ = std::max(held_until_, held.until); }
 
 void KeeperCore::on(const WorkBegan& began) {
-  work_ = Stage::runs;
+  work_.set(Stage::runs, out_.transitions);
   grace_ = began.grace;
   overtime_ = began.overtime;
   hook_overtime_ = began.hook_overtime;
@@ -68,7 +68,7 @@ void KeeperCore::on(const WorkBegan& began) {
 /// than it would without a Release.
 void KeeperCore::on(const WorkEnded& ended) {
   if (last_hook_ && !is_forced_) {
-    work_ = Stage::last_hook;
+    work_.set(Stage::last_hook, out_.transitions);
     const Instant last = now_ + *std::exchange(last_hook_, std::nullopt);
     work_limit_ = is_warm_ ? std::min(work_limit_, last) : last;
     out_.last_hook = true;
@@ -77,7 +77,7 @@ void KeeperCore::on(const WorkEnded& ended) {
   const bool is_in_order = ended.ok && !last_hook_;
   if (!is_in_order) held_until_ = std::max({held_until_, now_ + promise_, work_may_live_until_});
   is_unconfirmed_ = !is_in_order && overtime_ > Duration{0};
-  work_ = Stage::none;
+  work_.set(Stage::none, out_.transitions);
   out_.over = WorkEnded{is_in_order};
 }
 
@@ -90,7 +90,7 @@ void KeeperCore::on(const EndNow& /*now*/) {
   is_forced_ = true;
   kill_node();
   end_work(now_);
-  if (work_ == Stage::last_hook) work_limit_ = now_;
+  if (work_.is(Stage::last_hook)) work_limit_ = now_;
 }
 
 void KeeperCore::kill_node() {
@@ -101,11 +101,11 @@ void KeeperCore::kill_node() {
 
 /// From here on the tenure is over, even if the node still renews its lease.
 void KeeperCore::end_work(Instant limit) {
-  if (work_ == Stage::runs) {
-    work_ = Stage::ends;
+  if (work_.is(Stage::runs)) {
+    work_.set(Stage::ends, out_.transitions);
     work_limit_ = limit;
     out_.end_work = true;
-  } else if (work_ == Stage::ends) {
+  } else if (work_.is(Stage::ends)) {
     work_limit_ = std::min(work_limit_, limit);
   }
 }
@@ -131,7 +131,7 @@ void KeeperCore::on(const Tick& tick) {
 /// before the lease and the overtime end.
 Instant KeeperCore::work_limit() const {
   const Instant last = work_may_live_until_ + overtime_ - kill_margin(promise_);
-  return work_ == Stage::runs ? last : std::min(work_limit_, last);
+  return work_.is(Stage::runs) ? last : std::min(work_limit_, last);
 }
 
 /// The time at which a command whose lease is not renewed gets SIGTERM.
@@ -142,7 +142,7 @@ Instant KeeperCore::sigterm_at() const {
 /// Without an overtime the addresses go when the command is dead. With an overtime the addresses go
 /// when the command would otherwise have been killed, because the lease ends then.
 std::optional<Instant> KeeperCore::addresses_end_at() const {
-  if (work_ != Stage::ends || overtime_ == Duration{0}) return {};
+  if (!work_.is(Stage::ends) || overtime_ == Duration{0}) return {};
   return sigterm_at() + (last_hook_ ? grace_ / 2 : grace_);
 }
 
@@ -151,16 +151,16 @@ std::optional<Instant> KeeperCore::addresses_end_at() const {
 /// wait for the end of the command, and if the keeper died as well, no process would be left to
 /// kill the command.
 std::optional<Instant> KeeperCore::work_is_killed_at() const {
-  if (work_ == Stage::none || work_ == Stage::is_killed) return {};
+  if (work_.is(Stage::none, Stage::is_killed)) return {};
   if (is_warm_ && node_is_gone()) return now_;
-  if (work_ == Stage::last_hook) return is_warm_ ? work_limit() : work_limit_;
-  if (work_ == Stage::runs || makes_room_) return work_limit();
+  if (work_.is(Stage::last_hook)) return is_warm_ ? work_limit() : work_limit_;
+  if (work_.is(Stage::runs) || makes_room_) return work_limit();
   if (node_is_gone()) return now_;
   return work_limit() - (last_hook_ ? grace_ / 2 + hook_overtime_ : Duration{0});
 }
 
 std::optional<Instant> KeeperCore::work_is_dead_by() const {
-  const bool must_die = work_ == Stage::runs || (work_ == Stage::ends && !makes_room_);
+  const bool must_die = work_.is(Stage::runs) || (work_.is(Stage::ends) && !makes_room_);
   const Duration margin = kill_margin(promise_) / 4;
   return must_die ? std::optional{work_may_live_until_ + overtime_ - margin} : std::nullopt;
 }
@@ -170,13 +170,13 @@ std::optional<Instant> KeeperCore::work_is_dead_by() const {
 void KeeperCore::watch_work() {
   if (!lease_end_ || node_is_gone()) end_work(now_ + grace_);
   if (is_warm_ && node_is_gone()) last_hook_.reset();  // the standby dies with its node
-  if (work_ == Stage::runs && !may_start(now_)) end_work(work_limit());
-  if (work_ == Stage::runs || !work_is_killed_at() || now_ < *work_is_killed_at()) return;
+  if (work_.is(Stage::runs) && !may_start(now_)) end_work(work_limit());
+  if (work_.is(Stage::runs) || !work_is_killed_at() || now_ < *work_is_killed_at()) return;
   out_.kill_work = true;
   if (last_hook_ && now_ < work_limit()) {
     makes_room_ = true;
   } else {
-    work_ = Stage::is_killed;
+    work_.set(Stage::is_killed, out_.transitions);
     work_killed_at_ = now_;
     out_.kill_standby = is_warm_;
   }
@@ -186,9 +186,9 @@ void KeeperCore::watch_work() {
 /// goose has started is dead, and every hold is over, in whatever tenure it was given. Nothing else
 /// ends a promise early.
 void KeeperCore::release_when_free() {
-  const bool never_dies = work_ == Stage::is_killed && now_ >= work_killed_at_ + kill_timeout;
+  const bool never_dies = work_.is(Stage::is_killed) && now_ >= work_killed_at_ + kill_timeout;
   if (node_ended_ && never_dies) out_.end = true;
-  if (!node_ended_ || work_ != Stage::none) return;
+  if (!node_ended_ || !work_.is(Stage::none)) return;
   const bool is_acked = acks_ > 0 && settled_ >= voters_;
   const bool is_held = !release_began_ && held_until_ > now_;
   const bool is_too_late = release_began_ && now_ >= *release_began_ + release_time(promise_);
@@ -206,11 +206,11 @@ std::optional<Instant> KeeperCore::wake_at() const {
   const auto also_at = [&wake](Instant at) { wake = wake ? std::min(*wake, at) : at; };
   if (wake && lease_end_ && !saving_) also_at(now_ + poll_interval(promise_));
   if (const auto kill_at = work_is_killed_at()) {
-    also_at(work_ == Stage::runs ? sigterm_at() : *kill_at);
+    also_at(work_.is(Stage::runs) ? sigterm_at() : *kill_at);
   }
   if (const auto at = addresses_end_at(); at && now_ < *at) also_at(*at);
-  if (node_ended_ && work_ == Stage::is_killed) also_at(work_killed_at_ + kill_timeout);
-  if (node_ended_ && work_ == Stage::none) {
+  if (node_ended_ && work_.is(Stage::is_killed)) also_at(work_killed_at_ + kill_timeout);
+  if (node_ended_ && work_.is(Stage::none)) {
     if (release_began_) {
       also_at(*release_began_ + release_time(promise_));
     } else if (held_until_ > now_) {

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <variant>
+#include <vector>
 
+#include "base/state_machine.hpp"
 #include "base/types.hpp"
 #include "supervise/keeper_core/silence.hpp"
 
@@ -98,6 +101,7 @@ struct Effects {
   /// None: there are no such processes, or they got SIGKILL, or the last hook runs, which may take
   /// longer than the lease.
   std::optional<Instant> dead_by{};
+  std::vector<Transition> transitions{};  ///< The changes of stage in this step, for the log.
 };
 
 /// How often a goose shows its keeper that it lives: with each heartbeat, and once between two of
@@ -152,46 +156,55 @@ inline constexpr Duration kill_timeout = std::chrono::seconds{10};
 /// the lease of a goose that no voter answers any more.
 [[nodiscard]] constexpr Duration grace_max(Duration promise) { return promise / 2; }
 
-/// The decisions of the keeper of one node, from its start to its end. The work, which is all
-/// programs of the goose, has these stages:
+/// The stages of the work, which is all programs of the goose.
 ///
-/// | stage     | means              | event                                        | next stage |
-/// |-----------|--------------------|----------------------------------------------|------------|
-/// | none      | there is no work   | WorkBegan                                    | runs       |
-/// | runs      | programs may start | EndWork, EndNow, the node is killed or dead, | ends       |
-/// |           |                    | or the lease is gone or runs low             |            |
-/// | ends      | the programs got   | WorkEnded, and the last hook is due          | last_hook  |
-/// |           | SIGTERM            | WorkEnded, and no hook is due                | none       |
-/// |           |                    | SIGKILL, early to leave time for the hook    | ends       |
-/// |           |                    | SIGKILL at any other time                    | is_killed  |
-/// | last_hook | the last hook runs | WorkEnded                                    | none       |
-/// |           |                    | its time is over, or EndNow                  | is_killed  |
-/// | is_killed | all got SIGKILL    | WorkEnded, and the last hook is still due    | last_hook  |
-/// |           |                    | WorkEnded, and no hook is due                | none       |
+/// - none: there is no work. A Release is sent only in this stage.
+/// - runs: programs can start.
+/// - ends: the programs got SIGTERM, or an early SIGKILL that leaves time for the last hook.
+/// - last_hook: the last hook is running.
+/// - is_killed: everything got SIGKILL.
 ///
-/// No hook is due after EndNow, or for a warm command whose node is gone. A Release is sent only in
-/// the stage `none`.
+/// No hook is due after EndNow, or for a warm command whose node is gone.
+struct WorkStages {
+  enum class State : std::uint8_t { none, runs, ends, last_hook, is_killed };
+  using enum State;
+  static constexpr std::string_view machine = "work";
+  static constexpr std::array names{"none", "runs", "ends", "last_hook", "is_killed"};
+  static constexpr auto transitions = transition_table<State>({
+      {none, runs},            // WorkBegan
+      {runs, ends},            // EndWork, EndNow, the node is gone, or the lease is gone or low
+      {ends, last_hook},       // WorkEnded, and the last hook is due
+      {ends, none},            // WorkEnded, and no hook is due
+      {ends, is_killed},       // the time for stopping is over
+      {last_hook, none},       // WorkEnded
+      {last_hook, is_killed},  // the hook's time is over, or EndNow
+      {is_killed, last_hook},  // WorkEnded, and the last hook is still due
+      {is_killed, none},       // WorkEnded, and no hook is due
+  });
+};
+
+/// The decisions of the keeper of one node, from its start to its end.
 class KeeperCore {
  public:
   /// `now` never goes back.
   [[nodiscard]] Effects step(Instant now, const Event& event);
 
   /// Programs of the goose may run: from WorkBegan until Effects::over.
-  [[nodiscard]] bool has_work() const { return work_ != Stage::none; }
+  [[nodiscard]] bool has_work() const { return !work_.is(Stage::none); }
   /// The programs of the goose have to end, or the last hook runs.
-  [[nodiscard]] bool ends_work() const { return has_work() && work_ != Stage::runs; }
+  [[nodiscard]] bool ends_work() const { return has_work() && !work_.is(Stage::runs); }
   /// True if a program may start at `now`: the work runs, and its SIGTERM is not due yet. The
   /// keeper has to ask before each start, because the lease may have ended while the keeper was
   /// stalled.
   [[nodiscard]] bool may_start(Instant now) const {
-    return work_ == Stage::runs && now < sigterm_at();
+    return work_.is(Stage::runs) && now < sigterm_at();
   }
   /// True if the present work has a command of --warm. Such a command stays alive after the work,
   /// if the on-duck hook succeeds in time.
   [[nodiscard]] bool is_warm() const { return has_work() && is_warm_; }
 
  private:
-  enum class Stage { none, runs, ends, last_hook, is_killed };
+  using Stage = WorkStages::State;
 
   void on(const Beat& beat);
   void on(const Saving& saving);
@@ -237,7 +250,7 @@ class KeeperCore {
   bool needs_release_ =
       true;  ///< The voters need a Release if the node dies. CleanExit clears this.
 
-  Stage work_ = Stage::none;
+  StateMachine<WorkStages> work_;
   Duration grace_{0};          ///< WorkBegan::grace, cut to grace_max() at each Beat.
   Duration overtime_{0};       ///< WorkBegan::overtime.
   Duration hook_overtime_{0};  ///< WorkBegan::hook_overtime.

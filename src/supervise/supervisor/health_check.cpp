@@ -13,37 +13,39 @@ std::string too_slow_text(Duration timeout) {
 
 void HealthCheck::start(Step& step) {
   if (step.job->job.health.empty()) return;
-  state_ = State::waiting;
+  step.set(state_, State::waiting);
   verdict_.reset();
   on_timer(step);
 }
 
 void HealthCheck::stop(Step& step) {
-  state_ = State::off;
+  step.set(state_, State::off);
   step.cancel(Timer::health);
 }
 
 /// A check that waits for a dead disk cannot be killed. No other machine could take the work then,
 /// because this one has to wait until all its processes are dead. So the command goes on.
 void HealthCheck::on_timer(Step& step) {
-  if (state_ == State::waiting) {
+  if (state_.is(State::waiting)) {
     step.out.request = Request::start_check;
     next_at_ = step.in.now + interval;
     return step.wake_after(Timer::health, step.job->health_timeout);
   }
-  if (std::exchange(state_, State::killed) == State::killed) {
+  if (state_.is(State::killed)) {
     failed_at_ = step.in.now;
     set_verdict(step, "it cannot be killed");
     step.warn("health", "the health command failed: it cannot be killed", "health command");
   }
+  step.set(state_, State::killed);
   step.out.kill = keeper::ProgramKind::health;
   step.wake_after(Timer::health, interval);
 }
 
 void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
-  if (state_ == State::off) return;
+  if (state_.is(State::off)) return;
   const Instant now = step.in.now;
-  const bool was_too_slow = std::exchange(state_, State::waiting) == State::killed;
+  const bool was_too_slow = state_.is(State::killed);
+  step.set(state_, State::waiting);
   step.wake_at(Timer::health, next_at_);
   failed_at_ = exit_code == 0 ? std::nullopt : std::optional{now};
   if (policy.check_ended(now, exit_code == 0)) step.out.offer = GiveUpCause::unhealthy;

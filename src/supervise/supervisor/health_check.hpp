@@ -13,18 +13,30 @@ namespace duckduckgoose::supervise {
 /// Says how a check has failed that was killed at its `timeout`.
 [[nodiscard]] std::string too_slow_text(Duration timeout);
 
-/// Runs the health command again and again while the command runs.
+/// The states of a HealthCheck.
 ///
-/// | state   | means                       | event                        | next state |
-/// |---------|-----------------------------|------------------------------|------------|
-/// | off     | the command does not run    | start()                      | waiting    |
-/// | waiting | the next check is due later | the keeper starts a check    | running    |
-/// | running | a check runs                | the check exits              | waiting    |
-/// |         |                             | Timer::health: a timeout     | killed     |
-/// | killed  | the check got SIGKILL       | the check exits              | waiting    |
-/// |         |                             | Timer::health: SIGKILL again | killed     |
-///
-/// stop() leads from each state to `off`.
+/// - off: the command is not running.
+/// - waiting: the next check is due later.
+/// - running: a check is running.
+/// - killed: the check got SIGKILL, which is repeated until it exits.
+struct HealthCheckStates {
+  enum class State : std::uint8_t { off, waiting, running, killed };
+  using enum State;
+  static constexpr std::string_view machine = "health check";
+  static constexpr std::array names{"off", "waiting", "running", "killed"};
+  static constexpr auto transitions = transition_table<State>({
+      {off, waiting},      // start()
+      {waiting, running},  // the keeper was told to start a check
+      {waiting, off},      // stop()
+      {running, waiting},  // the check exits
+      {running, killed},   // the check times out
+      {running, off},      // stop()
+      {killed, waiting},   // the check exits
+      {killed, off},       // stop()
+  });
+};
+
+/// Runs the health command repeatedly while the command is running.
 class HealthCheck {
  public:
   /// The time between the starts of two checks. A check that takes longer delays the next one.
@@ -35,7 +47,7 @@ class HealthCheck {
   void stop(Step& step);
   void on_timer(Step& step);
   /// Handles the response to Request::start_check. `ok` is true if the keeper has got the request.
-  void on_start(bool ok) { state_ = ok ? State::running : State::waiting; }
+  void on_start(Step& step, bool ok) { step.set(state_, ok ? State::running : State::waiting); }
   void on_exit(Step& step, int exit_code, RestartPolicy& policy);
 
   /// When the last check has failed. None: the last check has succeeded, or there was none.
@@ -45,11 +57,11 @@ class HealthCheck {
   [[nodiscard]] const std::optional<std::string>& verdict() const { return verdict_; }
 
  private:
-  enum class State : std::uint8_t { off, waiting, running, killed };
+  using State = HealthCheckStates::State;
 
   void set_verdict(Step& step, const std::string& verdict);
 
-  State state_ = State::off;
+  StateMachine<HealthCheckStates> state_;
   Instant next_at_;  ///< The next check starts no earlier than this.
   std::optional<Instant> failed_at_;
   std::optional<std::string> verdict_;

@@ -11,9 +11,9 @@ HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after)
   return os::why_hook_failed(exit_code, killed_after);
 }
 
-void LastHook::require(const Step& step) {
-  if (state_ == State::done && step.job != nullptr && step.job->has_last_hook())
-    state_ = State::due;
+void LastHook::require(Step& step) {
+  if (state_.is(State::done) && step.job != nullptr && step.job->has_last_hook())
+    step.set(state_, State::due);
 }
 
 void LastHook::on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby) {
@@ -25,14 +25,14 @@ void LastHook::on_exit(Step& step, const keeper::ProgramExited& exit, bool stops
 }
 
 void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interrupted) {
-  if (state_ == State::done) return;
+  if (state_.is(State::done)) return;
   step.out.status_changed = true;
   if (failure && was_interrupted) {
-    state_ = State::interrupted;
+    step.set(state_, State::interrupted);
     return step.wake_after(Timer::last_hook, backoff_min);
   }
   failure_ = failure;
-  state_ = failure ? State::due : State::done;
+  step.set(state_, failure ? State::due : State::done);
   const LogVocabulary& words = step.words;
   if (failure) {
     step.warn("hook",

@@ -15,17 +15,27 @@ using HookFailure = std::optional<std::string>;
 /// hook, if the hook was killed for exceeding it.
 [[nodiscard]] HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after);
 
-/// Knows whether the on-duck hook has to run, which undoes the work on this machine. The machine
-/// takes no new lease until the hook has succeeded.
+/// The states of a LastHook.
 ///
-/// | state       | means                             | a run of the hook | next state  |
-/// |-------------|-----------------------------------|-------------------|-------------|
-/// | done        | there is nothing to undo          | (require())       | due         |
-/// | due         | the hook runs when the work ends, | succeeds          | done        |
-/// |             | or after a backoff                | fails             | due         |
-/// |             |                                   | is interrupted    | interrupted |
-/// | interrupted | the hook runs again soon, if      | as in `due`       |             |
-/// |             | possible before the lease is gone |                   |             |
+/// - done: there is nothing to undo.
+/// - due: the hook runs when the work ends, or after a backoff if it has failed.
+/// - interrupted: the hook runs again soon, if possible before the lease is gone.
+struct LastHookStates {
+  enum class State : std::uint8_t { done, due, interrupted };
+  using enum State;
+  static constexpr std::string_view machine = "last hook";
+  static constexpr std::array names{"done", "due", "interrupted"};
+  static constexpr auto transitions = transition_table<State>({
+      {done, due},          // require()
+      {due, done},          // the hook succeeds
+      {due, interrupted},   // the hook is interrupted
+      {interrupted, done},  // the hook succeeds
+      {interrupted, due},   // the hook fails
+  });
+};
+
+/// Tracks whether the on-duck hook, which undoes the work on this machine, has to run. The machine
+/// takes no new lease until the hook has succeeded.
 ///
 /// A run can be interrupted if the keeper was stalled. This process then ends the work in its
 /// place, the keeper wakes up and does the same, and each may kill the hook that the other has
@@ -37,18 +47,18 @@ class LastHook {
 
   /// Makes the on-duck hook due. To be called when the process starts and when the work starts,
   /// because this machine may have something to undo from then on.
-  void require(const Step& step);
+  void require(Step& step);
   /// Notes that the keeper will run the hook when the work ends. That run counts as failed until
   /// the keeper reports its exit.
   void expect_run() { reported_ = "it was not run"; }
   /// The keeper reports the exit of the hook. `stops_standby`: if the hook has failed, the keeper
   /// ends the command of --warm.
   void on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby);
-  /// Records the result of a run of the hook, and moves to the next state (see the table).
+  /// Records the result of a run of the hook, and moves to the next state (see LastHookStates).
   void on_result(Step& step, const HookFailure& failure, bool was_interrupted);
 
-  [[nodiscard]] bool is_due() const { return state_ != State::done; }
-  [[nodiscard]] bool is_interrupted() const { return state_ == State::interrupted; }
+  [[nodiscard]] bool is_due() const { return !state_.is(State::done); }
+  [[nodiscard]] bool is_interrupted() const { return state_.is(State::interrupted); }
   /// How the hook has failed, as the keeper has reported it. None: it has succeeded. From
   /// expect_run() until that report the value is "it was not run".
   [[nodiscard]] const HookFailure& reported() const { return reported_; }
@@ -63,9 +73,9 @@ class LastHook {
   }
 
  private:
-  enum class State : std::uint8_t { done, due, interrupted };
+  using State = LastHookStates::State;
 
-  State state_ = State::done;
+  StateMachine<LastHookStates> state_;
   Duration backoff_ = backoff_min;  ///< How long the next run waits after a failure.
   HookFailure reported_;
   HookFailure failure_;

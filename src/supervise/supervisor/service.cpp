@@ -31,7 +31,7 @@ void Service::start(Step& step) {
   if (!is_warm_) bad_exits_ = short_runs_ = 0;
   step.out.status_changed = true;
   has_addresses_ = step.job->job.addresses.empty();
-  state_ = step.job->job.on_goose.empty() ? State::start_command : State::start_hook;
+  step.set(state_, step.job->job.on_goose.empty() ? State::start_command : State::start_hook);
   start_next(step);
 }
 
@@ -40,25 +40,25 @@ void Service::start_next(Step& step) {
   if (!is_active()) return;
   if (!has_addresses_) {
     step.out.request = Request::take_addresses;
-  } else if (state_ == State::start_hook) {
+  } else if (state_.is(State::start_hook)) {
     step.out.request = Request::start_hook;
   } else if (!has_command_ || is_warm_) {
-    state_ = State::running;
+    step.set(state_, State::running);
     step.out.status_changed = true;
     health_.start(step);
-  } else if (state_ == State::start_command) {
+  } else if (state_.is(State::start_command)) {
     step.out.request = Request::start_command;
   }
 }
 
 void Service::retry(Step& step) {
   policy_.stayed();
-  const bool is_complete = state_ == State::running && command_runs() && has_addresses_;
+  const bool is_complete = state_.is(State::running) && command_runs() && has_addresses_;
   if (!is_complete) step.wake_after(Timer::start, policy_.backoff());
 }
 
 void Service::stop(Step& step) {
-  state_ = command_runs() && !is_warm_ ? State::stopping : State::inactive;
+  step.set(state_, command_runs() && !is_warm_ ? State::stopping : State::inactive);
   step.out.status_changed = true;
   step.cancel(Timer::start);
   step.cancel(Timer::start_timeout);
@@ -68,7 +68,8 @@ void Service::stop(Step& step) {
 void Service::reset(Step& step) {
   stop(step);
   on_addresses_removed(step);
-  if (std::exchange(state_, State::inactive) == State::stopping) ++counts_.exits["stopped"];
+  if (state_.is(State::stopping)) ++counts_.exits["stopped"];
+  step.set(state_, State::inactive);
 }
 
 void Service::on_addresses_removed(Step& step) {
@@ -77,7 +78,7 @@ void Service::on_addresses_removed(Step& step) {
 }
 
 void Service::on_response(Step& step, Request request, bool ok) {
-  if (request == Request::start_check) return health_.on_start(ok);
+  if (request == Request::start_check) return health_.on_start(step, ok);
   if (!ok) {
     const bool is_warm = request == Request::start_warm_command;
     return step.wake_after(is_warm ? Timer::warm_restart : Timer::start,
@@ -117,7 +118,7 @@ void Service::on_hook_timeout(Step& step) const {
 }
 
 void Service::on_hook_exit(Step& step, int exit_code) {
-  if (state_ != State::start_hook) return;
+  if (!state_.is(State::start_hook)) return;
   step.cancel(Timer::start_timeout);
   if (exit_code != 0) {
     step.warn("hook", "the on-goose hook failed: " + os::how_ended(exit_code));
@@ -125,7 +126,7 @@ void Service::on_hook_exit(Step& step, int exit_code) {
     step.out.offer = GiveUpCause::hook_failed;
     return;
   }
-  state_ = State::start_command;
+  step.set(state_, State::start_command);
   policy_.hook_succeeded(step.in.now);
   step.recovered = GiveUpCause::hook_failed;
   step.info("hook", "the on-goose hook has succeeded");
@@ -139,7 +140,7 @@ void Service::on_command_start(Step& step) {
   step.out.status_changed = true;
   warm_command_runs_ = is_warm_;
   if (is_warm_) return;
-  state_ = State::running;
+  step.set(state_, State::running);
   health_.start(step);
 }
 
@@ -151,7 +152,7 @@ void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
   step.out.log.back().exit_code = exit_code;
   if (is_warm_) return on_warm_command_lost(step, exit_code);
   health_.stop(step);
-  state_ = is_active() ? State::start_command : State::inactive;
+  step.set(state_, is_active() ? State::start_command : State::inactive);
   if (is_active()) restart_or_offer(step, exit_code);
 }
 
@@ -197,8 +198,8 @@ Condition Service::condition(Instant now, const JobSettings& job) const {
   const bool waits_for_restart = bad_exits_ > 0 && !command_runs();
   if (waits_for_restart || !crash_loop(now).empty()) return {failing, last_exit_};
   if (!has_addresses_) return {starting, "it waits for its address"};
-  if (state_ == State::start_hook) return {starting, "its on-goose hook runs"};
-  if (state_ != State::running) return {starting};
+  if (state_.is(State::start_hook)) return {starting, "its on-goose hook runs"};
+  if (!state_.is(State::running)) return {starting};
   const auto& verdict = health_.verdict();
   if (job.job.health.empty() || verdict == "") return {running};
   if (!verdict || policy_.is_starting(now)) return {starting, "its check has not succeeded yet"};

@@ -18,31 +18,41 @@ struct Condition {
   std::string why{};  ///< The reason for `state`, as a clause. Empty: none is needed.
 };
 
-/// Starts the parts of a job in their order while this machine has the lease, and starts the
-/// command again when it has ended. The parts are the addresses of --vip, the on-goose hook, the
-/// command, and the health checks. The service has these states:
+/// The states of a Service.
 ///
-/// | state         | means                      | event                         | next state    |
-/// |---------------|----------------------------|-------------------------------|---------------|
-/// | inactive      | the job is not started     | start() with an on-goose hook | start_hook    |
-/// |               |                            | start() without one           | start_command |
-/// | start_hook    | the on-goose hook is due,  | the hook succeeds             | start_command |
-/// |               | or runs                    | the hook fails: an offer      | start_hook    |
-/// |               |                            | the hook times out: SIGKILL   | start_hook    |
-/// | start_command | the command is due,        | the request to start it was   | running       |
-/// |               | perhaps after a backoff    | sent to the keeper            |               |
-/// |               |                            | no command has to start       | running       |
-/// | running       | the command and the health | the command exits             | start_command |
-/// |               | checks run, if there are   | checks fail: an offer         | running       |
-/// |               | any                        | stop() with a command         | stopping      |
-/// | stopping      | the keeper or the          | the command exits             | inactive      |
-/// |               | KeeperFallback ends the    | stop()                        | stopping      |
-/// |               | command                    |                               |               |
+/// - inactive: the job has not been started.
+/// - start_hook: the on-goose hook is due or running.
+/// - start_command: the command is due, perhaps after a backoff.
+/// - running: the command and the health checks are running, if the job has them.
+/// - stopping: the keeper or the KeeperFallback is stopping the command.
+struct ServiceStates {
+  enum class State : std::uint8_t { inactive, start_hook, start_command, running, stopping };
+  using enum State;
+  static constexpr std::string_view machine = "service";
+  static constexpr std::array names{"inactive", "start_hook", "start_command", "running",
+                                    "stopping"};
+  static constexpr auto transitions = transition_table<State>({
+      {inactive, start_hook},       // start() with an on-goose hook
+      {inactive, start_command},    // start() without one
+      {start_hook, start_command},  // the hook succeeds
+      {start_hook, inactive},       // stop()
+      {start_command, running},     // the keeper was told to start the command, if there is one
+      {start_command, inactive},    // stop()
+      {running, start_command},     // the command exits
+      {running, stopping},          // stop() with a command
+      {running, inactive},          // stop() without one
+      {stopping, inactive},         // the command exits, or reset()
+  });
+};
+
+/// Starts the parts of a job in order while this machine has the lease, and restarts the command
+/// when it exits. The parts are the addresses of --vip, the on-goose hook, the command, and the
+/// health checks.
 ///
-/// In all other cases stop() leads to `inactive`, and reset() always does. A hook that was killed
-/// at its timeout counts as failed when it has exited. If the request for the addresses, the hook
-/// or the command cannot be sent to the keeper, the state stays, and the request is repeated after
-/// 1 s.
+/// If the hook or the health checks fail, the state stays, and an offer follows. A hook that was
+/// killed at its timeout counts as failed once it has exited. If the request for the addresses, the
+/// hook or the command cannot be sent to the keeper, the state stays, and the request is repeated
+/// after 1 s.
 ///
 /// The addresses are taken first: in `start_hook`, or in `start_command` if the job has no hook. If
 /// an address cannot be taken, or is lost later, the state stays, and an offer follows. After
@@ -59,7 +69,7 @@ struct Condition {
 /// Instead an active service gives the lease back, and the command starts again after a backoff.
 class Service {
  public:
-  enum class State : std::uint8_t { inactive, start_hook, start_command, running, stopping };
+  using State = ServiceStates::State;
 
   explicit Service(const JobSettings* job);
 
@@ -89,12 +99,11 @@ class Service {
   void on_health_timer(Step& step) { health_.on_timer(step); }
   void on_check_exit(Step& step, int exit_code) { health_.on_exit(step, exit_code, policy_); }
 
-  [[nodiscard]] State state() const { return state_; }
-  [[nodiscard]] bool is_active() const {
-    return state_ != State::inactive && state_ != State::stopping;
-  }
+  [[nodiscard]] State state() const { return state_.get(); }
+  [[nodiscard]] bool is_active() const { return !state_.is(State::inactive, State::stopping); }
   [[nodiscard]] bool command_runs() const {
-    return is_warm_ ? warm_command_runs_ : has_command_ && state_ >= State::running;
+    return is_warm_ ? warm_command_runs_
+                    : has_command_ && state_.is(State::running, State::stopping);
   }
   /// True if this machine has the addresses of --vip. Without --vip, true while the job is started.
   [[nodiscard]] bool has_addresses() const { return has_addresses_; }
@@ -132,7 +141,7 @@ class Service {
 
   bool has_command_;
   bool is_warm_;
-  State state_ = State::inactive;
+  StateMachine<ServiceStates> state_;
   bool has_addresses_ = false;
   bool warm_command_runs_ = false;  ///< The command of --warm runs, whatever `state_` is.
   RestartPolicy policy_;

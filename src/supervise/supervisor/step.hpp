@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/state_machine.hpp"
 #include "log/settings.hpp"
 #include "supervise/supervisor/job_settings.hpp"
 #include "supervise/supervisor/lease_source.hpp"
@@ -78,6 +79,12 @@ enum class Request : std::uint8_t {
   start_warm_command,
 };
 
+/// True for the requests that precede Request::begin, and do not go to the keeper.
+[[nodiscard]] constexpr bool prepares_begin(Request request) {
+  using enum Request;
+  return request == acquire || request == prepare_hook || request == acquire_for_hook;
+}
+
 /// The reason why this machine wants another one to take the work.
 enum class GiveUpCause : std::uint8_t {
   hook_failed,  ///< The on-goose hook has failed.
@@ -115,6 +122,7 @@ struct Effects {
 
   std::array<std::optional<Instant>, timers> wake_at{};  ///< Instant::max() cancels a timer.
   std::vector<LogEntry> log{};
+  std::vector<Transition> transitions{};  ///< The changes of state in this step, for the log.
 
   // These effects are for the KeeperFallback.
   bool disarm_watchdog = false;
@@ -158,6 +166,8 @@ struct Step {
   /// successful health check. None: the step has shown no such thing.
   std::optional<GiveUpCause> recovered{};
 
+  /// Changes the state of one of the supervisor's machines.
+  void set(auto& machine, auto state) { machine.set(state, out.transitions); }
   void wake_at(Timer timer, Instant at) { out.wake_at.at(std::size_t(timer)) = at; }
   void wake_after(Timer timer, Duration delay) { wake_at(timer, in.now + delay); }
   void cancel(Timer timer) { wake_at(timer, Instant::max()); }

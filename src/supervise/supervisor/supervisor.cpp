@@ -43,7 +43,7 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
   std::visit([&](const auto& it) { on(step, it); }, event);
   if (std::holds_alternative<AboutToSave>(event)) return std::move(step.out);
   if (step.recovered) aside_.forget(*step.recovered);
-  if (service_.is_stable(inputs.now) && state_ == State::active) {
+  if (service_.is_stable(inputs.now) && state_.is(State::active)) {
     aside_.forget(GiveUpCause::crash_loop);
     aside_.forget(GiveUpCause::command_failed);
   }
@@ -52,7 +52,7 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
   const bool is_at_work = inputs.lease && holds_lease_;
   aside_.update(step, is_shutting_down_ || (cannot_begin && !is_at_work));
   // Such a machine could never use its lease, because the last hook runs only without one.
-  if (state_ == State::idle && !is_clean() && inputs.may_run()) {
+  if (state_.is(State::idle) && !is_clean() && inputs.may_run()) {
     step.out.give_back = ReleaseReason::command_failed;
   }
   return std::move(step.out);
@@ -62,17 +62,17 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
 bool Supervisor::is_healthy(Instant now) const {
   const auto failed_at = service_.health().failed_at();
   const bool is_ill =
-      failed_at && (state_ != State::idle || now < *failed_at + StandAside::aside_time);
+      failed_at && (!state_.is(State::idle) || now < *failed_at + StandAside::aside_time);
   return !is_ill && !is_unkillable_ && !last_hook_.failure() && !last_hook_.is_interrupted() &&
          aside_.moved(now) == nullptr && aside_.kept(now) == nullptr;
 }
 
 Condition Supervisor::condition(Instant now) const {
   using enum names::ServiceState;
-  if (state_ == State::stopping || state_ == State::reopening) {
+  if (state_.is(State::stopping, State::reopening)) {
     return {stopping, is_unkillable_ ? "a process cannot be killed" : ""};
   }
-  if (state_ != State::active) return {starting};
+  if (!state_.is(State::active)) return {starting};
   Condition it = service_.condition(now, *job_);
   const RecentFailure* const kept = aside_.kept(now);
   return kept == nullptr || it.state == failing ? it : Condition{failing, kept->why()};
@@ -81,7 +81,7 @@ Condition Supervisor::condition(Instant now) const {
 void Supervisor::on(Step& step, Timer timer) {
   switch (timer) {
     case Timer::start:
-      return state_ == State::scheduled ? open(step) : service_.start_next(step);
+      return state_.is(State::scheduled) ? open(step) : service_.start_next(step);
     case Timer::start_timeout:
       return service_.on_hook_timeout(step);
     case Timer::health:
@@ -120,7 +120,7 @@ void Supervisor::on(Step& step, const OrphansReaped& /*reaped*/) {
 /// A warm command never starts during the work, because no hook would tell it of that.
 void Supervisor::start_warm_command(Step& step) const {
   if (!is_warm() || service_.command_runs() || is_shutting_down_) return;
-  if (step.in.keeper_answers && state_ == State::idle) {
+  if (step.in.keeper_answers && state_.is(State::idle)) {
     step.out.request = Request::start_warm_command;
   } else {
     step.wake_after(Timer::warm_restart, RestartPolicy::backoff_min);
@@ -135,11 +135,11 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
   takeover_.follow_lease(step, holds_lease_);
   if (!in.may_run()) short_lease_.reset();
   const bool may_begin = in.may_run() && in.keeper_answers && is_clean() && !has_exited_;
-  if (state_ == State::idle && may_begin && is_lease_long_enough(step)) {
-    state_ = State::scheduled;
+  if (state_.is(State::idle) && may_begin && is_lease_long_enough(step)) {
+    step.set(state_, State::scheduled);
     step.wake_after(Timer::start, Duration{0});
   }
-  if (state_ != State::active || !in.lease || !in.lease->end) return;
+  if (!state_.is(State::active) || !in.lease || !in.lease->end) return;
   const LeaseSource::Revocation& revocation = *in.lease->end;
   if (in.now < revocation.at) return step.wake_at(Timer::hold, revocation.at);
   if (const RecentFailure* const kept = aside_.kept(in.now); kept && revocation.is_for_failure) {
@@ -165,15 +165,15 @@ bool Supervisor::is_lease_long_enough(Step& step) {
 }
 
 void Supervisor::open(Step& step) {
-  state_ = step.in.may_run() && is_clean() ? State::opening : State::idle;
-  if (state_ == State::idle) return;
+  step.set(state_, step.in.may_run() && is_clean() ? State::opening : State::idle);
+  if (state_.is(State::idle)) return;
   holds_lease_ = true;
   short_lease_ = step.in.lease->until;
   step.out.request = Request::acquire;
 }
 
 void Supervisor::on(Step& step, const Response& response) {
-  if (response.request < Request::begin) return on_acquired(step, response.ok);
+  if (prepares_begin(response.request)) return on_acquired(step, response.ok);
   if (response.request == Request::begin) return response.ok ? on_begun(step) : abort_opening(step);
   service_.on_response(step, response.request, response.ok);
   if (response.request == Request::start_warm_command) try_last_hook(step);
@@ -182,7 +182,7 @@ void Supervisor::on(Step& step, const Response& response) {
 /// A node saves before it agrees. That may take so long that its lease is over, or that it finds
 /// its keeper silent.
 void Supervisor::on_acquired(Step& step, bool ok) {
-  const bool is_work = state_ == State::opening;
+  const bool is_work = state_.is(State::opening);
   if (!ok || !step.in.keeper_answers) return abort_opening(step);
   if (is_work && !(step.in.may_run() && is_lease_long_enough(step))) return abort_opening(step);
   last_hook_.expect_run();
@@ -199,21 +199,22 @@ void Supervisor::on_acquired(Step& step, bool ok) {
 /// Without a lease the keeper ends the work as soon as it begins, and so runs the last hook.
 void Supervisor::on_begun(Step& step) {
   takeover_.follow_lease(step, holds_lease_);
-  const State opening = std::exchange(state_, State::stopping);
-  if (opening == State::opening_hook) return;
-  if (opening == State::reopening) {
+  if (state_.is(State::opening_hook)) return step.set(state_, State::stopping);
+  if (state_.is(State::reopening)) {
+    step.set(state_, State::stopping);
     send_stop(step, {step.in.now});
     return watch_keeper(step);
   }
-  state_ = State::active;
+  step.set(state_, State::active);
   aside_.on_work(step.in.now);
   last_hook_.require(step);
   watch_keeper(step);
-  if (state_ == State::active) service_.start(step);
+  if (state_.is(State::active)) service_.start(step);
 }
 
 void Supervisor::abort_opening(Step& step) {
-  const bool is_work = std::exchange(state_, State::idle) == State::opening;
+  const bool is_work = state_.is(State::opening);
+  step.set(state_, State::idle);
   takeover_.reset(step);
   if (!is_work) step.wake_after(Timer::last_hook, LastHook::backoff_min);
   close(step, is_work);
@@ -225,7 +226,7 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   using enum keeper::ProgramKind;
   // If the watchdog has killed this program, its exit code says nothing.
   const bool was_killed = exit.exit_code == exit_of_killed && step.in.watchdog_has_killed;
-  if (was_killed && state_ == State::active) return watch_keeper(step);
+  if (was_killed && state_.is(State::active)) return watch_keeper(step);
   if (exit.part != health) set_unkillable(step, false);
   if (exit.left_others) warn_of_leftovers(step, exit.part);
   if (exit.part == on_goose) service_.on_hook_exit(step, exit.exit_code);
@@ -241,7 +242,7 @@ void Supervisor::on(Step& step, const OfferAnswered& answer) {
   if (answer.is_taken) {
     service_.restart_policy().moved();
     aside_.on_moved(step, answer.cause);
-  } else if (state_ == State::active) {
+  } else if (state_.is(State::active)) {
     aside_.on_kept(step, answer.cause);
     service_.retry(step);
   }
@@ -254,7 +255,7 @@ void Supervisor::set_unkillable(Step& step, bool is_unkillable) {
 // ---- The end of the work, by the keeper
 
 void Supervisor::stop(Step& step) {
-  state_ = State::stopping;
+  step.set(state_, State::stopping);
   step.cancel(Timer::stop);
   service_.stop(step);
 }
@@ -270,7 +271,7 @@ void Supervisor::send_stop(Step& step, const Effects::Stop& order) {
 /// even if it was renewed a moment later.
 void Supervisor::on(Step& step, const keeper::WorkStopping& /*stopping*/) {
   if (!is_open()) return;
-  const bool is_unasked = state_ == State::active && step.in.may_run();
+  const bool is_unasked = state_.is(State::active) && step.in.may_run();
   stop(step);
   if (!is_unasked) return;
   step.warn("lease", fmt::format("the lease was not renewed in time; {}", how_it_stops(*job_)));
@@ -288,9 +289,11 @@ void Supervisor::on(Step& step, const keeper::LastHookBegan& /*began*/) {
 void Supervisor::on(Step& step, const keeper::WorkEnded& ended) {
   using enum Takeover::State;
   if (!is_open()) return;
-  if (takeover_.runs_hook()) return takeover_.on_keeper_done();  // two hooks must not run at once
+  if (takeover_.runs_hook())
+    return takeover_.on_keeper_done(step);  // two hooks must not run at once
   const Takeover::State takeover = takeover_.state();
-  state_ = State::idle;
+  step.set(state_, State::stopping);  // in case keeper::WorkStopping was lost on a full socket
+  step.set(state_, State::idle);
   step.cancel(Timer::stop);
   takeover_.reset(step);
   service_.reset(step);
@@ -334,8 +337,8 @@ bool Supervisor::open_for_hook(Step& step) {
   const Inputs& in = step.in;
   const bool has_time = in.lease && in.now < in.lease->until - in.kill_margin();
   const bool uses_lease = has_time && last_hook_.is_interrupted();
-  if (state_ != State::idle || !in.keeper_answers || (in.lease && !uses_lease)) return false;
-  state_ = uses_lease ? State::reopening : State::opening_hook;
+  if (!state_.is(State::idle) || !in.keeper_answers || (in.lease && !uses_lease)) return false;
+  step.set(state_, uses_lease ? State::reopening : State::opening_hook);
   const bool acquires = uses_lease && !std::exchange(holds_lease_, true);
   step.out.request = acquires ? Request::acquire_for_hook : Request::prepare_hook;
   return true;
@@ -385,7 +388,7 @@ void Supervisor::on(Step& step, const HookExited& hook) {
 /// on its side as well, and reports when it has.
 void Supervisor::finish_takeover(Step& step, const HookExited& hook) {
   const bool is_keeper_done = takeover_.state() == Takeover::State::own_hook_last;
-  takeover_.finish();
+  takeover_.finish(step);
   count_hook(step, hook.failure, hook.was_interrupted);
   release_lease(step, !hook.failure);
   if (hook.keeper_is_dead || takeover_.reason() == ReleaseReason::keeper_dead) {

@@ -13,31 +13,54 @@
 
 namespace duckduckgoose::supervise {
 
-/// Decides when the job of this machine runs. The keeper starts the programs, and ends them in time
-/// also without being told (docs/safety.md).
+/// The states of the "work": all programs that run under one lease.
 ///
-/// The supervisor does no I/O: each event gives one Effects. The states below track the "work": all
-/// programs that run under one lease. The "last hook" is the on-duck hook, and a "warm command"
-/// (--warm) also runs without a lease. Four smaller state machines have all other states: Service,
-/// HealthCheck, LastHook and Takeover.
+/// - idle: only a warm command can be running.
+/// - scheduled: the event loop is about to begin the work.
+/// - opening: the supervisor is asking the lease source, and then the keeper.
+/// - opening_hook: like `opening`, but only the last hook is to run.
+/// - reopening: like `opening_hook`, but the lease is still held.
+/// - active: the Service is running.
+/// - stopping: all programs are stopping, and then the last hook runs.
+struct SupervisorStates {
+  enum class State : std::uint8_t {
+    idle,
+    scheduled,
+    opening,
+    opening_hook,
+    reopening,
+    active,
+    stopping
+  };
+  using enum State;
+  static constexpr std::string_view machine = "supervisor";
+  static constexpr std::array names{"idle",      "scheduled", "opening", "opening_hook",
+                                    "reopening", "active",    "stopping"};
+  static constexpr auto transitions = transition_table<State>({
+      {idle, scheduled},         // there is a lease, and is_clean()
+      {idle, opening_hook},      // the last hook is due
+      {idle, reopening},         // the last hook was interrupted, and the lease lasts
+      {idle, stopping},          // the keeper of a warm command has died
+      {scheduled, opening},      // Timer::start
+      {scheduled, idle},         // ... but the lease is gone, or the machine is not clean
+      {scheduled, stopping},     // the keeper of a warm command has died
+      {opening, active},         // the lease source and the keeper agree
+      {opening, idle},           // one of them does not
+      {opening_hook, stopping},  // the keeper agrees
+      {opening_hook, idle},      // it does not
+      {reopening, stopping},     // the lease source and the keeper agree
+      {reopening, idle},         // one of them does not
+      {active, stopping},        // the lease is revoked, gone or low, or the keeper is lost
+      {stopping, idle},          // the keeper reports the end
+  });
+};
+
+/// Decides when the job of this machine runs. The keeper starts the programs, and stops them in
+/// time even without being told (docs/safety.md).
 ///
-/// | state        | means                        | event                         | next state   |
-/// |--------------|------------------------------|-------------------------------|--------------|
-/// | idle         | only a warm command may run  | a lease, and is_clean()       | scheduled    |
-/// |              |                              | the last hook is due          | opening_hook |
-/// |              |                              | a warm command's keeper dies  | stopping     |
-/// | scheduled    | the loop will begin the work | Timer::start                  | opening      |
-/// |              |                              | ... with no lease, or unclean | idle         |
-/// | opening      | the lease source is asked,   | both agree                    | active       |
-/// |              | and then the keeper          | one of them does not          | idle         |
-/// | opening_hook | as `opening`, but for a run  | both agree                    | stopping     |
-/// |              | of only the last hook        | one of them does not          | idle         |
-/// | reopening    | as `opening_hook`, while the | both agree                    | stopping     |
-/// |              | lease is still held          | one of them does not          | idle         |
-/// | active       | the Service runs             | the lease is revoked, gone or | stopping     |
-/// |              |                              | low, or the keeper is lost    |              |
-/// | stopping     | all programs end, and then   | the keeper reports the end    | idle         |
-/// |              | the last hook runs           | ... with an interrupted hook  | reopening    |
+/// The supervisor does no I/O: each event produces one Effects. The "last hook" is the on-duck
+/// hook, and a "warm command" (--warm) also runs without a lease. Four smaller state machines hold
+/// all other state: Service, HealthCheck, LastHook and Takeover.
 class Supervisor {
  public:
   /// The process has started. With `has_orphans`, programs of an earlier run may still live.
@@ -127,15 +150,7 @@ class Supervisor {
   static constexpr Duration resend_interval = std::chrono::milliseconds{20};
 
  private:
-  enum class State : std::uint8_t {
-    idle,
-    scheduled,
-    opening,
-    opening_hook,
-    reopening,
-    active,
-    stopping
-  };
+  using State = SupervisorStates::State;
 
   void on(Step& step, Timer timer);
   void on(Step& step, const Started& started);
@@ -182,11 +197,11 @@ class Supervisor {
   void warn_if_outlived(Step& step, Instant dead) const;
   void set_unkillable(Step& step, bool is_unkillable);
   /// True if the keeper has got keeper::BeginWork, and the end of that work is still awaited.
-  [[nodiscard]] bool is_open() const { return state_ >= State::active; }
+  [[nodiscard]] bool is_open() const { return state_.is(State::active, State::stopping); }
 
   const JobSettings* job_;
   LogVocabulary words_;
-  State state_ = State::idle;
+  StateMachine<SupervisorStates> state_;
   Service service_;
   LastHook last_hook_;
   Takeover takeover_;

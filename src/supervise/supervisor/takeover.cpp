@@ -24,7 +24,7 @@ void Takeover::follow_lease(Step& step, bool is_at_work) {
 }
 
 bool Takeover::is_keeper_late(Step& step) {
-  if (state_ != State::keeper) return false;
+  if (!state_.is(State::keeper)) return false;
   const Instant deadline = lease_end_ - step.in.kill_margin() * 5 / 8;
   if (step.in.now >= deadline || step.in.watchdog_has_killed) return true;
   passes_to_wait_ = passes_to_read_all;
@@ -43,24 +43,24 @@ bool Takeover::has_read_all(Step& step) {
 /// watchdog that has killed already also keeps the keeper from starting programs, such as this
 /// hook.
 void Takeover::on_keeper_hook(Step& step) {
-  state_ = step.in.watchdog_has_killed ? State::keeper_hook_late : State::keeper_hook;
+  step.set(state_, step.in.watchdog_has_killed ? State::keeper_hook_late : State::keeper_hook);
   disarm_watchdog(step);
   step.cancel(Timer::takeover);
 }
 
 void Takeover::begin(Step& step, ReleaseReason why) {
-  state_ = State::killing;
+  step.set(state_, State::killing);
   reason_ = why;
   step.out.kill_all = true;
 }
 
 void Takeover::run_hook(Step& step) {
-  state_ = State::own_hook;
+  step.set(state_, State::own_hook);
   step.out.run_hook = reason_;
 }
 
 void Takeover::reset(Step& step) {
-  state_ = State::keeper;
+  step.set(state_, State::keeper);
   disarm_watchdog(step);
 }
 

@@ -7,27 +7,16 @@
 
 namespace duckduckgoose::supervise {
 
-/// Tracks which process ends the work (the command and its hooks). Normally the keeper does that.
-/// If the keeper is late, silent or dead, this process "takes over", and ends the work itself. The
-/// command must be dead before the lease ends. The last hook (--on-duck) may take longer.
+/// The states of a Takeover.
 ///
-/// | state            | means                          | event               | next state       |
-/// |------------------|--------------------------------|---------------------|------------------|
-/// | keeper           | the keeper kills in time, or   | its hook begins     | keeper_hook      |
-/// |                  | else the watchdog thread does  | ... watchdog fired  | keeper_hook_late |
-/// | keeper_hook      | the keeper runs the last hook  |                     |                  |
-/// | keeper_hook_late | the watchdog may have hit it   |                     |                  |
-/// | killing          | this process kills all         | run_hook()          | own_hook         |
-/// |                  |                                | finish(): no hook   | waiting          |
-/// | own_hook         | this process runs the hook     | the keeper is done  | own_hook_last    |
-/// |                  |                                | finish()            | waiting          |
-/// | own_hook_last    | only this hook is left         | finish()            | waiting          |
-/// | waiting          | the keeper has to end its part |                     |                  |
-///
-/// begin() leads to `killing`, but not while this process runs the hook. When the keeper is done
-/// and this process runs no hook, reset() leads back to `keeper`.
-class Takeover {
- public:
+/// - keeper: the keeper kills in time, or else the watchdog thread does.
+/// - keeper_hook: the keeper is running the last hook.
+/// - keeper_hook_late: the same, but the watchdog thread might have hit the hook.
+/// - killing: this process is killing all programs.
+/// - own_hook: this process is running the last hook.
+/// - own_hook_last: the same, and the keeper has already finished its part.
+/// - waiting: the keeper has yet to finish its part.
+struct TakeoverStates {
   enum class State : std::uint8_t {
     keeper,
     keeper_hook,
@@ -37,6 +26,35 @@ class Takeover {
     own_hook_last,
     waiting
   };
+  using enum State;
+  static constexpr std::string_view machine = "takeover";
+  static constexpr std::array names{"keeper",   "keeper_hook",   "keeper_hook_late", "killing",
+                                    "own_hook", "own_hook_last", "waiting"};
+  static constexpr auto transitions = transition_table<State>({
+      {keeper, keeper_hook},        // the keeper starts the last hook
+      {keeper, keeper_hook_late},   // ... after the watchdog thread has fired
+      {keeper, killing},            // begin()
+      {keeper_hook, keeper},        // the keeper is done
+      {keeper_hook, killing},       // begin()
+      {keeper_hook_late, keeper},   // the keeper is done
+      {keeper_hook_late, killing},  // begin()
+      {killing, own_hook},          // all programs are dead, and the last hook is due
+      {killing, waiting},           // ... and no hook is due
+      {killing, keeper},            // the keeper is done first
+      {own_hook, own_hook_last},    // the keeper is done
+      {own_hook, waiting},          // the hook exits
+      {own_hook_last, waiting},     // the hook exits
+      {waiting, keeper},            // the keeper is done
+      {waiting, killing},           // begin()
+  });
+};
+
+/// Tracks which process stops the work (the command and its hooks). Normally the keeper does. If
+/// the keeper is late, unresponsive or dead, this process stops the work itself. The command must
+/// be dead before the lease expires, but the last hook (--on-duck) can take longer.
+class Takeover {
+ public:
+  using State = TakeoverStates::State;
 
   /// Notes the present end of the lease. If `is_at_work` (programs may be running), the deadline at
   /// which the watchdog thread kills the programs moves to just before that end.
@@ -53,26 +71,22 @@ class Takeover {
   /// This process takes over, and kills all programs.
   void begin(Step& step, ReleaseReason why);
   void run_hook(Step& step);
-  void on_keeper_done() { state_ = State::own_hook_last; }
+  void on_keeper_done(Step& step) { step.set(state_, State::own_hook_last); }
   /// This process has done its part of the takeover.
-  void finish() { state_ = State::waiting; }
+  void finish(Step& step) { step.set(state_, State::waiting); }
   void reset(Step& step);
   void disarm_watchdog(Step& step);
 
-  [[nodiscard]] State state() const { return state_; }
-  [[nodiscard]] bool runs_hook() const {
-    return state_ == State::own_hook || state_ == State::own_hook_last;
-  }
+  [[nodiscard]] State state() const { return state_.get(); }
+  [[nodiscard]] bool runs_hook() const { return state_.is(State::own_hook, State::own_hook_last); }
   /// The command has not ended yet, or its end is not known yet.
-  [[nodiscard]] bool command_may_live() const {
-    return state_ == State::keeper || state_ == State::killing;
-  }
+  [[nodiscard]] bool command_may_live() const { return state_.is(State::keeper, State::killing); }
   [[nodiscard]] ReleaseReason reason() const { return reason_; }
   /// The end of the present lease, or of the last one, with the overtime of the job.
   [[nodiscard]] Instant lease_end() const { return lease_end_; }
 
  private:
-  State state_ = State::keeper;
+  StateMachine<TakeoverStates> state_;
   ReleaseReason reason_{};  ///< Why this process has taken over: the argument of the last begin().
   Instant lease_end_;
   std::optional<Instant> watchdog_at_;  ///< When the watchdog thread kills. None: it is disarmed.

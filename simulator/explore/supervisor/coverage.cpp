@@ -1,0 +1,53 @@
+#include "explore/supervisor/coverage.hpp"
+
+#include <utility>
+
+#include "supervise/keeper/keeper.hpp"
+#include "supervise/supervisor/supervisor.hpp"
+
+namespace duckduckgoose::sim {
+
+namespace {
+
+std::string text_of_transition(const Transition& it) {
+  return std::string{it.machine}.append(": ").append(it.from).append(" to ").append(it.to);
+}
+
+template <typename... States>
+std::vector<Transition> listed_transitions() {
+  std::vector<Transition> all;
+  const auto add = [&all]<typename Table>(Table /*table*/) {
+    for (const auto& it : Table::transitions) all.push_back(StateMachine<Table>::describe(it));
+  };
+  (add(States{}), ...);
+  return all;
+}
+
+}  // namespace
+
+TransitionCoverage& TransitionCoverage::install() {
+  static TransitionCoverage coverage;
+  transition_observer = [](const Transition& it) {
+    coverage.seen_.insert(it);
+    if (it.is_listed || coverage.unlisted_) return;
+    coverage.unlisted_ = text_of_transition(it) + " is not in its table";
+  };
+  return coverage;
+}
+
+std::optional<std::string> TransitionCoverage::take_unlisted() {
+  return std::exchange(unlisted_, std::nullopt);
+}
+
+std::vector<std::string> TransitionCoverage::unexercised() const {
+  using namespace supervise;
+  std::vector<std::string> texts;
+  for (const Transition& it :
+       listed_transitions<SupervisorStates, ServiceStates, HealthCheckStates, LastHookStates,
+                          TakeoverStates, keeper::WorkStages>()) {
+    if (!seen_.contains(it)) texts.push_back(text_of_transition(it));
+  }
+  return texts;
+}
+
+}  // namespace duckduckgoose::sim

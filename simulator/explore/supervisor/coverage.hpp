@@ -1,0 +1,29 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/state_machine.hpp"
+
+namespace duckduckgoose::sim {
+
+/// Compares the transitions that the search exercises with the tables of the supervisor and the
+/// keeper. Together with the check of each transition, this keeps the tables exact.
+class TransitionCoverage {
+ public:
+  /// Makes the only instance the transition_observer of this process, and returns it.
+  static TransitionCoverage& install();
+
+  /// Describes the first unlisted transition since the previous call. None: there was none.
+  [[nodiscard]] std::optional<std::string> take_unlisted();
+  /// Describes each listed transition that has not happened.
+  [[nodiscard]] std::vector<std::string> unexercised() const;
+
+ private:
+  std::set<Transition> seen_;
+  std::optional<std::string> unlisted_;
+};
+
+}  // namespace duckduckgoose::sim
