@@ -64,6 +64,12 @@ int Keeper::end() {
   return forced_by_signal_ ? exit_code::signalled + *forced_by_signal_ : exit_code_;
 }
 
+void Keeper::set_cleanup(Cleanup to) {
+  std::vector<Transition> transitions;
+  cleanup_.set(to, transitions);
+  for (const Transition& it : transitions) host_.trace(it);
+}
+
 void Keeper::read_signals() {
   while (const auto number = host_.next_signal()) {
     const bool has_command = job_processes_ && job_processes_->has_command();
@@ -184,7 +190,7 @@ void Keeper::keep_addresses() {
 /// Then no program starts only to be killed.
 void Keeper::start_what_is_due() {
   for (const ProgramKind part : std::exchange(due_, {})) {
-    const bool would_be_swept = is_clearing_ && part == ProgramKind::health;
+    const bool would_be_swept = is_killing() && part == ProgramKind::health;
     if (may_start() && !would_be_swept) start(part);
   }
   start_standby();
@@ -192,7 +198,7 @@ void Keeper::start_what_is_due() {
 
 /// A new warm command waits until the rest of the last one is dead.
 void Keeper::start_standby() {
-  if (!standby_due_ || !job_processes_ || node_ == 0 || is_clearing_) return;
+  if (!standby_due_ || !job_processes_ || node_ == 0 || is_killing()) return;
   const auto started = job_processes_->start_standby(std::exchange(standby_due_, {})->environment);
   if (started) return;
   host_.say(started.error());
@@ -209,7 +215,7 @@ void Keeper::end_standby() {
   }
   if (!standby_killed_at_ || (!forced_by_signal_ && host_.now() < *standby_killed_at_)) return;
   job_processes_->kill_standby();
-  is_clearing_ = true;
+  set_cleanup(Cleanup::killing);
 }
 
 void Keeper::start(ProgramKind part) {
@@ -222,9 +228,10 @@ void Keeper::start(ProgramKind part) {
 /// Kills what the program has left behind, before the node hears that the program has ended.
 void Keeper::on_program_exit(ProgramKind part, int exit_code) {
   // A check that was killed together with a command says nothing about the health.
-  if (part == ProgramKind::health && is_clearing_) return;
+  if (part == ProgramKind::health && is_killing()) return;
   if (part == ProgramKind::health) {
-    is_clearing_ = core_.ends_work() && !pending_exit_ && !job_processes_->runs_any();
+    const bool was_last = core_.ends_work() && !pending_exit_ && !job_processes_->runs_any();
+    if (was_last) set_cleanup(Cleanup::killing);
     // If the check was killed, all of its group die now, but perhaps a little later.
     const bool was_killed = exit_code == exit_code::signalled + SIGKILL;
     const bool left_others = job_processes_->kill_rest(node_) && !was_killed;
@@ -239,28 +246,29 @@ void Keeper::on_program_exit(ProgramKind part, int exit_code) {
     static_cast<void>(job_processes_->end_standby());
     return;
   }
-  if (part == ProgramKind::command && job_processes_->runs(ProgramKind::on_duck) && !is_clearing_) {
+  if (part == ProgramKind::command && job_processes_->runs(ProgramKind::on_duck) && !is_killing()) {
     return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
   }
   const bool left_others = has_standby ? job_processes_->kill_rest(node_)
                                        : !core_.ends_work() && job_processes_->has_others(node_);
   pending_exit_ = ProgramExited{part, exit_code, left_others};
   // Nothing else is left when the last hook runs. So it is killed only because its time is over.
-  const bool was_late = part == ProgramKind::on_duck && is_clearing_ && !forced_by_signal_;
+  const bool was_late = part == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
   if (was_late) pending_exit_->killed_after = hook_time_;
   const bool may_finish = part == ProgramKind::command && (core_.ends_work() || standby_killed_at_);
-  is_clearing_ = is_clearing_ || !may_finish;
+  set_cleanup(may_finish && !is_killing() ? Cleanup::draining : Cleanup::killing);
 }
 
 /// A shell dies of SIGTERM at once. The programs that it has started got the signal as well, and
 /// need their time to finish. They have it until the core has them killed.
 void Keeper::kill_leftovers() {
-  is_clearing_ = is_clearing_ || (pending_exit_ && !job_processes_->has_stopping_rest());
-  if (!is_clearing_) return;
+  const bool has_drained = cleanup_.is(Cleanup::draining) && !job_processes_->has_stopping_rest();
+  if (has_drained) set_cleanup(Cleanup::killing);
+  if (!is_killing()) return;
   if (!clears_since_) clears_since_ = host_.now();
   if (!job_processes_->clear(node_) || (core_.ends_work() && !addresses_->leave()))
     return report_unkillable();
-  is_clearing_ = false;
+  set_cleanup(Cleanup::watching);
   clears_since_.reset();
   unkillable_sent_at_.reset();
   auto over = std::exchange(pending_exit_, std::nullopt);
@@ -295,10 +303,10 @@ void Keeper::step(const Event& event) {
   if (effects.end_work) {
     host_.tell(WorkStopping{});
     job_processes_->end();
-    is_clearing_ = is_clearing_ || !job_processes_->runs_any();
+    if (!job_processes_->runs_any()) set_cleanup(Cleanup::killing);
   }
   if (effects.drop_addresses) static_cast<void>(addresses_->leave());  // maintain() tries again
-  if (effects.kill_work) is_clearing_ = true;
+  if (effects.kill_work) set_cleanup(Cleanup::killing);
   if (effects.kill_standby) job_processes_->kill_standby();
   // If this process and its node are both stopped, no process kills the command before the lease
   // ends. With --contain pidns the command dies with this process. So the kernel kills this process
@@ -337,13 +345,13 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
   };
   also_at(service_manager_.wake_at());
   if (addresses_) also_at(addresses_->wake_at());
-  if (is_clearing_) also_at(host_.now() + kill_poll_interval);
-  if (!is_clearing_) also_at(standby_killed_at_);
+  if (is_killing()) also_at(host_.now() + kill_poll_interval);
+  if (!is_killing()) also_at(standby_killed_at_);
   host_.wake_at(at);
 }
 
 void Keeper::log_exit() {
-  if (is_clearing_) {
+  if (is_killing()) {
     host_.say("a process or an address of " + words_.owner +
               " could not be removed here: no release was sent");
   }

@@ -5,6 +5,7 @@
 #include <array>
 #include <csignal>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,8 +29,27 @@ struct LogNames {
   std::string not_told = "no other voter was reached";  ///< The Release has reached nobody.
 };
 
-/// One keeper, from the start to the end of its node. KeeperCore decides, and this class carries
-/// out its effects through a Host. The simulator runs this class on fake machines.
+/// How far a Keeper is with the processes that its programs leave behind.
+///
+/// - watching: nothing has to be killed.
+/// - draining: the command has exited after SIGTERM, and its children have time to finish.
+/// - killing: all processes of the job are killed repeatedly until none is left.
+struct CleanupStates {
+  enum class State : std::uint8_t { watching, draining, killing };
+  using enum State;
+  static constexpr std::string_view machine = "cleanup";
+  static constexpr std::array names{"watching", "draining", "killing"};
+  static constexpr auto transitions = transition_table<State>({
+      {watching, draining},  // the command exits while it is being stopped
+      {watching, killing},   // any other exit, or it is time for SIGKILL or for the last hook
+      {draining, killing},   // the children have exited, or it is time for SIGKILL
+      {killing, watching},   // no process is left, so the exit is reported
+  });
+};
+
+/// One keeper, from the start to the end of its node. KeeperCore decides when the node and the work
+/// must stop, and this class carries that out through a Host. This class decides what to kill when
+/// a program exits, and when to report the exit. The simulator runs it on fake machines.
 class Keeper {
  public:
   /// The signals that the keeper forwards to the command. Without a command, SIGHUP and SIGQUIT
@@ -49,7 +69,7 @@ class Keeper {
   [[nodiscard]] bool has_ended() const {
     const bool are_leaving = addresses_ && addresses_->are_leaving();
     const bool ends_standby = job_processes_ && job_processes_->is_warm() &&
-                              (job_processes_->has_standby() || is_clearing_ || pending_exit_) &&
+                              (job_processes_->has_standby() || !cleanup_.is(Cleanup::watching)) &&
                               !unkillable_sent_at_;
     return ended_at_ && ((!are_leaving && !ends_standby) || forced_by_signal_);
   }
@@ -58,6 +78,10 @@ class Keeper {
   [[nodiscard]] int end();
 
  private:
+  using Cleanup = CleanupStates::State;
+
+  void set_cleanup(Cleanup to);
+  [[nodiscard]] bool is_killing() const { return cleanup_.is(Cleanup::killing); }
   void read_signals();
   [[nodiscard]] std::optional<Instant> read_liveness();
   void read_messages();
@@ -107,8 +131,7 @@ class Keeper {
   std::string why_it_ends_;  ///< DUCK_CAUSE of the last hook, from BeginWork or StopWork.
   /// The time limit of the last hook. None: there is no such hook.
   std::optional<Duration> hook_time_;
-  /// All processes of the job are being killed, again and again until none is left.
-  bool is_clearing_ = false;
+  StateMachine<CleanupStates> cleanup_;
   std::optional<Instant> clears_since_;  ///< When the present killing began. None: there is none.
   /// Makes the kernel kill the keeper at Effects::dead_by, and all programs with it. Set only with
   /// --contain pidns.
