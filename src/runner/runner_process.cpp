@@ -153,7 +153,7 @@ bool RunnerProcess::may_start_unit() const {
   if (!lease || lease->end || is_stopping_ || lease_source_->stop_has_failed()) return false;
   const Duration promise = lease_source_->promise();
   return net::Loop::now() <
-         lease->until - keeper::kill_margin(promise) - settings_.job->grace_for(promise);
+         keeper::sigterm_time(lease->until, promise, settings_.job->grace_for(promise));
 }
 
 void RunnerProcess::poll_unit() {

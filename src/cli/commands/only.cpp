@@ -204,7 +204,7 @@ class Run {
  private:
   /// When the watchdog kills the program: a little later than this process would.
   [[nodiscard]] static Instant watchdog_deadline(const Hold& hold) {
-    return hold.until() - keeper::kill_margin(hold.promise()) / 2;
+    return keeper::KillDeadlines{hold.until(), hold.promise()}.watchdog_thread;
   }
 
   /// A shell dies of SIGTERM at once. The programs that it has started need their time to finish.
@@ -248,8 +248,7 @@ enum class End { by_itself, survived_signal, hold_is_over };
 End run_while_held(Run& run, Hold& hold) {
   for (;;) {
     const Duration grace = keeper::grace_default(hold.promise());
-    const Duration margin = keeper::kill_margin(hold.promise());
-    const Instant ends_at = hold.until() - margin - grace;
+    const Instant ends_at = keeper::sigterm_time(hold.until(), hold.promise(), grace);
     const Instant now = net::Loop::now();
     if (run.ends_before(std::min(ends_at, now + grace / 2))) return End::by_itself;
     if (now >= ends_at) break;
@@ -262,7 +261,8 @@ End run_while_held(Run& run, Hold& hold) {
   }
   const bool is_signalled = run.stop_signal().has_value();
   if (!is_signalled) run.end();
-  const bool has_ended = run.ends_before(hold.until() - keeper::kill_margin(hold.promise()));
+  const bool has_ended =
+      run.ends_before(keeper::KillDeadlines{hold.until(), hold.promise()}.keeper);
   if (!is_signalled) return End::hold_is_over;
   return has_ended || run.exit_code() ? End::by_itself : End::survived_signal;
 }
@@ -332,7 +332,7 @@ Expected<int> run_only(const ParsedCommand& call) {
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
   Run run{*std::move(containment), Descriptor{signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC)}, hold,
           call.main_words};
-  if (net::Loop::now() >= hold.until() - keeper::kill_margin(hold.promise())) {
+  if (net::Loop::now() >= keeper::KillDeadlines{hold.until(), hold.promise()}.keeper) {
     return refuse(exit_code::try_again, "the hold was over before {} could be started: try again",
                   call.program.front());
   }

@@ -130,13 +130,13 @@ void KeeperCore::on(const Tick& tick) {
 /// When the command and all that it started must be dead: at the limit that it was given, or just
 /// before the lease and the overtime end.
 Instant KeeperCore::work_limit() const {
-  const Instant last = work_may_live_until_ + overtime_ - kill_margin(promise_);
+  const Instant last = KillDeadlines{work_may_live_until_ + overtime_, promise_}.keeper;
   return work_.is(Stage::runs) ? last : std::min(work_limit_, last);
 }
 
 /// The time at which a command whose lease is not renewed gets SIGTERM.
 Instant KeeperCore::sigterm_at() const {
-  return work_may_live_until_ - kill_margin(promise_) - grace_;
+  return sigterm_time(work_may_live_until_, promise_, grace_);
 }
 
 /// Without an overtime the addresses go when the command is dead. With an overtime the addresses go
@@ -161,8 +161,8 @@ std::optional<Instant> KeeperCore::work_is_killed_at() const {
 
 std::optional<Instant> KeeperCore::work_is_dead_by() const {
   const bool must_die = work_.is(Stage::runs) || (work_.is(Stage::ends) && !makes_room_);
-  const Duration margin = kill_margin(promise_) / 4;
-  return must_die ? std::optional{work_may_live_until_ + overtime_ - margin} : std::nullopt;
+  if (!must_die) return std::nullopt;
+  return KillDeadlines{work_may_live_until_ + overtime_, promise_}.kernel_timer;
 }
 
 /// The command ends when its node is no goose, or is dead. If the lease runs low, SIGTERM comes so

@@ -9,6 +9,7 @@
 
 #include "base/state_machine.hpp"
 #include "base/types.hpp"
+#include "supervise/keeper_core/kill_deadlines.hpp"
 #include "supervise/keeper_core/silence.hpp"
 
 /// The decisions of a keeper, as a value: when it kills its node, when it ends the command of the
@@ -126,13 +127,6 @@ inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
 /// The interval at which the keeper wakes to check its goose. A late wake-up shows that the whole
 /// machine was stalled, so that the silence of the goose proves no hang.
 [[nodiscard]] constexpr Duration poll_interval(Duration promise) { return promise / 10; }
-
-/// The time between SIGKILL and the end of the lease. Killed processes need some time to die.
-[[nodiscard]] constexpr Duration kill_margin(Duration promise) {
-  constexpr Duration shortest = std::chrono::milliseconds{2};
-  constexpr Duration longest = std::chrono::milliseconds{20};
-  return std::clamp<Duration>(promise / 20, shortest, longest);
-}
 
 /// The delay of a wake-up from which the keeper counts itself as stalled. The node may have been
 /// stalled too, so the keeper then measures the node's silence from zero again.

@@ -47,7 +47,6 @@ struct Inputs {
 
   /// This machine has a lease that is neither over nor revoked.
   [[nodiscard]] bool may_run() const { return lease && !lease->end && now < lease->until; }
-  [[nodiscard]] Duration kill_margin() const { return keeper::kill_margin(promise); }
 };
 
 /// The timers of a supervisor. A timer that has expired is an event.

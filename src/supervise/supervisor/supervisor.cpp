@@ -154,8 +154,8 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
 bool Supervisor::is_lease_long_enough(Step& step) {
   const Inputs& in = step.in;
   const Instant until = in.lease->until;
-  const Duration needed =
-      job_->grace_for(in.promise) + in.kill_margin() + keeper::beat_every(in.promise);
+  const Duration needed = job_->grace_for(in.promise) + keeper::kill_margin(in.promise) +
+                          keeper::beat_every(in.promise);
   if (until - in.now > needed || (short_lease_ && until > *short_lease_)) return true;
   if (std::exchange(short_lease_, until) == until) return false;
   step.info("lease", "the command starts after the next renewal of the lease: it needs " +
@@ -335,7 +335,8 @@ void Supervisor::try_last_hook(Step& step) {
 /// is given back, if enough time is left. Otherwise the next machine could begin its work first.
 bool Supervisor::open_for_hook(Step& step) {
   const Inputs& in = step.in;
-  const bool has_time = in.lease && in.now < in.lease->until - in.kill_margin();
+  const bool has_time =
+      in.lease && in.now < keeper::KillDeadlines{in.lease->until, in.promise}.keeper;
   const bool uses_lease = has_time && last_hook_.is_interrupted();
   if (!state_.is(State::idle) || !in.keeper_answers || (in.lease && !uses_lease)) return false;
   step.set(state_, uses_lease ? State::reopening : State::opening_hook);

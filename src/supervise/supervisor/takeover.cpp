@@ -12,20 +12,17 @@ constexpr int passes_to_read_all = 2;
 
 }  // namespace
 
-// Three killers follow each other within the kill margin before the end of the lease: the keeper at
-// its beginning, the loop of this process after three eighths of it, and the watchdog thread after
-// a half.
 void Takeover::follow_lease(Step& step, bool is_at_work) {
   if (!step.in.lease) return;
   lease_end_ = step.in.lease->until + (step.job != nullptr ? step.job->overtime() : Duration{0});
   if (!is_at_work || !command_may_live()) return;
-  const Instant at = lease_end_ - step.in.kill_margin() / 2;
+  const Instant at = keeper::KillDeadlines{lease_end_, step.in.promise}.watchdog_thread;
   if (std::exchange(watchdog_at_, at) != at) step.out.arm_watchdog = at;
 }
 
 bool Takeover::is_keeper_late(Step& step) {
   if (!state_.is(State::keeper)) return false;
-  const Instant deadline = lease_end_ - step.in.kill_margin() * 5 / 8;
+  const Instant deadline = keeper::KillDeadlines{lease_end_, step.in.promise}.event_loop;
   if (step.in.now >= deadline || step.in.watchdog_has_killed) return true;
   passes_to_wait_ = passes_to_read_all;
   step.wake_at(Timer::takeover, deadline);

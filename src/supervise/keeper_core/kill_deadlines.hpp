@@ -1,0 +1,43 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/types.hpp"
+
+namespace duckduckgoose::keeper {
+
+/// The time between the first SIGKILL and the end of the lease. Killed processes take time to die.
+[[nodiscard]] constexpr Duration kill_margin(Duration promise) {
+  constexpr Duration shortest = std::chrono::milliseconds{2};
+  constexpr Duration longest = std::chrono::milliseconds{20};
+  return std::clamp<Duration>(promise / 20, shortest, longest);
+}
+
+/// When a command whose lease is not renewed is killed. Each killer steps in if the earlier ones
+/// have stalled. With the default promise, the kill margin is 20 ms:
+///
+///     SIGTERM           keeper      event loop   watchdog thread   kernel timer    end
+///     ---+------ ... -----+--------------+--------------+---------------+-----------+--->
+///        |<--- grace ---> -20 ms      -12.5 ms        -10 ms          -5 ms         0
+///
+/// `end` is the end of the lease. A takeover delay postpones it, but does not postpone SIGTERM.
+struct KillDeadlines {
+  constexpr KillDeadlines(Instant end, Duration promise)
+      : keeper{end - kill_margin(promise)},
+        event_loop{end - kill_margin(promise) * 5 / 8},
+        watchdog_thread{end - kill_margin(promise) / 2},
+        kernel_timer{end - kill_margin(promise) / 4} {}
+
+  Instant keeper;           ///< The keeper sends SIGKILL.
+  Instant event_loop;       ///< The node or the runner kills in place of its keeper.
+  Instant watchdog_thread;  ///< Its watchdog thread kills, even if the loop is blocked on a disk.
+  Instant kernel_timer;     ///< With --contain pidns, the kernel kills the keeper and its programs.
+};
+
+/// When a command whose lease is not renewed gets SIGTERM. No program starts after this time.
+[[nodiscard]] constexpr Instant sigterm_time(Instant lease_end, Duration promise, Duration grace) {
+  return KillDeadlines{lease_end, promise}.keeper - grace;
+}
+
+}  // namespace duckduckgoose::keeper
