@@ -25,18 +25,12 @@ inline void (*transition_observer)(const Transition&) = [](const auto& it) {
   ensure(it.is_listed);
 };
 
-/// Builds the table of a StateMachine from pairs of the form {from, to}.
-template <typename State, std::size_t Size>
-constexpr auto transition_table(
-    const std::pair<State, State> (&rows)[Size]) {  // NOLINT(*-c-arrays)
-  return std::to_array(rows);
-}
-
 /// Holds the state of a machine, and checks each change against the machine's table. `States` has:
 ///
 /// - `State`: an enum whose first enumerator is the initial state;
 /// - `machine` and `names`: the names of the machine and of the enumerators, for the log;
-/// - `transitions`: the allowed changes. The search must exercise each of them.
+/// - `transitions`: the allowed changes, as pairs {from, to}. The search must exercise each of
+/// them.
 template <typename States>
 class StateMachine {
  public:

@@ -39,7 +39,7 @@ struct CleanupStates {
   using enum State;
   static constexpr std::string_view machine = "cleanup";
   static constexpr std::array names{"watching", "draining", "killing"};
-  static constexpr auto transitions = transition_table<State>({
+  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
       {watching, draining},  // the command exits while it is being stopped
       {watching, killing},   // any other exit, or it is time for SIGKILL or for the last hook
       {draining, killing},   // the children have exited, or it is time for SIGKILL

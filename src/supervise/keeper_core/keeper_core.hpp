@@ -164,7 +164,7 @@ struct WorkStages {
   using enum State;
   static constexpr std::string_view machine = "work";
   static constexpr std::array names{"none", "runs", "ends", "last_hook", "is_killed"};
-  static constexpr auto transitions = transition_table<State>({
+  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
       {none, runs},            // WorkBegan
       {runs, ends},            // EndWork, EndNow, the node is gone, or the lease is gone or low
       {ends, last_hook},       // WorkEnded, and the last hook is due

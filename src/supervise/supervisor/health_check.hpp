@@ -24,7 +24,7 @@ struct HealthCheckStates {
   using enum State;
   static constexpr std::string_view machine = "health check";
   static constexpr std::array names{"off", "waiting", "running", "killed"};
-  static constexpr auto transitions = transition_table<State>({
+  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
       {off, waiting},      // start()
       {waiting, running},  // the keeper was told to start a check
       {waiting, off},      // stop()

@@ -25,7 +25,7 @@ struct LastHookStates {
   using enum State;
   static constexpr std::string_view machine = "last hook";
   static constexpr std::array names{"done", "due", "interrupted"};
-  static constexpr auto transitions = transition_table<State>({
+  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
       {done, due},          // require()
       {due, done},          // the hook succeeds
       {due, interrupted},   // the hook is interrupted

@@ -31,7 +31,7 @@ struct ServiceStates {
   static constexpr std::string_view machine = "service";
   static constexpr std::array names{"inactive", "start_hook", "start_command", "running",
                                     "stopping"};
-  static constexpr auto transitions = transition_table<State>({
+  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
       {inactive, start_hook},       // start() with an on-goose hook
       {inactive, start_command},    // start() without one
       {start_hook, start_command},  // the hook succeeds

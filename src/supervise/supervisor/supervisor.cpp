@@ -289,8 +289,8 @@ void Supervisor::on(Step& step, const keeper::LastHookBegan& /*began*/) {
 void Supervisor::on(Step& step, const keeper::WorkEnded& ended) {
   using enum Takeover::State;
   if (!is_open()) return;
-  if (takeover_.runs_hook())
-    return takeover_.on_keeper_done(step);  // two hooks must not run at once
+  // Two hooks must not run at once.
+  if (takeover_.runs_hook()) return takeover_.on_keeper_done(step);
   const Takeover::State takeover = takeover_.state();
   step.set(state_, State::stopping);  // in case keeper::WorkStopping was lost on a full socket
   step.set(state_, State::idle);

@@ -36,7 +36,7 @@ struct SupervisorStates {
   static constexpr std::string_view machine = "supervisor";
   static constexpr std::array names{"idle",      "scheduled", "opening", "opening_hook",
                                     "reopening", "active",    "stopping"};
-  static constexpr auto transitions = transition_table<State>({
+  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
       {idle, scheduled},         // there is a lease, and is_clean()
       {idle, opening_hook},      // the last hook is due
       {idle, reopening},         // the last hook was interrupted, and the lease lasts

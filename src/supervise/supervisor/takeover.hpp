@@ -30,7 +30,7 @@ struct TakeoverStates {
   static constexpr std::string_view machine = "takeover";
   static constexpr std::array names{"keeper",   "keeper_hook",   "keeper_hook_late", "killing",
                                     "own_hook", "own_hook_last", "waiting"};
-  static constexpr auto transitions = transition_table<State>({
+  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
       {keeper, keeper_hook},        // the keeper starts the last hook
       {keeper, keeper_hook_late},   // ... after the watchdog thread has fired
       {keeper, killing},            // begin()
