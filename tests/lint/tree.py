@@ -48,7 +48,7 @@ ROOMS = {
     "node/http": 7,
     "cli/args": 1,
     "cli/config": 2,
-    "cli/client": 3,
+    "cli/systemd": 3, "cli/client": 3,
     "cli/doctor": 4,
     "cli/commands": 5,
     "cli/dispatch": 6, "cli/demo": 6,

@@ -16,7 +16,7 @@
 #include "cli/client/status_text.hpp"
 #include "cli/config/elector_store.hpp"
 #include "cli/config/kubernetes.hpp"
-#include "cli/config/unit_record.hpp"
+#include "cli/systemd/unit_record.hpp"
 #include "kubernetes/lease_script.hpp"
 #include "net/loop.hpp"
 #include "store/fresh.hpp"

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "cli/commands/commands.hpp"
-#include "cli/commands/unit_commands.hpp"
-#include "cli/config/unit_guard.hpp"
-#include "cli/config/unit_record.hpp"
+#include "cli/systemd/unit_commands.hpp"
+#include "cli/systemd/unit_guard.hpp"
+#include "cli/systemd/unit_record.hpp"
 #include "names/messages.hpp"
 #include "runner/library_channel.hpp"
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -22,10 +23,10 @@
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
 #include "cli/config/ready.hpp"
-#include "cli/config/unit.hpp"
-#include "cli/config/unit_notes.hpp"
-#include "cli/config/unit_record.hpp"
-#include "cli/config/unit_settings.hpp"
+#include "cli/systemd/unit.hpp"
+#include "cli/systemd/unit_notes.hpp"
+#include "cli/systemd/unit_record.hpp"
+#include "cli/systemd/unit_settings.hpp"
 #include "log/log.hpp"
 #include "names/runner_protocol.hpp"
 #include "net/local.hpp"
@@ -237,11 +238,15 @@ void mark_settings(runner::Settings& settings, const ParsedCommand& call, const 
                    const std::vector<Unit>& units) {
   std::string program = file.command;
   for (const std::string& word : call.program) program += " " + word;
-  for (const Unit& it : units) program += " " + it.id();
+  std::set<std::string> sharing;
+  for (const Unit& it : units) {
+    program += " " + it.id();
+    sharing.insert(it.services.begin(), it.services.end());
+  }
   if (!units.empty()) {
     settings.job->unit = (units.size() > 1 ? "one of " : "") + joined(names_of(units));
   }
-  settings.marks = marks_of(settings, program, units);
+  settings.marks = marks_of(settings, program, std::move(sharing));
 }
 
 /// A command of --warm may give its name to the library, which takes capital letters.

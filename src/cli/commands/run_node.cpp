@@ -14,7 +14,7 @@
 #include "cli/config/kubernetes.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_settings.hpp"
-#include "cli/config/unit_record.hpp"
+#include "cli/systemd/unit_record.hpp"
 #include "log/log.hpp"
 #include "node/node.hpp"
 #include "os/process/change_hook.hpp"

@@ -1,11 +1,12 @@
 #include "cli/config/job.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/config/unit.hpp"
 #include "names/messages.hpp"
 #include "os/vip/address_guard.hpp"
 #include "store/fresh.hpp"
@@ -106,8 +107,8 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
   }
   if (job.on_goose.empty()) {  // the command uses the library
     // These hooks are simple commands, so they also run in an image without a shell.
-    job.on_goose = shell_word(program_of_units()) + " turn begin";
-    job.on_duck = shell_word(program_of_units()) + " turn end";
+    job.on_goose = shell_word(own_program()) + " turn begin";
+    job.on_duck = shell_word(own_program()) + " turn end";
   }
   job.warm = settings.stop_timeout;
   return {};
@@ -199,6 +200,11 @@ Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call
     return std::unexpected(can.error());
   }
   return settings;
+}
+
+std::string own_program() {
+  std::error_code error;
+  return std::filesystem::read_symlink("/proc/self/exe", error);
 }
 
 }  // namespace duckduckgoose::cli

@@ -26,4 +26,7 @@ namespace duckduckgoose::cli {
 /// this machine does not support the requested one.
 [[nodiscard]] Expected<os::Containment> containment_in(const Values& values);
 
+/// The path of this binary, for commands that systemd or a shell starts.
+[[nodiscard]] std::string own_program();
+
 }  // namespace duckduckgoose::cli

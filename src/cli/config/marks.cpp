@@ -34,7 +34,7 @@ std::string canonical_text(const os::VirtualAddress& address) {
 }  // namespace
 
 std::vector<std::string> marks_of(const runner::Settings& runner, const std::string& program,
-                                  std::span<const Unit> units) {
+                                  std::set<std::string> sharing) {
   const supervise::JobSettings& settings = *runner.job;
   const bool uses_library = runner.uses_library;
   const os::Job& job = settings.job;
@@ -63,8 +63,6 @@ std::vector<std::string> marks_of(const runner::Settings& runner, const std::str
     marks.push_back("delay=" + duckduckgoose::to_text(settings.takeover_delay));
   }
   for (const os::VirtualAddress& it : job.addresses) marks.push_back("vip=" + canonical_text(it));
-  std::set<std::string> sharing;
-  for (const Unit& it : units) sharing.insert(it.services.begin(), it.services.end());
   sharing.erase(runner.name);
   for (const std::string& it : sharing | std::views::take(sharing_services_max)) {
     marks.push_back("shares=" + it);

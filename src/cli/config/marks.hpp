@@ -1,10 +1,9 @@
 #pragma once
 
-#include <span>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "cli/config/unit.hpp"
 #include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {
@@ -13,9 +12,10 @@ namespace duckduckgoose::cli {
 /// that may differ between machines, such as the priority and the interface, have none. Two
 /// spellings of a setting have the same mark.
 ///
-/// `program` is the command as the user has written it, or the ids of the job's units.
+/// `program` is the command as the user has written it, or the ids of the job's units. `sharing`
+/// has the services whose files name one of those units.
 [[nodiscard]] std::vector<std::string> marks_of(const runner::Settings& runner,
                                                 const std::string& program,
-                                                std::span<const Unit> units);
+                                                std::set<std::string> sharing);
 
 }  // namespace duckduckgoose::cli

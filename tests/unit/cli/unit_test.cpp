@@ -1,12 +1,12 @@
-#include "cli/config/unit.hpp"
+#include "cli/systemd/unit.hpp"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <map>
 
-#include "cli/config/unit_guard.hpp"
-#include "cli/config/unit_notes.hpp"
+#include "cli/systemd/unit_guard.hpp"
+#include "cli/systemd/unit_notes.hpp"
 #include "os/process/cgroup.hpp"
 
 namespace duckduckgoose::cli {

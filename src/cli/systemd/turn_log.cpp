@@ -1,11 +1,11 @@
-#include "cli/config/turn_log.hpp"
+#include "cli/systemd/turn_log.hpp"
 
 #include <fmt/format.h>
 
 #include <fstream>
 #include <sstream>
 
-#include "cli/config/unit.hpp"
+#include "cli/systemd/unit.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::cli {

@@ -1,4 +1,4 @@
-#include "cli/config/oneshot_stop.hpp"
+#include "cli/systemd/oneshot_stop.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -14,9 +14,9 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/name_file.hpp"
-#include "cli/config/oneshot_marker.hpp"
-#include "cli/config/turn_log.hpp"
-#include "cli/config/unit_guard.hpp"
+#include "cli/systemd/oneshot_marker.hpp"
+#include "cli/systemd/turn_log.hpp"
+#include "cli/systemd/unit_guard.hpp"
 #include "os/clock.hpp"
 #include "os/process/cgroup.hpp"
 #include "wire/duration.hpp"

@@ -1,4 +1,4 @@
-#include "cli/config/systemd.hpp"
+#include "cli/systemd/systemd.hpp"
 
 #include <fmt/format.h>
 #include <sys/wait.h>

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "base/types.hpp"
-#include "cli/config/systemd.hpp"
-#include "cli/config/unit.hpp"
+#include "cli/systemd/systemd.hpp"
+#include "cli/systemd/unit.hpp"
 
 namespace duckduckgoose::cli {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/config/systemd.hpp"
+#include "cli/systemd/systemd.hpp"
 
 /// The guard of a unit is an ExecCondition= in a drop-in file. It makes systemd ask, before each
 /// start of the unit, whether a name is on this machine.

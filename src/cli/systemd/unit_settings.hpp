@@ -7,7 +7,7 @@
 #include "cli/args/cli_error.hpp"
 #include "cli/args/command.hpp"
 #include "cli/config/name_file.hpp"
-#include "cli/config/unit.hpp"
+#include "cli/systemd/unit.hpp"
 #include "runner/settings.hpp"
 
 /// Turns UNIT= or --unit into the command and the on-duck hook of a runner.

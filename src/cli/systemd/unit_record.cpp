@@ -1,4 +1,4 @@
-#include "cli/config/unit_record.hpp"
+#include "cli/systemd/unit_record.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -13,8 +13,8 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/name_file.hpp"
-#include "cli/config/oneshot_stop.hpp"
-#include "cli/config/systemd.hpp"
+#include "cli/systemd/oneshot_stop.hpp"
+#include "cli/systemd/systemd.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/text_file.hpp"

@@ -1,4 +1,4 @@
-#include "cli/config/unit.hpp"
+#include "cli/systemd/unit.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -6,15 +6,14 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <filesystem>
 #include <sstream>
-#include <system_error>
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/config/oneshot_marker.hpp"
-#include "cli/config/unit_guard.hpp"
-#include "cli/config/unit_record.hpp"
+#include "cli/config/job.hpp"
+#include "cli/systemd/oneshot_marker.hpp"
+#include "cli/systemd/unit_guard.hpp"
+#include "cli/systemd/unit_record.hpp"
 #include "os/process/cgroup.hpp"
 #include "raft/text.hpp"
 #include "wire/duration.hpp"
@@ -86,7 +85,7 @@ std::string why_not_guarded(const UnitProperties& unit, const std::string& name)
       "systemd would start {} also without {}: make the link "
       "/etc/systemd/system-generators/duckduckgoose to {}. If there is one, "
       "`journalctl -b -g duckduckgoose` says why it has failed",
-      value_of(unit, "Id"), name, program_of_units());
+      value_of(unit, "Id"), name, own_program());
 }
 
 /// Removes the drop-in files of an earlier --unit, because they would hide those of the generator.
@@ -162,11 +161,6 @@ Duration stop_timeout_in(const std::string& text) {
     sum += wire::parse_duration(part).value_or(stop_timeout_max);
   }
   return std::min(sum, stop_timeout_max);
-}
-
-std::string program_of_units() {
-  std::error_code error;
-  return std::filesystem::read_symlink("/proc/self/exe", error);
 }
 
 bool is_oneshot(const UnitProperties& unit) {

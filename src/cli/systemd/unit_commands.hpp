@@ -3,8 +3,8 @@
 #include <span>
 #include <string>
 
-#include "cli/config/systemd.hpp"
-#include "cli/config/unit.hpp"
+#include "cli/systemd/systemd.hpp"
+#include "cli/systemd/unit.hpp"
 #include "os/process/cgroup.hpp"
 
 /// The hidden commands by which the runner of a service starts and ends its units of systemd. In

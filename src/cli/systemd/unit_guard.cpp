@@ -1,4 +1,4 @@
-#include "cli/config/unit_guard.hpp"
+#include "cli/systemd/unit_guard.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -14,11 +14,12 @@
 #include <system_error>
 
 #include "cli/args/terminal.hpp"
+#include "cli/config/job.hpp"
 #include "cli/config/name_file.hpp"
-#include "cli/config/oneshot_marker.hpp"
-#include "cli/config/turn_log.hpp"
-#include "cli/config/unit.hpp"
-#include "cli/config/unit_record.hpp"
+#include "cli/systemd/oneshot_marker.hpp"
+#include "cli/systemd/turn_log.hpp"
+#include "cli/systemd/unit.hpp"
+#include "cli/systemd/unit_record.hpp"
 #include "names/messages.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/program.hpp"
@@ -102,7 +103,7 @@ bool write_drop_in(const std::filesystem::path& path, const std::string& name,
   // With another CollectMode= systemd would forget that a stop has failed. The runner starts the
   // unit again, so that it can count failures, and back off.
   file << "CollectMode=inactive\nStartLimitIntervalSec=0\n[Service]\nRestart=no\nExecCondition=+"
-       << word_for_systemd(program_of_units());
+       << word_for_systemd(own_program());
   for (const std::string& word : guard_of(name)) file << ' ' << word;
   file << '\n';
   file.close();

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/args/environment.hpp"
-#include "cli/config/unit.hpp"
+#include "cli/systemd/unit.hpp"
 
 /// Writes the wire::UnitRecord of a service. A failure to write is no error of the runner, because
 /// the record is only shown to people.

@@ -9,8 +9,8 @@
 #include <thread>
 #include <vector>
 
-#include "cli/config/systemd.hpp"
-#include "cli/config/unit.hpp"
+#include "cli/systemd/systemd.hpp"
+#include "cli/systemd/unit.hpp"
 #include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {

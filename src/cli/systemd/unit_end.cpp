@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/commands/unit_commands.hpp"
-#include "cli/config/oneshot_stop.hpp"
-#include "cli/config/turn_log.hpp"
-#include "cli/config/unit_guard.hpp"
+#include "cli/systemd/oneshot_stop.hpp"
+#include "cli/systemd/turn_log.hpp"
+#include "cli/systemd/unit_commands.hpp"
+#include "cli/systemd/unit_guard.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/processes.hpp"
 

@@ -1,4 +1,4 @@
-#include "cli/config/unit_notes.hpp"
+#include "cli/systemd/unit_notes.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/config/unit_guard.hpp"
+#include "cli/systemd/unit_guard.hpp"
 #include "os/process/processes.hpp"
 #include "raft/text.hpp"
 

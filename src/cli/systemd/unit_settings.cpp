@@ -1,4 +1,4 @@
-#include "cli/config/unit_settings.hpp"
+#include "cli/systemd/unit_settings.hpp"
 
 #include <unistd.h>
 
@@ -8,8 +8,9 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/config/oneshot_marker.hpp"
-#include "cli/config/oneshot_stop.hpp"
+#include "cli/config/job.hpp"
+#include "cli/systemd/oneshot_marker.hpp"
+#include "cli/systemd/oneshot_stop.hpp"
 #include "os/process/program.hpp"
 #include "raft/text.hpp"
 #include "wire/error.hpp"
@@ -103,7 +104,7 @@ Expected<std::vector<Unit>> units_to_run(const ParsedCommand& call, const Values
 }
 
 std::vector<std::string> unit_command(const std::string& verb, std::span<const Unit> units) {
-  std::vector<std::string> words{program_of_units(), "unit", verb};
+  std::vector<std::string> words{own_program(), "unit", verb};
   for (const Unit& it : units) words.insert(words.end(), {it.name, it.group_word()});
   return words;
 }

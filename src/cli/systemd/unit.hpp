@@ -7,7 +7,7 @@
 
 #include "base/types.hpp"
 #include "cli/args/cli_error.hpp"
-#include "cli/config/systemd.hpp"
+#include "cli/systemd/systemd.hpp"
 #include "os/runner_unit.hpp"
 
 namespace duckduckgoose::cli {
@@ -55,9 +55,6 @@ struct Unit {
 
 /// The time that the units need to stop one after the other. The result is at most 4 min.
 [[nodiscard]] Duration stop_timeout_of(std::span<const Unit> units);
-
-/// The path of this program, for commands that systemd or a shell starts.
-[[nodiscard]] std::string program_of_units();
 
 /// True if the unit may be active without a process: see Unit::is_oneshot.
 [[nodiscard]] bool is_oneshot(const UnitProperties& unit);

@@ -1,4 +1,4 @@
-#include "cli/config/oneshot_marker.hpp"
+#include "cli/systemd/oneshot_marker.hpp"
 
 #include <unistd.h>
 
@@ -7,7 +7,7 @@
 #include <fstream>
 #include <system_error>
 
-#include "cli/config/systemd.hpp"
+#include "cli/systemd/systemd.hpp"
 #include "os/runner_unit.hpp"
 
 namespace duckduckgoose::cli {
