@@ -93,7 +93,8 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
     settings.observer = part.wants_no_vote;
     node::Settings its = settings;
     if (!part.works) its.job.reset();
-    if (plan_.has_vip && its.job) its.job->job.addresses.front().is_guarded = part.guards_address;
+    if (plan_.has_vip && its.job)
+      its.job->programs.addresses.front().is_guarded = part.guards_address;
     const std::size_t added = cluster_.add(std::move(its));
     cluster_.world.machine(cluster_[added].machine).fast = part.fast;
   }

@@ -22,12 +22,12 @@ supervise::JobSettings ClusterChaos::make_job() {
   const auto containment = os::Containment::choose({}, "");
   std::vector<os::VirtualAddress> addresses;
   if (plan_.has_vip) addresses.push_back({.text = "10.0.9.9", .interface = "eth0"});
-  return {.job = {.command = {"command"},
-                  .on_goose = "on-goose",
-                  .on_duck = "on-duck",
-                  .health = programs_chance_.below(3) == 0 ? "health" : "",
-                  .addresses = std::move(addresses),
-                  .containment = *containment},
+  return {.programs = {.command = {"command"},
+                       .on_goose = "on-goose",
+                       .on_duck = "on-duck",
+                       .health = programs_chance_.below(3) == 0 ? "health" : "",
+                       .addresses = std::move(addresses),
+                       .containment = *containment},
           .on_exit = programs_chance_.below(3) == 0 ? supervise::OnExit::handover
                                                     : supervise::OnExit::restart,
           .stop_timeout = stop_time};

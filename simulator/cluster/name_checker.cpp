@@ -70,9 +70,9 @@ void NameChecker::start() {
         supervise::JobSettings& settings = *at->second->settings.job;
         settings.takeover_delay = delay_of(name);
         if (name == warm_name) {
-          settings.job.on_goose = name + " up";
-          settings.job.on_duck = name + " down";
-          settings.job.warm = settings.stop_timeout = slow_hook;
+          settings.programs.on_goose = name + " up";
+          settings.programs.on_duck = name + " down";
+          settings.programs.warm = settings.stop_timeout = slow_hook;
         }
         at->second->on_line = [this, who = name_of_place(duck.machine) + " " + name + ": "](
                                   std::string_view line) { on_line_(who + std::string{line}); };

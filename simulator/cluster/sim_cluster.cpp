@@ -66,7 +66,7 @@ void SimCluster::Runner::begin() {
 
 void SimCluster::Runner::take_mail() {
   free_record_.emplace(
-      *mail_loop_, *settings.store, settings.job->job.containment.run_id(),
+      *mail_loop_, *settings.external_store, settings.job->programs.containment.run_id(),
       [this](const std::string& message) { on_line("event=store " + message); },
       [this] { world().call_at(world().now(), 0, [this] { kill_keeper(); }); });
 }
@@ -95,17 +95,17 @@ SimCluster::Runner& SimCluster::add_runner(fake::MachineIndex machine, const std
   Runner& runner = runners_.emplace_back(world, machine, [this] { return keeper_delay(); });
   const auto containment = *os::Containment::choose({}, "");
   runner.settings = {.name = name,
-                     .store = {},
+                     .external_store = {},
                      .node_paths = net::local_paths(wire::port_default, {}),
                      .node = "port 4001",
                      .how_to_start_node = "`duckduckgoose`",
-                     .notes = {"/" + name},
+                     .marker_directories = {"/" + name},
                      .take_lock = {},
-                     .job = supervise::JobSettings{.job = {.command = {name},
-                                                           .on_goose = "",
-                                                           .on_duck = "",
-                                                           .health = "",
-                                                           .containment = containment}},
+                     .job = supervise::JobSettings{.programs = {.command = {name},
+                                                                .on_goose = "",
+                                                                .on_duck = "",
+                                                                .health = "",
+                                                                .containment = containment}},
                      .keeper = {},
                      .ignore = {},
                      .log = {}};

@@ -36,7 +36,9 @@ class SimCluster {
 
    private:
     [[nodiscard]] bool needs_keeper() const override;
-    [[nodiscard]] os::Job* job() override { return settings.job ? &settings.job->job : nullptr; }
+    [[nodiscard]] os::Job* job() override {
+      return settings.job ? &settings.job->programs : nullptr;
+    }
     void begin() override;
     void clear() override;
     void proven_dead() override { core->proven_dead(); }
@@ -50,7 +52,7 @@ class SimCluster {
 
    private:
     [[nodiscard]] bool needs_keeper() const override { return true; }
-    [[nodiscard]] os::Job* job() override { return &settings.job->job; }
+    [[nodiscard]] os::Job* job() override { return &settings.job->programs; }
     void begin() override;
     void clear() override { process_.reset(); }
     void take_mail() override;

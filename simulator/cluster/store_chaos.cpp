@@ -50,7 +50,7 @@ void StoreChaos::add_runner(std::size_t place) {
     cluster_.tell(name_of_place(place) + " " + std::string{line});
   };
   if (prng_.below(3) == 0) runner.settings.job->on_exit = supervise::OnExit::handover;
-  runner.settings.store = runner::StoreSettings{
+  runner.settings.external_store = runner::StoreSettings{
       .place = "the store",
       .machine = name_of_place(place),
       .wait = wait_,

@@ -89,11 +89,12 @@ void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t name)
 }
 
 void HolderMachines::talk(HolderMachine& machine, Instant now) const {
-  const Duration overtime = std::max(Duration{0}, minus_clock_drift(world_.delay * fast_step));
+  const Duration takeover_delay =
+      std::max(Duration{0}, minus_clock_drift(world_.delay * fast_step));
   for (std::size_t name = 0; name < world_.names; ++name) {
     names::RunnerLease& runner = machine.runners.at(name);
-    // When its time and the overtime are over, the processes of the command are dead.
-    if (runner.until() && now >= *runner.until() + overtime) stop(runner);
+    // When its time and the takeover delay are over, the processes of the command are dead.
+    if (runner.until() && now >= *runner.until() + takeover_delay) stop(runner);
     if (!machine.is_linked.at(name)) {
       // Its node has ended, so the runner looks for the next one.
       if (machine.agent && !runner.until()) link(machine, now, name);

@@ -64,13 +64,13 @@ std::vector<std::string> Identity::features() const {
                            .only_watches = settings.observer,
                            .is_cordoned = context_.directory.is_cordoned()};
   if (const auto& job = settings.job) {
-    for (const os::VirtualAddress& it : job->job.addresses) {
+    for (const os::VirtualAddress& it : job->programs.addresses) {
       mine.work.push_back(std::string{vip_feature} + it.text);
     }
-    mine.frees_vip = os::frees_addresses(job->job);
+    mine.frees_vip = os::frees_addresses(job->programs);
     if (job->has_command()) mine.work.emplace_back(command_feature);
-    if (!job->job.on_goose.empty()) mine.work.emplace_back("on_goose");
-    if (!job->job.on_duck.empty()) mine.work.emplace_back("on_duck");
+    if (!job->programs.on_goose.empty()) mine.work.emplace_back("on_goose");
+    if (!job->programs.on_duck.empty()) mine.work.emplace_back("on_duck");
   }
   std::ranges::sort(mine.work);
   return membership::features_of(mine);

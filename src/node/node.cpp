@@ -128,7 +128,7 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
   }
   if (const auto& job = context.settings.job) {
     log.info("containment", "processes that the goose starts are contained by " +
-                                std::string{os::to_text(job->job.containment.level())});
+                                std::string{os::to_text(job->programs.containment.level())});
   }
   if (context.settings.insecure) {
     log.warn("insecure",

@@ -333,7 +333,7 @@ void NodeInstance::on_keeper_lost(bool keeper_is_dead) {
   if (!keeper_is_dead) {
     context_.log.warn("keeper", "the keeper does not answer, so this node ends its work itself");
   }
-  work_.take_over(keeper_is_dead ? ReleaseReason::keeper_dead : ReleaseReason::keeper_silent);
+  work_.fall_back(keeper_is_dead ? ReleaseReason::keeper_dead : ReleaseReason::keeper_silent);
   if (!keeper_is_dead && engine_.leads(net::Loop::now())) {
     engine_.drain(ReleaseReason::keeper_silent);
   }

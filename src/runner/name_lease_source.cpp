@@ -24,22 +24,23 @@ Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, pr
 /// There are no hooks, no health checks and no addresses. So when the command has ended, nothing is
 /// left to do, and the name is free at once.
 bool has_only_command(const supervise::JobSettings& settings) {
-  const os::Job& job = settings.job;
+  const os::Job& job = settings.programs;
   return settings.has_command() && job.on_goose.empty() && job.on_duck.empty() &&
          job.health.empty() && job.addresses.empty();
 }
 
 names::RunnerHello hello_of(const Settings& settings) {
-  names::RunnerHello hello{.version = std::string{store::program_version},
-                           .name = settings.name,
-                           .priority = settings.priority,
-                           .hook = !settings.job->job.on_duck.empty() && !settings.uses_library,
-                           .has_vip = !settings.job->job.addresses.empty(),
-                           .delay = settings.job->takeover_delay};
+  names::RunnerHello hello{
+      .version = std::string{store::program_version},
+      .name = settings.name,
+      .priority = settings.priority,
+      .hook = !settings.job->programs.on_duck.empty() && !settings.uses_library,
+      .has_vip = !settings.job->programs.addresses.empty(),
+      .delay = settings.job->takeover_delay};
   // The id of the run fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
   static_cast<void>(
-      wire::parse_hex(settings.job->job.containment.run_id(), mark.first(mark.size() / 2)));
+      wire::parse_hex(settings.job->programs.containment.run_id(), mark.first(mark.size() / 2)));
   return hello;
 }
 
@@ -93,7 +94,7 @@ void NameLeaseSource::ask() {
   const auto until = runner_.until();
   if (!until || (now < *until ? !stop_has_failed_ : owes_stop())) {
     names::RunnerRequest request = runner_.ask(now);
-    request.frees_vip = has_lease() && os::frees_addresses(settings_.job->job);
+    request.frees_vip = has_lease() && os::frees_addresses(settings_.job->programs);
     request.failed = has_lease() ? is_failing_ : now < failed_until_;
     if (hello_.delay > Duration{0} && has_lease())
       request.stop = settings_.job->stop_time(promise());

@@ -57,7 +57,8 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
       .on_change = [this] { on_lease_changed(); },
       .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); },
       .on_owes_stop = [this](bool owes_stop) { note_owes_stop(owes_stop); }};
-  if (settings_.store) return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
+  if (settings_.external_store)
+    return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
   return std::make_unique<NameLeaseSource>(loop_, settings_, listener);
 }
 
@@ -65,9 +66,11 @@ void RunnerProcess::start() {
   log_.info("start", "duckduckgoose " + std::string{store::program_version} +
                          " runs the command of " + settings_.name +
                          " while that service is on this machine");
-  log_.info("containment", "processes that it starts are contained by " +
-                               std::string{os::to_text(settings_.job->job.containment.level())});
-  if (const auto port = settings_.store ? settings_.store->probe_port : std::nullopt) {
+  log_.info("containment",
+            "processes that it starts are contained by " +
+                std::string{os::to_text(settings_.job->programs.containment.level())});
+  if (const auto port =
+          settings_.external_store ? settings_.external_store->probe_port : std::nullopt) {
     probes_.emplace(settings_.name, [this] { return probe_state(); });
     const auto listens = probes_->listen(loop_, *port);
     if (!listens)
@@ -80,7 +83,7 @@ void RunnerProcess::start() {
 /// does nothing before that one has ended: its hooks would disturb the work of the other.
 void RunnerProcess::lock_directory() {
   std::string error = "there is no folder";
-  for (const std::string& folder : settings_.notes) {
+  for (const std::string& folder : settings_.marker_directories) {
     auto opened = store::Directory::open(files_, folder);
     if (opened) {
       if (settings_.take_lock && !settings_.take_lock()) return wait_for_lock();
@@ -196,7 +199,8 @@ void RunnerProcess::follow_readiness() {
 /// stood aside for its minute, the address could not come back when HAProxy is stopped on n2. The
 /// check of --ready shows such a repair only if it has failed before, or is the health check too.
 void RunnerProcess::on_ready_changed(bool had_failed) {
-  const bool proves_repair = had_failed || settings_.ready->command == settings_.job->job.health;
+  const bool proves_repair =
+      had_failed || settings_.ready->command == settings_.job->programs.health;
   if (ready_check_->is_ready() && proves_repair) driver_->forgive_health();
   on_lease_changed();
 }
@@ -247,7 +251,7 @@ void RunnerProcess::publish_soon() {
 void RunnerProcess::publish_state() {
   keeper_.leader_changed();
   keeper_.arm(lease_source_->death_proof());
-  settings_.store ? keeper_.show_lease() : keeper_.keep_alive();
+  settings_.external_store ? keeper_.show_lease() : keeper_.keep_alive();
   report_state();
 }
 
@@ -299,7 +303,7 @@ void RunnerProcess::show(const std::string& sentence, const std::string& detail)
 
 void RunnerProcess::on_keeper_silent() {
   log_.warn("keeper", "the keeper does not answer, so this runner ends its work itself");
-  if (driver_) driver_->take_over(ReleaseReason::keeper_silent);
+  if (driver_) driver_->fall_back(ReleaseReason::keeper_silent);
   lease_source_->give_back(ReleaseReason::keeper_silent, {});
   on_lease_changed();  // without a keeper this machine does not want the name
 }
@@ -307,7 +311,7 @@ void RunnerProcess::on_keeper_silent() {
 void RunnerProcess::on_keeper_dead() {
   log_.error("keeper",
              "the keeper is dead, so this runner gives " + settings_.name + " back and stops");
-  if (driver_) driver_->take_over(ReleaseReason::keeper_dead);
+  if (driver_) driver_->fall_back(ReleaseReason::keeper_dead);
   stop(ReleaseReason::keeper_dead,
        {exit_code::try_again, "the keeper is dead, so this runner has stopped"});
 }

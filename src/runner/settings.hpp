@@ -52,8 +52,8 @@ struct UnitProblems {
 
 /// The settings of a runner at its start. They were checked when they were read.
 struct Settings {
-  std::string name;                    ///< The name of the service: "mail".
-  std::optional<StoreSettings> store;  ///< None: the node of this machine gives the lease.
+  std::string name;                             ///< The name of the service: "mail".
+  std::optional<StoreSettings> external_store;  ///< None: the node of this machine gives the lease.
   /// The priority of this machine for the service: --priority.
   std::uint8_t priority = names::priority_default;
   std::vector<std::string> node_paths;  ///< Where the node of this machine may listen.
@@ -62,7 +62,7 @@ struct Settings {
   std::string how_to_start_node;
   /// The directories that may hold the os::RunMarker, by which the next runner of this name finds
   /// leftover processes. The runner takes the first directory that it can open.
-  std::vector<std::string> notes;
+  std::vector<std::string> marker_directories;
   /// Takes a lock that the keeper holds as well, and returns false if another runner or its keeper
   /// still has that lock. Empty: no such lock is needed, because this runner can see and kill all
   /// processes of an earlier run.

@@ -42,7 +42,7 @@ StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& se
                                    Listener listener)
     : RunnerLeaseSource{loop, settings, std::move(listener)},
       log_{log},
-      store_settings_{*settings.store},
+      store_settings_{*settings.external_store},
       store_{store_settings_.open(
           loop, {.say =
                      [this](const std::string& message) {
@@ -58,7 +58,7 @@ StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& se
 
 void StoreLeaseSource::start(std::string_view last_run) {
   const std::string& machine = store_settings_.machine;
-  const std::string& run_id = settings_.job->job.containment.run_id();
+  const std::string& run_id = settings_.job->programs.containment.run_id();
   elector_.emplace(elector::LeaseElector::Settings{
       .me = elector::name_of_start(machine, run_id),
       .former = last_run.empty() ? "" : elector::name_of_start(machine, last_run),

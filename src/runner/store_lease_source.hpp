@@ -19,7 +19,7 @@ namespace duckduckgoose::runner {
 /// store of the user names this run of the runner. elector::LeaseElector has the rules.
 class StoreLeaseSource final : public RunnerLeaseSource {
  public:
-  /// `settings.store` must be set. `loop`, `log` and `settings` must outlive this object.
+  /// `settings.external_store` must be set. `loop`, `log` and `settings` must outlive this object.
   StoreLeaseSource(net::Loop& loop, Log& log, const Settings& settings, Listener listener);
 
   // RunnerLeaseSource

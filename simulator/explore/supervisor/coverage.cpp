@@ -44,7 +44,7 @@ std::vector<std::string> TransitionCoverage::unexercised() const {
   std::vector<std::string> texts;
   for (const Transition& it :
        listed_transitions<SupervisorStates, ServiceStates, HealthCheckStates, LastHookStates,
-                          TakeoverStates, keeper::WorkStages, keeper::CleanupStates>()) {
+                          FallbackStates, keeper::WorkStages, keeper::CleanupStates>()) {
     if (!seen_.contains(it)) texts.push_back(text_of_transition(it));
   }
   return texts;

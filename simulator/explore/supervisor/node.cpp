@@ -26,7 +26,7 @@ supervise::JobSettings job_of(const SupervisorWorld& setup) {
     job.addresses.push_back({.text = "10.0.9.9", .interface = "eth0", .is_guarded = true});
   }
   if (setup.is_warm) job.warm = 1s;
-  return {.job = std::move(job),
+  return {.programs = std::move(job),
           .stop_timeout = 1500ms,
           .start_timeout = 0s,
           .takeover_delay = setup.delay};
@@ -56,13 +56,13 @@ SupervisedNode::Run::Run(SupervisedNode& node)
                .on_silent =
                    [this, &node] {
                      node.listener_.on_input_of_node();
-                     driver->take_over(ReleaseReason::keeper_silent);
+                     driver->fall_back(ReleaseReason::keeper_silent);
                      node.give_back(ReleaseReason::keeper_silent, {});
                    },
                .on_dead =
                    [this, &node] {
                      keeper_is_dead = true;
-                     driver->take_over(ReleaseReason::keeper_dead);
+                     driver->fall_back(ReleaseReason::keeper_dead);
                      node.stop();
                    },
                .on_alive =

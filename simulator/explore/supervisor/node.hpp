@@ -66,7 +66,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
 
   // SimProcess
   [[nodiscard]] bool needs_keeper() const override { return true; }
-  [[nodiscard]] os::Job* job() override { return &job_->job; }
+  [[nodiscard]] os::Job* job() override { return &job_->programs; }
   void begin() override;
   void clear() override { run_.reset(); }
   void proven_dead() override { checker_.on_release(); }

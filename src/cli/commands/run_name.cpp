@@ -85,8 +85,9 @@ Environment environment_for(const ParsedCommand& call, const Environment::Variab
 /// same for all users, and survives the services of the node and of the runner, but not the
 /// machine. `elector`: the port of the node, or the store. With a store two runners of a machine
 /// may wait for the same name, if each of them has a --data of its own.
-std::vector<std::string> folders_for_notes(const Values& values, const std::string& name,
-                                           const std::string& elector, const std::string& data) {
+std::vector<std::string> marker_directories_for(const Values& values, const std::string& name,
+                                                const std::string& elector,
+                                                const std::string& data) {
   if (values.find(Opt::elector) && values.find(Opt::data)) return {data + "/names/" + name};
   const std::string mine = "/duckduckgoose-names/" + name + "/" + elector;
   std::vector<std::string> folders{"/run" + mine};
@@ -128,11 +129,11 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   // This process starts first, because it would keep the sockets to the store's processes open.
   const auto ready = start_ready_check(call, name);
   if (!ready) return std::unexpected(ready.error());
-  std::optional<runner::StoreSettings> store;
+  std::optional<runner::StoreSettings> external_store;
   if (elector) {
     auto started = elector->start();  // before job_in() chooses a containment
     if (!started) return std::unexpected(started.error());
-    store = *std::move(started);
+    external_store = *std::move(started);
   }
   const auto port = call.values.port();
   if (!port) return std::unexpected(port.error());
@@ -148,22 +149,22 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   if (!*job) {
     const auto containment = containment_in(call.values);
     if (!containment) return std::unexpected(containment.error());
-    job->emplace(supervise::JobSettings{.job = {.command = {},
-                                                .on_goose = {},
-                                                .on_duck = {},
-                                                .health = {},
-                                                .containment = *containment}});
+    job->emplace(supervise::JobSettings{.programs = {.command = {},
+                                                     .on_goose = {},
+                                                     .on_duck = {},
+                                                     .health = {},
+                                                     .containment = *containment}});
   }
   const auto data = call.values.data_directory();
   const std::string folder = data ? data->text : std::string{};
   const std::string number = std::to_string(*port);
   const bool is_service = call.values.environment().has("INVOCATION_ID");
   const bool is_usual = *port == wire::port_default;
-  const std::string key = store ? elector::word_of(store->place) : number;
+  const std::string key = external_store ? elector::word_of(external_store->place) : number;
   const std::string node_unit = unit_of_node(*port);
   runner::Settings settings{
       .name = name,
-      .store = std::move(store),
+      .external_store = std::move(external_store),
       .priority = static_cast<std::uint8_t>(*priority),
       .node_paths = places_of_node(*port, folder, node_unit),
       .node = "port " + number,
@@ -171,16 +172,16 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
       .how_to_start_node = is_service
                                ? "`systemctl restart " + shell_word(node_unit) + "`"
                                : "`duckduckgoose" + (is_usual ? "" : " --port " + number) + "`",
-      .notes = folders_for_notes(call.values, name, key, folder),
+      .marker_directories = marker_directories_for(call.values, name, key, folder),
       .take_lock = {},
       .ready = *ready,
-      .uses_library = (*job)->job.warm && !call.values.find(Opt::on_goose),
+      .uses_library = (*job)->programs.warm && !call.values.find(Opt::on_goose),
       .job = *std::move(job),
       .make_publisher = *std::move(make_publisher),
       .keeper = {},
       .ignore = {},
       .log = *std::move(log)};
-  if (elector) settings.take_lock = elector->lock_in(settings.notes);
+  if (elector) settings.take_lock = elector->lock_in(settings.marker_directories);
   return settings;
 }
 
@@ -190,9 +191,9 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   // As for a node: neither a log that nobody reads nor a limit for files may end this process.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
-  // Runners of other users use this folder too. The store would make it private, so it is made
-  // here.
-  const std::filesystem::path shared = std::filesystem::path{settings.notes.front()}.parent_path();
+  // Runners of other users share this directory, and store::Directory would create it as private.
+  const std::filesystem::path shared =
+      std::filesystem::path{settings.marker_directories.front()}.parent_path();
   std::error_code ignored;  // the runner names the reason, or takes another folder
   std::filesystem::create_directories(shared, ignored);
   Log log = exit_log(settings.log);
@@ -221,13 +222,14 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   record_groups(settings.name, units);
   record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code =
-      keeper::keep(settings.job->job, log_error, trace, runner_main, settings.ignore,
+      keeper::keep(settings.job->programs, log_error, trace, runner_main, settings.ignore,
                    {.child = "the runner",
                     .owner = settings.name,
                     .told = elector ? "its record is freed" : "its node was told",
                     .not_told = elector ? "its record was not freed" : "its node was not reached"});
   if (elector) {
-    elector->free_record(*settings.store, settings.job->job.containment.run_id(), log_error);
+    elector->free_record(*settings.external_store, settings.job->programs.containment.run_id(),
+                         log_error);
   }
   record_runner(environment, settings.name, port, exit_code);
   return exit_code;
@@ -290,7 +292,7 @@ Expected<int> run_name(const ParsedCommand& call) {
                             .main_words = call.main_words};
   if (!*elector) elector = Elector::in(whole);  // it may stand in the file
   if (!elector) return std::unexpected(with_place(elector.error(), file, name));
-  if (*elector) (*elector)->add_variables_of(file.store);
+  if (*elector) (*elector)->add_variables_of(file.external_store);
   auto settings = settings_of(whole, name, *elector);
   if (!settings) return std::unexpected(with_place(settings.error(), file, name));
   settings->file_warnings = file.warnings;

@@ -117,7 +117,7 @@ Expected<int> run_node(const ParsedCommand& call) {
   const auto trace = [&log](const Transition& it) { log.transition(it); };
   if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
   std::optional<os::Job> kept;
-  if (settings->job) kept = settings->job->job;
+  if (settings->job) kept = settings->job->programs;
   const int exit_code =
       *has_no_keeper ? node_main({}, {})
                      : keeper::keep(std::move(kept), log_error, trace, node_main, settings->ignore);

@@ -81,8 +81,8 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
 }
 
 void signal_only_first_process(supervise::JobSettings& settings) {
-  settings.job.kill_mode = os::KillMode::mixed;
-  if (!os::stays_in_shell(settings.job.command)) return;
+  settings.programs.kill_mode = os::KillMode::mixed;
+  if (!os::stays_in_shell(settings.programs.command)) return;
   settings.warnings.emplace_back(
       "with DUCK_KILL_MODE=mixed only the shell of the command gets SIGTERM, and then its programs "
       "are killed: write `exec` before the last program, as in CMD=cd /srv && exec celery worker");
@@ -90,7 +90,7 @@ void signal_only_first_process(supervise::JobSettings& settings) {
 
 /// Sets up the command for --warm, or says why that is not possible.
 Expected<void> make_warm(supervise::JobSettings& settings, const Values& values) {
-  os::Job& job = settings.job;
+  os::Job& job = settings.programs;
   const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
   if (!settings.has_command()) return refused("needs a command, which runs all the time");
   if (!values.find(Opt::name) && !values.find(Opt::elector)) {
@@ -182,12 +182,12 @@ Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call
   if (!addresses) return std::unexpected(addresses.error());
   const auto containment = containment_in(values);
   if (!containment) return std::unexpected(containment.error());
-  supervise::JobSettings settings{.job = {.command = call.program,
-                                          .on_goose = text_of(values, Opt::on_goose),
-                                          .on_duck = text_of(values, Opt::on_duck),
-                                          .health = text_of(values, Opt::health),
-                                          .addresses = *addresses,
-                                          .containment = *containment},
+  supervise::JobSettings settings{.programs = {.command = call.program,
+                                               .on_goose = text_of(values, Opt::on_goose),
+                                               .on_duck = text_of(values, Opt::on_duck),
+                                               .health = text_of(values, Opt::health),
+                                               .addresses = *addresses,
+                                               .containment = *containment},
                                   .on_exit = on_exit_of(on_exit.value_or("")),
                                   .once = once && !call.program.empty(),
                                   .grace = grace,

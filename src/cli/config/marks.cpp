@@ -20,7 +20,7 @@ constexpr int sharing_services_max = 8;  ///< All marks must fit into one line t
 std::string kind_of(const supervise::JobSettings& settings, bool uses_library) {
   if (uses_library) return "library";
   if (!settings.unit.empty()) return "unit";
-  if (settings.job.warm) return "warm";
+  if (settings.programs.warm) return "warm";
   return settings.has_command() ? "command" : "hold";
 }
 
@@ -37,7 +37,7 @@ std::vector<std::string> marks_of(const runner::Settings& runner, const std::str
                                   std::set<std::string> sharing) {
   const supervise::JobSettings& settings = *runner.job;
   const bool uses_library = runner.uses_library;
-  const os::Job& job = settings.job;
+  const os::Job& job = settings.programs;
   std::vector<std::string> marks{"kind=" + kind_of(settings, uses_library)};
   const auto add = [&marks](std::string_view key, const std::string& text) {
     std::vector<std::string> words;

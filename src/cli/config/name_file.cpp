@@ -266,7 +266,7 @@ std::vector<std::string> units_in_name_file_at(const std::string& path) {
 Expected<NameFile> parse_name_file(std::string_view text, const std::string& path) {
   constexpr std::size_t warnings_max = 100;
   NameFile file;
-  file.store = store_in_name_file(text);
+  file.external_store = store_in_name_file(text);
   std::optional<std::string> command;
   bool only_holds = false;
   std::set<std::string> known;
@@ -279,7 +279,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
                     wire::quoted(line.substr(0, line.find(' '))), example);
     }
     const auto& [key, value, variable] = *setting;
-    const bool is_for_script = file.store.variables.contains(variable);
+    const bool is_for_script = file.external_store.variables.contains(variable);
     const bool may_warn = file.warnings.size() < warnings_max;
     if (!known.insert(is_for_script ? variable : key).second && may_warn) {
       file.warnings.push_back(place + ": " + why_repeated(key));

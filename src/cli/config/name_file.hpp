@@ -35,7 +35,7 @@ struct NameFile {
   /// The systemd services in UNIT, such as "nginx.service", in the order of their start.
   std::vector<std::string> units;
   Environment::Variables settings;  ///< The DUCK_* settings for this name, such as DUCK_VIP.
-  NamedStore store;  ///< The store of DUCK_ELECTOR, with the variables for its script.
+  NamedStore external_store;  ///< The store of DUCK_ELECTOR, with the variables for its script.
   std::vector<std::string> warnings;  ///< One sentence for each line that is ignored.
 };
 

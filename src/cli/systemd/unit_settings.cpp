@@ -112,7 +112,7 @@ std::vector<std::string> unit_command(const std::string& verb, std::span<const U
 Expected<void> add_units(std::span<const Unit> units, const Values& values,
                          runner::Settings& runner) {
   supervise::JobSettings& settings = *runner.job;
-  os::Job& job = settings.job;
+  os::Job& job = settings.programs;
   if (job.warm || job.containment.level() == os::Level::pidns) {
     return refuse(exit_code::configuration,
                   "{} does not go with UNIT=, because systemd starts {}, and only on one machine: "
@@ -120,7 +120,7 @@ Expected<void> add_units(std::span<const Unit> units, const Values& values,
                   job.warm ? "--warm" : "--contain pidns", joined(names_of(units)));
   }
   if (auto can = make_markers(units, runner.name); !can) return can;
-  const bool is_first_since_boot = !std::filesystem::exists(runner.notes.front());
+  const bool is_first_since_boot = !std::filesystem::exists(runner.marker_directories.front());
   if (is_first_since_boot) stop_units_of_systemd(units);
   runner.start_socket = start_socket_of(runner.name);
   runner.active_socket = active_socket_of(runner.name);

@@ -193,7 +193,7 @@ std::string different_addresses(const StatusInputs& facts) {
 /// All that this node does while it is the goose.
 std::optional<std::vector<std::string>> job_of(const Settings& settings) {
   if (!settings.job) return std::nullopt;
-  const os::Job& job = settings.job->job;
+  const os::Job& job = settings.job->programs;
   std::vector<std::string> marks;
   if (!job.command.empty()) marks.push_back(wire::mark_of("command", job.command));
   const auto hook = [&](std::string_view name, const std::string& command) {
@@ -360,10 +360,10 @@ wire::Status status_of(const StatusInputs& facts, Instant now) {
   if (!status.healthy || !status.goose) status.cause_parts = std::move(why.parts);
   status.on_duck_failure = facts.work.supervisor().last_hook().failure();
   const auto& job = facts.context.settings.job;
-  status.containment = job ? os::to_text(job->job.containment.level()) : "none";
+  status.containment = job ? os::to_text(job->programs.containment.level()) : "none";
   status.job = job_of(facts.context.settings);
   status.has_vip = facts.work.has_addresses();
-  if (status.has_vip) status.frees_vip = os::frees_addresses(job->job);
+  if (status.has_vip) status.frees_vip = os::frees_addresses(job->programs);
   std::string trouble = facts.work.address_trouble();
   if (trouble.empty()) trouble = different_addresses(facts);
   if (!trouble.empty()) status.vip_trouble = std::move(trouble);

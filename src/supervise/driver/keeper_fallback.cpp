@@ -20,8 +20,8 @@ KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const JobSettings& job
       job_{job},
       owner_{std::move(owner)},
       on_event_{std::move(on_event)},
-      watchdog_{job.job.containment},
-      vip_release_{job.job.addresses} {}
+      watchdog_{job.programs.containment},
+      vip_release_{job.programs.addresses} {}
 
 void KeeperFallback::disarm() {
   watchdog_.disarm();
@@ -33,7 +33,7 @@ void KeeperFallback::kill() {
   const Instant now = net::Loop::now();
   if (watchdog_.kill() && vip_release_.begin(now)) {
     close_addresses();
-    return on_event_(Supervisor::AllKilled{job_.job.containment.living_chooser() == 0});
+    return on_event_(Supervisor::AllKilled{job_.programs.containment.living_chooser() == 0});
   }
   if (!kills_since_) kills_since_ = now;
   const Duration since = now - *kills_since_;
@@ -49,7 +49,7 @@ void KeeperFallback::kill() {
 }
 
 /// The connections to the addresses are reset when another machine has the addresses. So the
-/// takeover does not wait for that reset.
+/// fallback does not wait for that reset.
 void KeeperFallback::close_addresses() {
   const Instant now = net::Loop::now();
   vip_release_.resume(now);
@@ -59,9 +59,9 @@ void KeeperFallback::close_addresses() {
 
 void KeeperFallback::run_hook(const std::vector<std::string>& variables) {
   os::adopt_orphans();
-  const auto hook = job_.job.containment.start({.words = os::by_shell(job_.job.on_duck),
-                                                .environment = os::environment_with(variables),
-                                                .keeps_descriptors = false});
+  const auto hook = job_.programs.containment.start({.words = os::by_shell(job_.programs.on_duck),
+                                                     .environment = os::environment_with(variables),
+                                                     .keeps_descriptors = false});
   if (!hook) return hook_ended(hook.error());
   hook_ = *hook;
   on_event_(keeper::LastHookBegan{});
@@ -75,7 +75,7 @@ void KeeperFallback::watch_hook(Instant limit) {
     timer_ = loop_.timer_at(now + first_poll_delay, [this, limit] { watch_hook(limit); });
     return;
   }
-  const os::Containment& containment = job_.job.containment;
+  const os::Containment& containment = job_.programs.containment;
   if (!containment.kill_all(getpid(), 0, poll_interval_max)) {
     return hook_ended("it could not be killed");
   }
@@ -89,9 +89,10 @@ void KeeperFallback::watch_hook(Instant limit) {
 
 void KeeperFallback::hook_ended(const HookFailure& failure, bool was_interrupted) {
   hook_ = 0;
-  on_event_(Supervisor::HookExited{.failure = failure,
-                                   .was_interrupted = was_interrupted,
-                                   .keeper_is_dead = job_.job.containment.living_chooser() == 0});
+  on_event_(
+      Supervisor::HookExited{.failure = failure,
+                             .was_interrupted = was_interrupted,
+                             .keeper_is_dead = job_.programs.containment.living_chooser() == 0});
 }
 
 }  // namespace duckduckgoose::supervise

@@ -30,7 +30,7 @@ SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_sou
   if (context_.make_publisher) {
     publisher_ = context_.make_publisher(context_.loop, context_.log, listener_.on_change);
   }
-  if (context_.job->job.addresses.empty()) return;
+  if (context_.job->programs.addresses.empty()) return;
   addresses_.emplace(context_.loop, context_.log, *context_.job,
                      VipMonitor::Listener{
                          .has_addresses = [this] { return supervisor_.service().has_addresses(); },
@@ -52,7 +52,7 @@ void SupervisorDriver::start() {
     for (const std::string& it : context_.job->warnings) context_.log.warn("setting", it);
   }
   if (addresses_) {
-    if (!os::frees_addresses(context_.job->job)) {
+    if (!os::frees_addresses(context_.job->programs)) {
       context_.log.warn(
           "address", "if this machine falls silent, its address moves up to 1.5 s later than " +
                          context_.words.owner +
@@ -67,7 +67,8 @@ void SupervisorDriver::start() {
 /// the earlier run are dead. If this process ended before, the next run would not know of them.
 void SupervisorDriver::mark_this_run() {
   const auto& job = context_.job;
-  const std::string marker = job ? os::to_text(os::marker_of_this_run(job->job.containment)) : "";
+  const std::string marker =
+      job ? os::to_text(os::marker_of_this_run(job->programs.containment)) : "";
   const auto written = context_.directory.write_run_marker(marker);
   if (!written) context_.log.warn("earlier_run", written.error().message);
 }
@@ -128,7 +129,7 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
   if (effects.disarm_watchdog) fallback_->disarm();
   if (effects.arm_watchdog) fallback_->arm(*effects.arm_watchdog);
   if (effects.kill_all) fallback_->kill();
-  if (effects.remove_containment) context_.job->job.containment.end();
+  if (effects.remove_containment) context_.job->programs.containment.end();
   if (effects.run_hook) {
     std::vector<std::string> variables = environment_;
     os::set_variable(variables, "DUCK_CAUSE", lease_source_.why_it_ends(*effects.run_hook));
@@ -192,7 +193,7 @@ void SupervisorDriver::write(const Effects::LogEntry& entry) {
   }
 }
 
-/// A takeover has forbidden the keeper to start programs, so each beginning allows that again.
+/// A fallback has forbidden the keeper to start programs, so each beginning allows that again.
 bool SupervisorDriver::send(Request request, const Effects& effects) {
   KeeperChannel& keeper = context_.keeper;
   switch (request) {
@@ -202,7 +203,7 @@ bool SupervisorDriver::send(Request request, const Effects& effects) {
       return acquire(request);
     case Request::begin:
       why_it_ends_ = effects.begin->why_it_ends;
-      context_.job->job.containment.permit_all();
+      context_.job->programs.containment.permit_all();
       return keeper.tell(keeper::BeginWork{effects.begin->work, why_it_ends_, environment_});
     case Request::take_addresses:
       return take_addresses();
@@ -213,7 +214,7 @@ bool SupervisorDriver::send(Request request, const Effects& effects) {
     case Request::start_check:
       return keeper.tell(keeper::StartProgram{keeper::ProgramKind::health});
     case Request::start_warm_command:
-      context_.job->job.containment.permit_all();
+      context_.job->programs.containment.permit_all();
       return keeper.tell(keeper::StartWarmCommand{environment_without_lease()});
   }
   std::unreachable();

@@ -62,7 +62,7 @@ class SupervisorDriver {
   void forgive_health() { post(Supervisor::HealthyAgain{}); }
   void on_keeper_message(const keeper::FromKeeper& message);
   /// The keeper does not answer, or is dead. So this process ends the work itself.
-  void take_over(ReleaseReason why) { post(Supervisor::KeeperLost{why}); }
+  void fall_back(ReleaseReason why) { post(Supervisor::KeeperLost{why}); }
   /// Calls EndpointPublisher::withdraw(), or only `done` if there is no publisher. Call it after
   /// the lease was released, so that it cannot delay the next machine.
   void withdraw_endpoint(std::function<void()> done);
@@ -72,7 +72,7 @@ class SupervisorDriver {
   /// True while this process cleans up in place of the keeper: it kills the programs, runs the
   /// on-duck hook, or releases the addresses. The process must not exit meanwhile.
   [[nodiscard]] bool is_busy_alone() const {
-    return supervisor_.is_taking_over() || (fallback_ && fallback_->releases_addresses());
+    return supervisor_.is_falling_back() || (fallback_ && fallback_->releases_addresses());
   }
   /// This machine has the addresses of --vip. None: there is no --vip.
   [[nodiscard]] std::optional<bool> has_addresses() const {

@@ -70,7 +70,7 @@ VipMonitor::VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listen
 void VipMonitor::poll() {
   if (!answer_) {
     answer_ = std::make_shared<KernelReport>();
-    const auto query = [answer = answer_, addresses = settings_.job.addresses] {
+    const auto query = [answer = answer_, addresses = settings_.programs.addresses] {
       answer->query(addresses);
     };
     if (!net::Loop::run_beside(query)) query();
@@ -84,7 +84,7 @@ void VipMonitor::poll() {
 void VipMonitor::poll_now() {
   answer_.reset();  // an answer to an earlier request is out of date
   KernelReport answer;
-  answer.query(settings_.job.addresses);
+  answer.query(settings_.programs.addresses);
   apply(answer);
 }
 
@@ -119,11 +119,12 @@ void VipMonitor::apply(const KernelReport& answer) {
 void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
   if (!listener_.has_addresses()) return;
   const std::string before = std::exchange(elsewhere_, {});
-  if (probe.other && probe.other->index < settings_.job.addresses.size()) {
+  if (probe.other && probe.other->index < settings_.programs.addresses.size()) {
     elsewhere_ = fmt::format(
         "another machine, with the hardware address {:02x}, has {} too, and some clients reach "
         "that one: remove the address there",
-        fmt::join(probe.other->machine, ":"), settings_.job.addresses[probe.other->index].text);
+        fmt::join(probe.other->machine, ":"),
+        settings_.programs.addresses[probe.other->index].text);
     log_.repeat(LogLevel::warn, "address", topic, elsewhere_, net::Loop::now());
   } else if (!before.empty()) {
     log_.forget(topic);

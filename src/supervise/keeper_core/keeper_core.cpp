@@ -56,8 +56,8 @@ void KeeperCore::on(const Held& held) { held_until_ = std::max(held_until_, held
 void KeeperCore::on(const WorkBegan& began) {
   work_.set(Stage::runs, out_.transitions);
   grace_ = began.grace;
-  overtime_ = began.overtime;
-  hook_overtime_ = began.hook_overtime;
+  takeover_delay_ = began.takeover_delay;
+  hook_reserve_ = began.hook_reserve;
   last_hook_ = began.last_hook;
   is_warm_ = began.is_warm && lease_end_.has_value();  // without a lease it has no work to end
   makes_room_ = false;
@@ -76,7 +76,7 @@ void KeeperCore::on(const WorkEnded& ended) {
   }
   const bool is_in_order = ended.ok && !last_hook_;
   if (!is_in_order) held_until_ = std::max({held_until_, now_ + promise_, work_may_live_until_});
-  is_unconfirmed_ = !is_in_order && overtime_ > Duration{0};
+  is_unconfirmed_ = !is_in_order && takeover_delay_ > Duration{0};
   work_.set(Stage::none, out_.transitions);
   out_.over = WorkEnded{is_in_order};
 }
@@ -128,9 +128,9 @@ void KeeperCore::on(const Tick& tick) {
 }
 
 /// When the command and all that it started must be dead: at the limit that it was given, or just
-/// before the lease and the overtime end.
+/// before the lease and the takeover delay end.
 Instant KeeperCore::work_limit() const {
-  const Instant last = KillDeadlines{work_may_live_until_ + overtime_, promise_}.keeper;
+  const Instant last = KillDeadlines{work_may_live_until_ + takeover_delay_, promise_}.keeper;
   return work_.is(Stage::runs) ? last : std::min(work_limit_, last);
 }
 
@@ -139,10 +139,10 @@ Instant KeeperCore::sigterm_at() const {
   return sigterm_time(work_may_live_until_, promise_, grace_);
 }
 
-/// Without an overtime the addresses go when the command is dead. With an overtime the addresses go
-/// when the command would otherwise have been killed, because the lease ends then.
+/// Without a takeover delay the addresses go when the command is dead. With a takeover delay the
+/// addresses go when the command would otherwise have been killed, because the lease ends then.
 std::optional<Instant> KeeperCore::addresses_end_at() const {
-  if (!work_.is(Stage::ends) || overtime_ == Duration{0}) return {};
+  if (!work_.is(Stage::ends) || takeover_delay_ == Duration{0}) return {};
   return sigterm_at() + (last_hook_ ? grace_ / 2 : grace_);
 }
 
@@ -156,13 +156,13 @@ std::optional<Instant> KeeperCore::work_is_killed_at() const {
   if (work_.is(Stage::last_hook)) return is_warm_ ? work_limit() : work_limit_;
   if (work_.is(Stage::runs) || makes_room_) return work_limit();
   if (node_is_gone()) return now_;
-  return work_limit() - (last_hook_ ? grace_ / 2 + hook_overtime_ : Duration{0});
+  return work_limit() - (last_hook_ ? grace_ / 2 + hook_reserve_ : Duration{0});
 }
 
 std::optional<Instant> KeeperCore::work_is_dead_by() const {
   const bool must_die = work_.is(Stage::runs) || (work_.is(Stage::ends) && !makes_room_);
   if (!must_die) return std::nullopt;
-  return KillDeadlines{work_may_live_until_ + overtime_, promise_}.kernel_timer;
+  return KillDeadlines{work_may_live_until_ + takeover_delay_, promise_}.kernel_timer;
 }
 
 /// The command ends when its node is no goose, or is dead. If the lease runs low, SIGTERM comes so

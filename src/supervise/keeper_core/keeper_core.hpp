@@ -50,8 +50,8 @@ struct WorkBegan {
   bool is_warm = false;
   /// The time by which the programs may outlive the lease while they stop, because the next machine
   /// waits for a takeover delay. SIGTERM and the removal of the addresses come as early as ever.
-  Duration overtime{0};
-  Duration hook_overtime{0};  ///< The part of `overtime` that is left for the last hook.
+  Duration takeover_delay{0};
+  Duration hook_reserve{0};  ///< The part of `takeover_delay` that is left for the last hook.
 };
 /// The order to end the command, for example for a handover. The command gets SIGTERM now, and
 /// SIGKILL at `limit` at the latest. The node may still renew the lease meanwhile.
@@ -245,11 +245,11 @@ class KeeperCore {
       true;  ///< The voters need a Release if the node dies. CleanExit clears this.
 
   StateMachine<WorkStages> work_;
-  Duration grace_{0};          ///< WorkBegan::grace, cut to grace_max() at each Beat.
-  Duration overtime_{0};       ///< WorkBegan::overtime.
-  Duration hook_overtime_{0};  ///< WorkBegan::hook_overtime.
-  /// The last work had an overtime, and its last hook has not succeeded. A Release would confirm a
-  /// stop that nobody has seen.
+  Duration grace_{0};           ///< WorkBegan::grace, cut to grace_max() at each Beat.
+  Duration takeover_delay_{0};  ///< WorkBegan::takeover_delay.
+  Duration hook_reserve_{0};    ///< WorkBegan::hook_reserve.
+  /// The last work had a takeover delay, and its last hook has not succeeded. A Release would
+  /// confirm a stop that nobody has seen.
   bool is_unconfirmed_ = false;
   /// How long the last hook may take. None: no hook is due, or the hook has begun.
   std::optional<Duration> last_hook_;

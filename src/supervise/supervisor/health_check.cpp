@@ -12,7 +12,7 @@ std::string too_slow_text(Duration timeout) {
 }
 
 void HealthCheck::start(Step& step) {
-  if (step.job->job.health.empty()) return;
+  if (step.job->programs.health.empty()) return;
   step.set(state_, State::waiting);
   verdict_.reset();
   on_timer(step);

@@ -20,7 +20,7 @@ enum class OnExit : std::uint8_t { restart, handover, stop };
 
 /// The programs that run while this machine has the lease, and their times (docs/services.md).
 struct JobSettings {
-  os::Job job;
+  os::Job programs;
   OnExit on_exit = OnExit::restart;
   bool once = false;  ///< The process ends with the command, and with its exit code.
   /// The time from SIGTERM to SIGKILL when the lease is not renewed. None: see grace_for().
@@ -40,32 +40,33 @@ struct JobSettings {
   /// The unit of systemd that the command starts and follows: "nginx.service". Empty: none.
   std::string unit{};
 
-  [[nodiscard]] bool has_command() const { return !job.command.empty(); }
-  [[nodiscard]] bool has_last_hook() const { return !job.on_duck.empty(); }
+  [[nodiscard]] bool has_command() const { return !programs.command.empty(); }
+  [[nodiscard]] bool has_last_hook() const { return !programs.on_duck.empty(); }
   /// The time from SIGTERM to SIGKILL: `grace` or its default, cut so that it fits into a lease
   /// with this promise (the failover time).
   [[nodiscard]] Duration grace_for(Duration promise) const {
     return std::min(grace.value_or(keeper::grace_default(promise)), keeper::grace_max(promise));
   }
-  /// The time by which the programs may outlive the lease: the takeover delay, less the margin for
-  /// clocks.
-  [[nodiscard]] Duration overtime() const {
+  /// How long the programs can outlive the lease: the takeover delay, less the margin for clock
+  /// drift.
+  [[nodiscard]] Duration safe_takeover_delay() const {
     return std::max(Duration{0}, minus_clock_drift(takeover_delay));
   }
-  /// The part of overtime() that is left for the on-duck hook.
-  [[nodiscard]] Duration hook_overtime() const {
-    return has_last_hook() ? std::min({takeover_delay / 4, stop_timeout, overtime()}) : Duration{0};
+  /// The part of safe_takeover_delay() that is left for the on-duck hook.
+  [[nodiscard]] Duration hook_reserve() const {
+    return has_last_hook() ? std::min({takeover_delay / 4, stop_timeout, safe_takeover_delay()})
+                           : Duration{0};
   }
-  /// The limit of a planned stop (keeper::EndWork). The keeper kills the command hook_overtime()
+  /// The limit of a planned stop (keeper::EndWork). The keeper kills the command hook_reserve()
   /// before it. So the command has `stop_timeout`, and no less time than when it is cut off.
   [[nodiscard]] Duration stop_time(Duration promise) const {
     if (takeover_delay == Duration{0}) return stop_timeout;
-    return std::max(stop_timeout + hook_overtime(), grace_for(promise) + overtime());
+    return std::max(stop_timeout + hook_reserve(), grace_for(promise) + safe_takeover_delay());
   }
   /// The addresses of --vip: "10.0.0.5 and 10.0.0.6".
   [[nodiscard]] std::string addresses_text() const {
-    std::vector<std::string> all(job.addresses.size());
-    std::ranges::transform(job.addresses, all.begin(), &os::VirtualAddress::text);
+    std::vector<std::string> all(programs.addresses.size());
+    std::ranges::transform(programs.addresses, all.begin(), &os::VirtualAddress::text);
     return joined(all);
   }
 };

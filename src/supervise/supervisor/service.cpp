@@ -15,23 +15,23 @@ constexpr Duration long_run = std::chrono::minutes{2};
 /// A check without a command and an on-goose hook is about a cable, or something else that runs.
 RestartPolicy restart_policy_of(const JobSettings* job) {
   if (job == nullptr) return {false, Duration{0}};
-  const bool starts = job->has_command() || !job->job.on_goose.empty();
-  return {!job->job.health.empty(), starts ? job->start_timeout : Duration{0}};
+  const bool starts = job->has_command() || !job->programs.on_goose.empty();
+  return {!job->programs.health.empty(), starts ? job->start_timeout : Duration{0}};
 }
 
 }  // namespace
 
 Service::Service(const JobSettings* job)
     : has_command_{job != nullptr && job->has_command()},
-      is_warm_{job != nullptr && job->job.warm},
+      is_warm_{job != nullptr && job->programs.warm},
       policy_{restart_policy_of(job)} {}
 
 void Service::start(Step& step) {
   policy_.turn_begins();
   if (!is_warm_) bad_exits_ = short_runs_ = 0;
   step.out.status_changed = true;
-  has_addresses_ = step.job->job.addresses.empty();
-  step.set(state_, step.job->job.on_goose.empty() ? State::start_command : State::start_hook);
+  has_addresses_ = step.job->programs.addresses.empty();
+  step.set(state_, step.job->programs.on_goose.empty() ? State::start_command : State::start_hook);
   start_next(step);
 }
 
@@ -73,7 +73,7 @@ void Service::reset(Step& step) {
 }
 
 void Service::on_addresses_removed(Step& step) {
-  if (!std::exchange(has_addresses_, false) || step.job->job.addresses.empty()) return;
+  if (!std::exchange(has_addresses_, false) || step.job->programs.addresses.empty()) return;
   step.info("address", "this machine does not have " + step.job->addresses_text() + " any more");
 }
 
@@ -201,7 +201,7 @@ Condition Service::condition(Instant now, const JobSettings& job) const {
   if (state_.is(State::start_hook)) return {starting, "its on-goose hook runs"};
   if (!state_.is(State::running)) return {starting};
   const auto& verdict = health_.verdict();
-  if (job.job.health.empty() || verdict == "") return {running};
+  if (job.programs.health.empty() || verdict == "") return {running};
   if (!verdict || policy_.is_starting(now)) return {starting, "its check has not succeeded yet"};
   return {failing, "its check fails: " + *verdict};
 }

@@ -57,7 +57,7 @@ enum class Timer : std::uint8_t {
   /// The command has to stop now: the lease is revoked, and Revocation::at has come.
   hold,
   stop,          ///< The keeper is told again that the work has to stop.
-  takeover,      ///< The keeper should have killed all programs by now.
+  fallback,      ///< The keeper should have killed all programs by now.
   last_hook,     ///< The on-duck hook runs again.
   warm_restart,  ///< The command of --warm starts again.
 };

@@ -16,7 +16,7 @@ constexpr int exit_of_killed = exit_code::signalled + SIGKILL;
 /// The first thing that happens when the work ends, for the log.
 std::string_view how_it_stops(const JobSettings& job) {
   if (job.has_command()) return "stopping the command";
-  return job.job.addresses.empty() ? "running the on-duck hook" : "removing the address";
+  return job.programs.addresses.empty() ? "running the on-duck hook" : "removing the address";
 }
 
 void warn_of_leftovers(Step& step, keeper::ProgramKind kind) {
@@ -90,8 +90,8 @@ void Supervisor::on(Step& step, Timer timer) {
       return on(step, LeaseChanged{});
     case Timer::stop:
       return send_stop(step, stop_);
-    case Timer::takeover:
-      if (takeover_.has_read_all(step)) watch_keeper(step);
+    case Timer::fallback:
+      if (fallback_.has_read_all(step)) watch_keeper(step);
       return;
     case Timer::last_hook:
       return try_last_hook(step);
@@ -132,7 +132,7 @@ void Supervisor::start_warm_command(Step& step) const {
 void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
   if (job_ == nullptr) return;
   const Inputs& in = step.in;
-  takeover_.follow_lease(step, holds_lease_);
+  fallback_.follow_lease(step, holds_lease_);
   if (!in.may_run()) short_lease_.reset();
   const bool may_begin = in.may_run() && in.keeper_answers && is_clean() && !has_exited_;
   if (state_.is(State::idle) && may_begin && is_lease_long_enough(step)) {
@@ -191,14 +191,14 @@ void Supervisor::on_acquired(Step& step, bool ok) {
   const auto hook_time = job_->has_last_hook() ? std::optional{job_->stop_timeout} : std::nullopt;
   step.out.request = Request::begin;
   step.out.begin = {.work = {job_->grace_for(step.in.promise), hook_time, is_warm(),
-                             job_->overtime(), job_->hook_overtime()},
+                             job_->safe_takeover_delay(), job_->hook_reserve()},
                     .why_it_ends = is_work ? words_.was_late : why_hook,
                     .environment = {}};
 }
 
 /// Without a lease the keeper ends the work as soon as it begins, and so runs the last hook.
 void Supervisor::on_begun(Step& step) {
-  takeover_.follow_lease(step, holds_lease_);
+  fallback_.follow_lease(step, holds_lease_);
   if (state_.is(State::opening_hook)) return step.set(state_, State::stopping);
   if (state_.is(State::reopening)) {
     step.set(state_, State::stopping);
@@ -215,7 +215,7 @@ void Supervisor::on_begun(Step& step) {
 void Supervisor::abort_opening(Step& step) {
   const bool is_work = state_.is(State::opening);
   step.set(state_, State::idle);
-  takeover_.reset(step);
+  fallback_.reset(step);
   if (!is_work) step.wake_after(Timer::last_hook, LastHook::backoff_min);
   close(step, is_work);
 }
@@ -233,7 +233,7 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   if (exit.part == health) service_.on_check_exit(step, exit.exit_code);
   if (exit.part == on_duck) last_hook_.on_exit(step, exit, is_warm() && holds_lease_);
   if (exit.part != command || !service_.command_runs()) return;
-  if (takeover_.command_may_live()) warn_if_outlived(step, exit.at);
+  if (fallback_.command_may_live()) warn_if_outlived(step, exit.at);
   service_.on_command_exit(step, exit);
   if (is_warm()) last_hook_.require(step);  // the next standby has to hear that it is one
 }
@@ -280,28 +280,28 @@ void Supervisor::on(Step& step, const keeper::WorkStopping& /*stopping*/) {
 
 /// The hook of a warm command has to end before the lease does, so the watchdog stays armed for it.
 void Supervisor::on(Step& step, const keeper::LastHookBegan& /*began*/) {
-  const bool is_by_keeper = takeover_.state() == Takeover::State::keeper;
-  if (!is_by_keeper && takeover_.state() != Takeover::State::own_hook) return;
+  const bool is_by_keeper = fallback_.state() == Fallback::State::keeper;
+  if (!is_by_keeper && fallback_.state() != Fallback::State::own_hook) return;
   step.info("hook", words_.last_hook + " starts", "on-duck starts");
-  if (is_by_keeper && !(is_warm() && holds_lease_)) takeover_.on_keeper_hook(step);
+  if (is_by_keeper && !(is_warm() && holds_lease_)) fallback_.on_keeper_hook(step);
 }
 
 void Supervisor::on(Step& step, const keeper::WorkEnded& ended) {
-  using enum Takeover::State;
+  using enum Fallback::State;
   if (!is_open()) return;
   // Two hooks must not run at once.
-  if (takeover_.runs_hook()) return takeover_.on_keeper_done(step);
-  const Takeover::State takeover = takeover_.state();
+  if (fallback_.runs_hook()) return fallback_.on_keeper_done(step);
+  const Fallback::State fallback = fallback_.state();
   step.set(state_, State::stopping);  // in case keeper::WorkStopping was lost on a full socket
   step.set(state_, State::idle);
   step.cancel(Timer::stop);
-  takeover_.reset(step);
+  fallback_.reset(step);
   service_.reset(step);
   set_unkillable(step, false);
   // If this process has run the hook itself, the keeper's run may have been earlier.
-  if (takeover != waiting) {
+  if (fallback != waiting) {
     count_hook(step, ended.ok ? std::nullopt : last_hook_.reported(),
-               takeover == killing || takeover == keeper_hook_late);
+               fallback == killing || fallback == keeper_hook_late);
   }
   if (!holds_lease_ || !last_hook_.is_interrupted() || !open_for_hook(step)) close(step, ended.ok);
 }
@@ -348,7 +348,7 @@ bool Supervisor::open_for_hook(Step& step) {
 // ---- The end of the work, by this process
 
 void Supervisor::watch_keeper(Step& step) {
-  if (!holds_lease_ || !takeover_.is_keeper_late(step)) return;
+  if (!holds_lease_ || !fallback_.is_keeper_late(step)) return;
   step.warn("lease",
             fmt::format("the lease was not renewed in time, and the keeper is late; {} is {}",
                         words_.self, how_it_stops(*job_)));
@@ -360,15 +360,15 @@ void Supervisor::watch_keeper(Step& step) {
 void Supervisor::on(Step& step, const KeeperLost& lost) {
   const bool loses_standby =
       is_warm() && service_.command_runs() && lost.why == ReleaseReason::keeper_dead;
-  if ((!is_open() && !loses_standby) || takeover_.runs_hook()) return;
+  if ((!is_open() && !loses_standby) || fallback_.runs_hook()) return;
   stop(step);
-  takeover_.begin(step, lost.why);
+  fallback_.begin(step, lost.why);
 }
 
 void Supervisor::on(Step& step, const AllKilled& killed) {
-  if (takeover_.state() != Takeover::State::killing) return;
+  if (fallback_.state() != Fallback::State::killing) return;
   if (service_.command_runs()) warn_if_outlived(step, step.in.now);
-  takeover_.disarm_watchdog(step);
+  fallback_.disarm_watchdog(step);
   set_unkillable(step, false);
   service_.on_addresses_removed(step);
   step.warn("keeper", fmt::format("{} killed all processes of {}, because the keeper did not",
@@ -377,39 +377,39 @@ void Supervisor::on(Step& step, const AllKilled& killed) {
     service_.on_warm_command_lost(step, exit_of_killed);
     last_hook_.require(step);
   }
-  if (!is_clean() && !is_warm()) return takeover_.run_hook(step);
-  finish_takeover(step, {.keeper_is_dead = killed.keeper_is_dead});
+  if (!is_clean() && !is_warm()) return fallback_.run_hook(step);
+  finish_fallback(step, {.keeper_is_dead = killed.keeper_is_dead});
 }
 
 void Supervisor::on(Step& step, const HookExited& hook) {
-  if (takeover_.runs_hook()) finish_takeover(step, hook);
+  if (fallback_.runs_hook()) finish_fallback(step, hook);
 }
 
 /// This process has done what the keeper should have done. A keeper that lives has to end the work
 /// on its side as well, and reports when it has.
-void Supervisor::finish_takeover(Step& step, const HookExited& hook) {
-  const bool is_keeper_done = takeover_.state() == Takeover::State::own_hook_last;
-  takeover_.finish(step);
+void Supervisor::finish_fallback(Step& step, const HookExited& hook) {
+  const bool is_keeper_done = fallback_.state() == Fallback::State::own_hook_last;
+  fallback_.finish(step);
   count_hook(step, hook.failure, hook.was_interrupted);
   release_lease(step, !hook.failure);
-  if (hook.keeper_is_dead || takeover_.reason() == ReleaseReason::keeper_dead) {
+  if (hook.keeper_is_dead || fallback_.reason() == ReleaseReason::keeper_dead) {
     step.out.remove_containment = true;
   } else if (is_keeper_done) {
     on(step, keeper::WorkEnded{!hook.failure});
   } else {
-    send_stop(step, {step.in.now, takeover_.reason()});
+    send_stop(step, {step.in.now, fallback_.reason()});
   }
 }
 
 /// If this process and its keeper both stood still, neither of them has killed the command in time.
 void Supervisor::warn_if_outlived(Step& step, Instant dead) const {
-  if (!holds_lease_ || dead <= takeover_.lease_end()) return;
+  if (!holds_lease_ || dead <= fallback_.lease_end()) return;
   step.out.log.emplace_back(
       LogLevel::error, "outlived",
       fmt::format("the command has run for up to {} after its lease was over, because {} and its "
                   "keeper stood still. Meanwhile it may have run on another machine, too: check "
                   "what both have done",
-                  wire::format_duration(dead - takeover_.lease_end()), words_.self));
+                  wire::format_duration(dead - fallback_.lease_end()), words_.self));
 }
 
 }  // namespace duckduckgoose::supervise

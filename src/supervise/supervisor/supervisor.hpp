@@ -5,11 +5,11 @@
 #include <optional>
 #include <variant>
 
+#include "supervise/supervisor/fallback.hpp"
 #include "supervise/supervisor/last_hook.hpp"
 #include "supervise/supervisor/service.hpp"
 #include "supervise/supervisor/stand_aside.hpp"
 #include "supervise/supervisor/step.hpp"
-#include "supervise/supervisor/takeover.hpp"
 
 namespace duckduckgoose::supervise {
 
@@ -60,7 +60,7 @@ struct SupervisorStates {
 ///
 /// The supervisor does no I/O: each event produces one Effects. The "last hook" is the on-duck
 /// hook, and a "warm command" (--warm) also runs without a lease. Four smaller state machines hold
-/// all other state: Service, HealthCheck, LastHook and Takeover.
+/// all other state: Service, HealthCheck, LastHook and Fallback.
 class Supervisor {
  public:
   /// The process has started. With `has_orphans`, programs of an earlier run may still live.
@@ -126,7 +126,7 @@ class Supervisor {
   }
   /// True with --warm: the command runs all the time, and the hooks tell it when this machine has
   /// the lease.
-  [[nodiscard]] bool is_warm() const { return job_ != nullptr && job_->job.warm; }
+  [[nodiscard]] bool is_warm() const { return job_ != nullptr && job_->programs.warm; }
   /// False if the last health check or the last run of the on-duck hook has failed, if a program
   /// survives SIGKILL, or if the work has failed on this machine lately (StandAside). On an idle
   /// machine a failed check counts only for StandAside::aside_time.
@@ -137,9 +137,9 @@ class Supervisor {
   [[nodiscard]] bool is_unkillable() const { return is_unkillable_; }
   /// True while this process kills the programs or runs the on-duck hook in place of the keeper.
   /// The process must not exit meanwhile, or the cleanup would stay incomplete.
-  [[nodiscard]] bool is_taking_over() const {
-    return takeover_.runs_hook() ||
-           (takeover_.state() == Takeover::State::killing && !is_unkillable_);
+  [[nodiscard]] bool is_falling_back() const {
+    return fallback_.runs_hook() ||
+           (fallback_.state() == Fallback::State::killing && !is_unkillable_);
   }
 
   [[nodiscard]] const Service& service() const { return service_; }
@@ -156,7 +156,7 @@ class Supervisor {
   void on(Step& step, const Started& started);
   void on(Step& step, const OrphansReaped& reaped);
   void on(Step& step, const LeaseChanged& changed);
-  void on(Step& step, const AboutToSave& /*save*/) { takeover_.follow_lease(step, holds_lease_); }
+  void on(Step& step, const AboutToSave& /*save*/) { fallback_.follow_lease(step, holds_lease_); }
   void on(Step& /*step*/, const ShuttingDown& /*stop*/) { is_shutting_down_ = true; }
   void on(Step& step, const Response& response);
   void on(Step& step, const AddressResult& it) {
@@ -190,7 +190,7 @@ class Supervisor {
   void stop(Step& step);
   void send_stop(Step& step, const Effects::Stop& order);
   void watch_keeper(Step& step);
-  void finish_takeover(Step& step, const HookExited& hook);
+  void finish_fallback(Step& step, const HookExited& hook);
   void count_hook(Step& step, const HookFailure& failure, bool was_interrupted);
   void release_lease(Step& step, bool ok);
   void close(Step& step, bool ok);
@@ -204,7 +204,7 @@ class Supervisor {
   StateMachine<SupervisorStates> state_;
   Service service_;
   LastHook last_hook_;
-  Takeover takeover_;
+  Fallback fallback_;
   StandAside aside_;
 
   /// True from the moment the lease source knows that a program may run here, until the last hook

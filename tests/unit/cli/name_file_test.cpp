@@ -187,11 +187,11 @@ TEST(NameFile, with_a_store_has_variables_for_its_script) {
   ASSERT_TRUE(file);
   const Environment::Variables meant{
       {"HTTPS_PROXY", "b"}, {"PGHOST", "db"}, {"PGPASSWORD", "a # b"}, {"https_proxy", "a"}};
-  EXPECT_EQ(file->store.variables, meant);
-  EXPECT_EQ(file->store.place, "script:/pg.sh");
+  EXPECT_EQ(file->external_store.variables, meant);
+  EXPECT_EQ(file->external_store.place, "script:/pg.sh");
   EXPECT_EQ(file->settings.size(), 2U);
   EXPECT_EQ(file->warnings, std::vector<std::string>{});
-  EXPECT_TRUE(parse("CMD=x\nPGHOST=db\nDUCK_ELECTOR=")->store.variables.empty());
+  EXPECT_TRUE(parse("CMD=x\nPGHOST=db\nDUCK_ELECTOR=")->external_store.variables.empty());
 }
 
 TEST(NameFile, with_a_store_still_names_lines_that_were_meant_as_settings) {

@@ -45,11 +45,12 @@ class Machines : public ::testing::Test {
   static Settings worker() {
     Settings settings;
     settings.keeper = 0;
-    settings.job = supervise::JobSettings{.job = {.command = {"command"},
-                                                  .on_goose = {},
-                                                  .on_duck = {},
-                                                  .health = {},
-                                                  .containment = *os::Containment::choose({}, "")}};
+    settings.job =
+        supervise::JobSettings{.programs = {.command = {"command"},
+                                            .on_goose = {},
+                                            .on_duck = {},
+                                            .health = {},
+                                            .containment = *os::Containment::choose({}, "")}};
     return settings;
   }
 

@@ -45,7 +45,7 @@ class WorkOfGoose : public ::testing::Test {
       const std::size_t place = cluster.ducks().size();
       if (place == 0) settings.expect = 1;
       settings.keeper = 0;
-      settings.job = supervise::JobSettings{.job = job, .stop_timeout = stop_timeout};
+      settings.job = supervise::JobSettings{.programs = job, .stop_timeout = stop_timeout};
       cluster.add(std::move(settings));
       ASSERT_TRUE(cluster.start(place)) << cluster[place].ended->message;
     }

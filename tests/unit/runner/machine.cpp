@@ -40,7 +40,7 @@ Machine::Machine(const std::function<void(supervise::JobSettings&)>& adapt) {
   };
   cluster.keeper_delay = [] { return Duration{0}; };
   runner.on_line = [this](std::string_view line) { log += line; };
-  runner.settings.job->job.command = {"command"};
+  runner.settings.job->programs.command = {"command"};
   if (adapt) adapt(*runner.settings.job);
   start_node();
   runner.start();

@@ -40,11 +40,12 @@ struct Working {
     settings.expect = founders;
     settings.insecure = true;
     settings.keeper = 0;
-    settings.job = supervise::JobSettings{.job = {.command = {"command"},
-                                                  .on_goose = "on-goose",
-                                                  .on_duck = "on-duck",
-                                                  .health = "",
-                                                  .containment = *os::Containment::choose({}, "")}};
+    settings.job =
+        supervise::JobSettings{.programs = {.command = {"command"},
+                                            .on_goose = "on-goose",
+                                            .on_duck = "on-duck",
+                                            .health = "",
+                                            .containment = *os::Containment::choose({}, "")}};
     adapt(*settings.job);
     for (std::size_t place = 0; place < founders; ++place) {
       cluster.add(settings);
@@ -219,8 +220,8 @@ void post(SimCluster& cluster, std::size_t place, const std::string& target,
 // Nothing else runs that the keeper would have to wait for.
 TEST(SimKeeper, hands_over_as_soon_as_a_health_check_has_ended) {
   Working it{[](supervise::JobSettings& job) {
-    job.job.command.clear();
-    job.job.health = "health";
+    job.programs.command.clear();
+    job.programs.health = "health";
   }};
   it.cluster.world.programs.behaviour = [](const fake::Program& program) {
     return fake::Behaviour{.runs_for = program.what.words.back() == "health" ? 1500ms : 1ms};
@@ -272,13 +273,13 @@ struct Addressed {
     settings.insecure = true;
     settings.promise = promise;
     settings.keeper = 0;
-    settings.job =
-        supervise::JobSettings{.job = {.command = {},
-                                       .on_goose = "",
-                                       .on_duck = "",
-                                       .health = "",
-                                       .addresses = {{.text = "10.0.9.9", .interface = "eth0"}},
-                                       .containment = *os::Containment::choose({}, "")}};
+    settings.job = supervise::JobSettings{
+        .programs = {.command = {},
+                     .on_goose = "",
+                     .on_duck = "",
+                     .health = "",
+                     .addresses = {{.text = "10.0.9.9", .interface = "eth0"}},
+                     .containment = *os::Containment::choose({}, "")}};
     for (std::size_t place = 0; place < 5; ++place) {
       cluster.add(settings);
       cluster.start(place);

@@ -20,14 +20,14 @@ using ::testing::ElementsAre;
 class Supervised : public ::testing::Test {
  protected:
   static JobSettings job() {
-    return {.job = {.command = {"command"},
-                    .on_goose = "on-goose",
-                    .on_duck = "on-duck",
-                    .health = "check",
-                    .containment = *os::Containment::choose(os::Level::sweep, "")}};
+    return {.programs = {.command = {"command"},
+                         .on_goose = "on-goose",
+                         .on_duck = "on-duck",
+                         .health = "check",
+                         .containment = *os::Containment::choose(os::Level::sweep, "")}};
   }
   explicit Supervised(std::optional<Duration> warm = {}) {
-    settings.job.warm = warm;
+    settings.programs.warm = warm;
     supervisor = Supervisor{&settings, {}};
   }
 

@@ -7,7 +7,7 @@
 
 namespace duckduckgoose::supervise {
 
-/// The states of a Takeover.
+/// The states of a Fallback.
 ///
 /// - keeper: the keeper kills in time, or else the watchdog thread does.
 /// - keeper_hook: the keeper is running the last hook.
@@ -16,7 +16,7 @@ namespace duckduckgoose::supervise {
 /// - own_hook: this process is running the last hook.
 /// - own_hook_last: the same, and the keeper has already finished its part.
 /// - waiting: the keeper has yet to finish its part.
-struct TakeoverStates {
+struct FallbackStates {
   enum class State : std::uint8_t {
     keeper,
     keeper_hook,
@@ -27,7 +27,7 @@ struct TakeoverStates {
     waiting
   };
   using enum State;
-  static constexpr std::string_view machine = "takeover";
+  static constexpr std::string_view machine = "fallback";
   static constexpr std::array names{"keeper",   "keeper_hook",   "keeper_hook_late", "killing",
                                     "own_hook", "own_hook_last", "waiting"};
   static constexpr auto transitions = std::to_array<std::pair<State, State>>({
@@ -52,18 +52,18 @@ struct TakeoverStates {
 /// Tracks which process stops the work (the command and its hooks). Normally the keeper does. If
 /// the keeper is late, unresponsive or dead, this process stops the work itself. The command must
 /// be dead before the lease expires, but the last hook (--on-duck) can take longer.
-class Takeover {
+class Fallback {
  public:
-  using State = TakeoverStates::State;
+  using State = FallbackStates::State;
 
   /// Notes the present end of the lease. If `is_at_work` (programs may be running), the deadline at
   /// which the watchdog thread kills the programs moves to just before that end.
   void follow_lease(Step& step, bool is_at_work);
   /// Returns true if the keeper's deadline to kill all programs has passed. Otherwise sets
-  /// Timer::takeover and returns false.
+  /// Timer::fallback and returns false.
   [[nodiscard]] bool is_keeper_late(Step& step);
-  /// Delays a takeover until the event loop has read the waiting messages of the keeper. To be
-  /// called when Timer::takeover expires. True: the messages are read. False: the timer is set
+  /// Delays the fallback until the event loop has read the waiting messages of the keeper. To be
+  /// called when Timer::fallback expires. True: the messages are read. False: the timer is set
   /// again, for one more pass of the loop.
   [[nodiscard]] bool has_read_all(Step& step);
 
@@ -72,7 +72,7 @@ class Takeover {
   void begin(Step& step, ReleaseReason why);
   void run_hook(Step& step);
   void on_keeper_done(Step& step) { step.set(state_, State::own_hook_last); }
-  /// This process has done its part of the takeover.
+  /// This process has done its part of the fallback.
   void finish(Step& step) { step.set(state_, State::waiting); }
   void reset(Step& step);
   void disarm_watchdog(Step& step);
@@ -82,11 +82,11 @@ class Takeover {
   /// The command has not ended yet, or its end is not known yet.
   [[nodiscard]] bool command_may_live() const { return state_.is(State::keeper, State::killing); }
   [[nodiscard]] ReleaseReason reason() const { return reason_; }
-  /// The end of the present lease, or of the last one, with the overtime of the job.
+  /// The end of the present lease, or of the last one, with the takeover delay of the job.
   [[nodiscard]] Instant lease_end() const { return lease_end_; }
 
  private:
-  StateMachine<TakeoverStates> state_;
+  StateMachine<FallbackStates> state_;
   ReleaseReason reason_{};  ///< Why this process has taken over: the argument of the last begin().
   Instant lease_end_;
   std::optional<Instant> watchdog_at_;  ///< When the watchdog thread kills. None: it is disarmed.

@@ -1,4 +1,4 @@
-#include "supervise/supervisor/takeover.hpp"
+#include "supervise/supervisor/fallback.hpp"
 
 #include <utility>
 
@@ -12,56 +12,57 @@ constexpr int passes_to_read_all = 2;
 
 }  // namespace
 
-void Takeover::follow_lease(Step& step, bool is_at_work) {
+void Fallback::follow_lease(Step& step, bool is_at_work) {
   if (!step.in.lease) return;
-  lease_end_ = step.in.lease->until + (step.job != nullptr ? step.job->overtime() : Duration{0});
+  lease_end_ =
+      step.in.lease->until + (step.job != nullptr ? step.job->safe_takeover_delay() : Duration{0});
   if (!is_at_work || !command_may_live()) return;
   const Instant at = keeper::KillDeadlines{lease_end_, step.in.promise}.watchdog_thread;
   if (std::exchange(watchdog_at_, at) != at) step.out.arm_watchdog = at;
 }
 
-bool Takeover::is_keeper_late(Step& step) {
+bool Fallback::is_keeper_late(Step& step) {
   if (!state_.is(State::keeper)) return false;
   const Instant deadline = keeper::KillDeadlines{lease_end_, step.in.promise}.event_loop;
   if (step.in.now >= deadline || step.in.watchdog_has_killed) return true;
   passes_to_wait_ = passes_to_read_all;
-  step.wake_at(Timer::takeover, deadline);
+  step.wake_at(Timer::fallback, deadline);
   return false;
 }
 
-bool Takeover::has_read_all(Step& step) {
+bool Fallback::has_read_all(Step& step) {
   if (passes_to_wait_ == 0) return true;
   --passes_to_wait_;
-  step.wake_after(Timer::takeover, Duration{0});
+  step.wake_after(Timer::fallback, Duration{0});
   return false;
 }
 
 /// The hook may run longer than the lease lasts, so nothing must kill it at the end of the lease. A
 /// watchdog that has killed already also keeps the keeper from starting programs, such as this
 /// hook.
-void Takeover::on_keeper_hook(Step& step) {
+void Fallback::on_keeper_hook(Step& step) {
   step.set(state_, step.in.watchdog_has_killed ? State::keeper_hook_late : State::keeper_hook);
   disarm_watchdog(step);
-  step.cancel(Timer::takeover);
+  step.cancel(Timer::fallback);
 }
 
-void Takeover::begin(Step& step, ReleaseReason why) {
+void Fallback::begin(Step& step, ReleaseReason why) {
   step.set(state_, State::killing);
   reason_ = why;
   step.out.kill_all = true;
 }
 
-void Takeover::run_hook(Step& step) {
+void Fallback::run_hook(Step& step) {
   step.set(state_, State::own_hook);
   step.out.run_hook = reason_;
 }
 
-void Takeover::reset(Step& step) {
+void Fallback::reset(Step& step) {
   step.set(state_, State::keeper);
   disarm_watchdog(step);
 }
 
-void Takeover::disarm_watchdog(Step& step) {
+void Fallback::disarm_watchdog(Step& step) {
   step.out.disarm_watchdog = true;
   watchdog_at_.reset();
 }
