@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/types.hpp"
+#include "wire/duration.hpp"
 
 /// Leader election through a store that the user already runs. One record in the store says which
 /// machine runs the command of `duckduckgoose run --elector`. The store only needs read and
@@ -84,5 +85,10 @@ inline constexpr Duration record_wait_max = std::chrono::hours{24};
 /// digits of DUCK_RUN_ID.
 [[nodiscard]] std::string name_of_start(std::string_view machine, std::string_view run_id);
 [[nodiscard]] std::string_view machine_of(std::string_view start);
+
+/// When the holder got the lease. A token is at least the wall clock at that time, in microseconds.
+[[nodiscard]] inline wire::WallTime acquired_at(const LeaseRecord& record) {
+  return wire::WallTime{std::chrono::milliseconds{record.token.value / 1000}};
+}
 
 }  // namespace duckduckgoose::elector

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "net/wall_clock.hpp"
 #include "wire/kubernetes.hpp"
 
 namespace duckduckgoose::kubernetes {
@@ -11,7 +12,6 @@ namespace duckduckgoose::kubernetes {
 namespace {
 
 using elector::LeaseRecord;
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 /// The holderIdentity that belongs to a record. Other electors take a Lease whose holder is empty.
@@ -38,13 +38,6 @@ wire::Lease lease_with(const LeaseRecord& record, const std::string& text) {
           .holder = holder_of(record),
           .duration = std::max(seconds{1}, std::chrono::ceil<seconds>(record.wait))};
 }
-
-/// A token is at least the wall clock at the start of its turn, in microseconds.
-wire::WallTime acquired_at(const LeaseRecord& record) {
-  return wire::WallTime{milliseconds{record.token.value / 1000}};
-}
-
-wire::WallTime time_of_day() { return wire::WallTime{milliseconds{net::Loop::unix_ms()}}; }
 
 std::string leases_in(const std::string& space) {
   return "/apis/coordination.k8s.io/v1/namespaces/" + space + "/leases";
@@ -94,12 +87,12 @@ std::expected<elector::ReadResult, ApiError> LeaseClient::result_of(
 }
 
 /// The request is a PATCH, because a PUT would make a deleted Lease again, with an old holder.
-void LeaseClient::swap(const std::string& version, const std::string& record, OnEnd on_end) {
-  const LeaseRecord parsed = elector::parse_record(record).value();
-  wire::Lease lease = lease_with(parsed, record);
+void LeaseClient::swap(const std::string& version, const LeaseRecord& record,
+                       const std::string& text, OnEnd on_end) {
+  wire::Lease lease = lease_with(record, text);
   lease.version = version;
   const std::string target = path_of(lease_);
-  const std::string patch = patch_of(lease, acquired_at(parsed), time_of_day());
+  const std::string patch = patch_of(lease, acquired_at(record), wall_now());
   api_.send({.method = "PATCH", .target = target, .body = patch, .content_type = wire::merge_patch},
             [this, on_end = std::move(on_end)](const ApiClient::Result& response) {
               if (!response) return on_end(response.error());
@@ -113,7 +106,7 @@ void LeaseClient::swap(const std::string& version, const std::string& record, On
 void LeaseClient::create(const LeaseRecord& record, OnEnd on_end) {
   const std::string target = path_of(lease_);
   const std::string lease = wire::new_lease(lease_.name, lease_with(record, to_text(record)),
-                                            acquired_at(record), time_of_day());
+                                            acquired_at(record), wall_now());
   api_.send({.method = "PUT", .target = target, .body = lease},
             [this, on_end = std::move(on_end)](const ApiClient::Result& response) {
               if (!response) return on_end(response.error());

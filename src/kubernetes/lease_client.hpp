@@ -38,9 +38,10 @@ class LeaseClient {
   /// The version of the result is the resourceVersion, and is empty if there is no such Lease.
   void read(OnRead on_read);
 
-  /// Replaces the record if the Lease still has `version`. Another version is no error. `record`
-  /// must be a text that elector::parse_record() takes.
-  void swap(const std::string& version, const std::string& record, OnEnd on_end);
+  /// Replaces the record if the Lease still has `version`. Another version is not an error. `text`
+  /// is `record` as it is to be stored, which might include keys of a newer release.
+  void swap(const std::string& version, const elector::LeaseRecord& record, const std::string& text,
+            OnEnd on_end);
 
   /// Makes the Lease, with this record. A Lease that exists stays as it is, and is no error.
   void create(const elector::LeaseRecord& record, OnEnd on_end);

@@ -45,13 +45,15 @@ std::expected<std::string, ApiError> read_lease(const ApiAccess& access, const O
 std::expected<void, ApiError> swap_lease(const ApiAccess& access, const ObjectName& lease,
                                          std::string_view before, const std::string& after) {
   const std::size_t version = before.rfind(version_key);
-  if (version == std::string_view::npos || !elector::parse_record(after)) {
+  const auto record = elector::parse_record(after);
+  if (version == std::string_view::npos || !record) {
     return std::unexpected{
         ApiError{exit_code::usage, "OLD is what `read` has printed, and NEW is a record"}};
   }
   BlockingClient it{access, lease};
   std::optional<ApiError> error;
-  it.client.swap(std::string{before.substr(version + version_key.size())}, after, it.into(error));
+  it.client.swap(std::string{before.substr(version + version_key.size())}, *record, after,
+                 it.into(error));
   it.loop.run();
   if (error) return std::unexpected{*error};
   return {};

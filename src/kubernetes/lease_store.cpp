@@ -45,7 +45,7 @@ void LeaseStore::swap(const elector::CompareAndSwap& swap, std::function<void()>
     on_end();
   };
   if (!swap.version.empty()) {
-    return requests_.swap(swap.version, to_text(swap.record), std::move(on_written));
+    return requests_.swap(swap.version, swap.record, to_text(swap.record), std::move(on_written));
   }
   // The request has no version, so it also succeeds if it arrives after the next deletion of the
   // Lease. That is safe only for the empty record of rule E6, which makes all machines wait.

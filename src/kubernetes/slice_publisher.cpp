@@ -31,7 +31,9 @@ SlicePublisher::SlicePublisher(net::Loop& loop, Log& log, ServiceSettings settin
 void SlicePublisher::follow(const std::optional<Turn>& turn) {
   if (is_withdrawing_) return;
   const bool is_same_turn = turn && turn_ && turn->token == turn_->token;
-  if (is_same_turn ? turn_->is_up || !turn->is_up : !turn && !turn_) return;
+  if (!turn && !turn_) return;
+  const bool has_come_up = is_same_turn && turn->is_up && !turn_->is_up;
+  if (is_same_turn && !has_come_up) return;
   turn_ = turn;
   is_published_ = false;
   writes_ = 0;

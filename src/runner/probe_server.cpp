@@ -51,28 +51,23 @@ net::Response ProbeServer::answer(const net::Request& request) const {
   return {.body = metrics(format), .content_type = content_type_of(format)};
 }
 
-/// The metrics about the service have the names that a node gives them, so both share their alerts.
 std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   const ProbeState it = state_();
   wire::MetricsWriter out{format};
-  const auto gauge = [&](std::string_view metric, std::string_view help, bool value) {
-    out.gauge(metric, help).add(value, {{"name", name_}});
+  const auto gauge = [&](const wire::Metric& metric, bool value) {
+    out.gauge(metric).add(value, {{"name", name_}});
   };
   out.gauge("duckduckgoose_build_info", "The version of the program; always 1.")
       .add(1, {{"version", store::program_version}});
-  gauge("duckduckgoose_name_is_goose", "1: this machine has the service.", it.has_lease);
-  gauge("duckduckgoose_name_healthy", "0: this machine may not do the work of the service.",
-        !it.has_trouble);
-  gauge("duckduckgoose_name_running", "1: the service runs here, and its check has succeeded.",
-        it.is_running);
-  gauge("duckduckgoose_name_spare", "1: this machine would take the service.",
-        !it.has_lease && it.why_unready.empty());
-  out.gauge("duckduckgoose_name_state", "The state of the service on this machine; always 1.")
-      .add(1, {{"name", name_}, {"state", wire::word_of(it.state)}});
+  gauge(wire::name_is_goose, it.has_lease);
+  gauge(wire::name_healthy, !it.has_trouble);
+  gauge(wire::name_running, it.is_running);
+  gauge(wire::name_spare, !it.has_lease && it.why_unready.empty());
+  out.gauge(wire::name_state).add(1, {{"name", name_}, {"state", wire::word_of(it.state)}});
   out.counter("duckduckgoose_name_failures_total", "How often the command has failed here.")
       .add(it.failures, {{"name", name_}});
-  gauge("duckduckgoose_store_up", "1: the store answers, and takes writes.", it.store_works);
-  gauge("duckduckgoose_store_refuses", "1: a token, a right or the Lease is missing.",
+  gauge({"duckduckgoose_store_up", "1: the store answers, and takes writes."}, it.store_works);
+  gauge({"duckduckgoose_store_refuses", "1: a token, a right or the Lease is missing."},
         it.store_refuses);
   return std::move(out).finish();
 }

@@ -368,7 +368,8 @@ void RunnerProcess::end(ProcessExit why) {
   };
   // The keeper repeats an unconfirmed release once this process has exited, and must not wait.
   const bool may_linger = lease_source_->is_release_confirmed() || lease_source_->stop_has_failed();
-  driver_&& may_linger ? driver_->withdraw_endpoint(finish) : finish();
+  if (!driver_ || !may_linger) return finish();
+  driver_->withdraw_endpoint(finish);
 }
 
 }  // namespace duckduckgoose::runner

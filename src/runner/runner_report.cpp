@@ -1,7 +1,5 @@
 #include "runner/runner_report.hpp"
 
-#include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "os/runner_unit.hpp"
@@ -113,7 +111,6 @@ names::Report report_of(const RunnerFacts& facts) {
     report.on_duck_failure = facts.driver.supervisor().last_hook().any_failure();
   }
   report.notes.insert(report.notes.end(), facts.unit.risks.begin(), facts.unit.risks.end());
-  std::ranges::copy(facts.settings.file_warnings, std::back_inserter(report.notes));
   auto [state, why] = facts.lease_source.has_lease() ? with_lease(facts, now)
                                                      : without_lease(facts, report.trouble, now);
   report.state = state;

@@ -74,8 +74,6 @@ struct Settings {
   std::function<UnitProblems()> unit_problems{};
   /// What messages call the job's on-duck hook, which might be ours instead of the user's.
   std::string last_hook = "the on-duck hook";
-  /// The warnings about ignored lines in the service file. They are already in the log.
-  std::vector<std::string> file_warnings{};
   std::vector<std::string> marks{};  ///< The settings as names::Report::job has them.
   /// True if the command of --warm uses the library. The command then learns when it may work
   /// through the socket that the variable DUCK_LINE names.

@@ -58,6 +58,22 @@ enum class MetricsFormat : std::uint8_t {
 };
 [[nodiscard]] std::string_view content_type_of(MetricsFormat format);
 
+/// The name and the help text of a metric.
+struct Metric {
+  std::string_view name, help;
+};
+/// The gauges that both a node and a runner with an external store export, so they share alerts.
+inline constexpr Metric name_is_goose{"duckduckgoose_name_is_goose",
+                                      "1: this machine has the service."};
+inline constexpr Metric name_healthy{"duckduckgoose_name_healthy",
+                                     "0: this machine may not do the work of the service."};
+inline constexpr Metric name_running{"duckduckgoose_name_running",
+                                     "1: the service runs here, and its check has succeeded."};
+inline constexpr Metric name_spare{"duckduckgoose_name_spare",
+                                   "1: this machine would take the service."};
+inline constexpr Metric name_state{"duckduckgoose_name_state",
+                                   "The state of the service on this machine; always 1."};
+
 /// Writes metrics one after the other. It escapes nothing, because all names, texts and labels are
 /// literals of this program.
 class MetricsWriter {
@@ -69,6 +85,7 @@ class MetricsWriter {
   /// Begins a metric; add() then gives its samples. `name` is a literal. The name of a counter ends
   /// with "_total". A unit stands before that ending, as in "_seconds_total" or "_bytes_total".
   MetricsWriter& gauge(std::string_view name, std::string_view help);
+  MetricsWriter& gauge(const Metric& metric) { return gauge(metric.name, metric.help); }
   MetricsWriter& counter(std::string_view name, std::string_view help);
   MetricsWriter& add(std::uint64_t value, Labels labels = {});
   /// Adds a sample, which is written in seconds.

@@ -256,9 +256,8 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
   const std::string cause = elector::cause_of(record);
   const std::string because = cause.empty() ? "" : ", because " + cause;
   if (!record.holder.empty()) {
-    const auto since = std::chrono::milliseconds{record.token.value / 1000};
     return name + " is on " + machine_in(read_result) + " since " +
-           local_text(wire::WallTime{since}) + because;
+           local_text(acquired_at(record)) + because;
   }
   if (!record.heir.empty()) {
     return name + " moves to " + std::string{elector::machine_of(record.heir)} + because;

@@ -12,6 +12,7 @@
 #include "cli/doctor/merged_history.hpp"
 #include "cli/doctor/status_all.hpp"
 #include "net/loop.hpp"
+#include "net/wall_clock.hpp"
 #include "node/history/history.hpp"
 #include "os/text_file.hpp"
 #include "raft/text.hpp"
@@ -26,8 +27,6 @@ using namespace std::chrono_literals;
 constexpr int tenures_max{node::History::tenures_max};
 constexpr int tenures_default = 20;
 constexpr std::size_t columns_beside = 110;  ///< With less, the reasons stand below the rows.
-
-wire::WallTime wall_now() { return wire::WallTime{milliseconds{net::Loop::unix_ms()}}; }
 
 std::string from_text(const wire::PastTenure& tenure) {
   return (tenure.is_guess("from") ? "before " : "") + local_text(tenure.from);

@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdint>
 #include <filesystem>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <string>
@@ -121,9 +122,6 @@ CliError with_place(CliError why, const NameFile& file, const std::string& name)
 
 Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::string& name,
                                        std::optional<Elector>& elector) {
-  if (auto can = elector ? Expected<void>{} : check_no_probe_port(call.values); !can) {
-    return std::unexpected(can.error());
-  }
   auto make_publisher = publisher_in(call.values);
   if (!make_publisher) return std::unexpected(make_publisher.error());
   // This process starts first, because it would keep the sockets to the store's processes open.
@@ -281,21 +279,23 @@ Expected<int> run_name(const ParsedCommand& call) {
   }
   const Values values = call.values.in(environment_for(call, file.settings));
   const auto units = units_to_run(call, values, file, name);
-  if (!units) return std::unexpected(with_place(units.error(), file, name));
+  // The runner logs the warnings when it starts. One of them might explain why it cannot.
+  const auto refusal = [&](const CliError& why) {
+    for (const auto& it : file.warnings) report(&call.command, call.values, LogLevel::warn, it);
+    return std::unexpected(with_place(why, file, name));
+  };
+  if (!units) return refusal(units.error());
   if (!units->empty()) program = unit_command("follow", *units);
-  for (const std::string& it : file.warnings) {
-    report(&call.command, call.values, LogLevel::warn, it);
-  }
   const ParsedCommand whole{.command = call.command,
                             .values = values,
                             .program = std::move(program),
                             .main_words = call.main_words};
   if (!*elector) elector = Elector::in(whole);  // it may stand in the file
-  if (!elector) return std::unexpected(with_place(elector.error(), file, name));
-  if (*elector) (*elector)->add_variables_of(file.external_store);
+  if (!elector) return refusal(elector.error());
+  if (*elector) (*elector)->add_variables_of(file.external_store, call.values.environment());
   auto settings = settings_of(whole, name, *elector);
-  if (!settings) return std::unexpected(with_place(settings.error(), file, name));
-  settings->file_warnings = file.warnings;
+  if (!settings) return refusal(settings.error());
+  std::ranges::copy(file.warnings, std::back_inserter(settings->job->warnings));
   if (is_runner_unit(values.environment(), name) && !os::is_runner_enabled(name)) {
     report(&call.command, call.values, LogLevel::warn, os::not_enabled_warning(name));
   }

@@ -78,10 +78,8 @@ Expected<int> run_node(const ParsedCommand& call) {
   auto settings = node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
   if (call.command.takes_program) {
-    for (const auto& done : {check_no_probe_port(call.values),
-                             put(publisher_in(call.values), settings->make_publisher)}) {
-      if (!done) return std::unexpected(done.error());
-    }
+    const auto can = put(publisher_in(call.values), settings->make_publisher);
+    if (!can) return std::unexpected(can.error());
   }
   const auto has_no_keeper = call.values.is_on(Opt::no_keeper);
   if (!has_no_keeper) return std::unexpected(has_no_keeper.error());

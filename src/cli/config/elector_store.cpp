@@ -71,13 +71,13 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   const auto lease = lease_in(given->text);
   if (!lease) return std::unexpected(lease.error());
   if (*lease) {
-    it.file_.name = (*lease)->name;
-    if (name && name->text != it.file_.name) {
+    if (name && name->text != (*lease)->name) {
       return refuse(exit_code::usage, "--name " + name->text + " does not go with " + it.place_ +
                                           ", because the name is that of the Lease: leave it out");
     }
-    it.kubernetes_ = {.access = {}, .lease = **lease, .may_create = call.command.takes_program};
-    it.environment_ = call.values.environment();
+    it.kubernetes_ = {.access = api_access_in(call.values.environment()),
+                      .lease = **lease,
+                      .may_create = call.command.takes_program};
   } else if (given->text.starts_with(script)) {
     const std::string path = given->text.substr(script.size());
     if (const std::string flaw = flaw_in_path(path); !flaw.empty()) {
@@ -111,10 +111,10 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   return it;
 }
 
-void Elector::add_variables_of(const NamedStore& store) {
+void Elector::add_variables_of(const NamedStore& store, const Environment& environment) {
   if (store.place != place_) return;
   for (const auto& [name, value] : store.variables) os::set_variable(file_.variables, name, value);
-  environment_ = environment_.changed({}, {store.variables.begin(), store.variables.end()});
+  if (kubernetes_) kubernetes_->access = api_access_in(environment.changed({}, store.variables));
 }
 
 Expected<void> Elector::start_script() {
@@ -130,10 +130,7 @@ Expected<void> Elector::start_script() {
 
 Expected<runner::StoreSettings> Elector::start() {
   if (auto started = start_script(); !started) return std::unexpected(started.error());
-  if (kubernetes_) {
-    kubernetes_->access = api_access_in(environment_);
-    kubernetes_->timeout = elector::api_request_time(lease_);
-  }
+  if (kubernetes_) kubernetes_->timeout = elector::api_request_time(lease_);
   runner::StoreSettings store{
       .place = kubernetes_ ? "kubernetes:" + kubernetes_->lease.text() : place_,
       .machine = name_of_machine(),
@@ -182,14 +179,6 @@ void Elector::free_record(const runner::StoreSettings& store, const std::string&
   loop.on_signal([&loop](int /*signal*/) { loop.stop(); });
   const runner::FreeRecord free{loop, store, run_id, log_error, [&loop] { loop.stop(); }};
   loop.run();
-}
-
-Expected<void> check_no_probe_port(const Values& values) {
-  const auto given = values.find(Opt::probe_port);
-  if (!given) return {};
-  return bad_value(
-      *given,
-      "it goes with --elector. A node answers /healthz, /readyz and /metrics on its own port");
 }
 
 std::string find_store(ParsedCommand& call) {

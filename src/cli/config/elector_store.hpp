@@ -27,12 +27,14 @@ class Elector {
   [[nodiscard]] static Expected<std::optional<Elector>> in(const ParsedCommand& call);
 
   /// The name of the record in the store: the name of the Kubernetes Lease, or else --name.
-  [[nodiscard]] const std::string& name() const { return file_.name; }
+  [[nodiscard]] const std::string& name() const {
+    return kubernetes_ ? kubernetes_->lease.name : file_.name;
+  }
 
   /// Passes the variables of `store`, which come from the name's file in names.d, to the store's
-  /// script. Does nothing if that file and --elector name different stores. Call this before
-  /// start().
-  void add_variables_of(const NamedStore& store);
+  /// script. Does nothing if that file and --elector name different stores. They override
+  /// `environment`. Call this before start().
+  void add_variables_of(const NamedStore& store, const Environment& environment);
 
   /// Starts the helper processes. Call this before any thread is started, and before the
   /// Containment of the command is chosen. This object must outlive the result.
@@ -58,7 +60,6 @@ class Elector {
   std::string place_;  ///< The value of --elector.
   Duration lease_{0};  ///< The value of --lease: how long the others wait for a silent machine.
   std::optional<std::uint16_t> probe_port_;
-  Environment environment_{{}};  ///< The variables in which the address of the API server stands.
   std::optional<kubernetes::LeaseSettings> kubernetes_;  ///< None: the store is a script.
   elector::ScriptFile file_;                             ///< The script, and how to run it.
   elector::ScriptChannels channels_;                     ///< The sockets to the helper processes.
@@ -67,9 +68,6 @@ class Elector {
   Descriptor mailbox_;
   Descriptor lock_;  ///< The lock file that lock_in() has opened.
 };
-
-/// Refuses --probe-port for a command that has no --elector.
-[[nodiscard]] Expected<void> check_no_probe_port(const Values& values);
 
 /// Points `status --name` and `handover --name` at the external store that the name's file in
 /// names.d sets, unless the user has named a store or a node. Returns "", or the reason why that

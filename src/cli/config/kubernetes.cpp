@@ -74,6 +74,11 @@ Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text
 }
 
 Expected<supervise::MakePublisher> publisher_in(const Values& values) {
+  if (const auto port = values.find(Opt::probe_port); port && !values.find(Opt::elector)) {
+    return bad_value(
+        *port,
+        "it goes with --elector. A node answers /healthz, /readyz and /metrics on its own port");
+  }
   const auto given = values.find(Opt::kubernetes_service);
   if (!given) return {};
   const auto colon = std::min(given->text.find(':'), given->text.size());

@@ -18,7 +18,7 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text);
 
 /// Reads --kubernetes-service, --kubernetes-node and --kubernetes-pod. The function is empty if the
-/// first option is not given.
+/// first option is not given. Also refuses --probe-port without --elector.
 [[nodiscard]] Expected<supervise::MakePublisher> publisher_in(const Values& values);
 
 }  // namespace duckduckgoose::cli

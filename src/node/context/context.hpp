@@ -6,6 +6,7 @@
 #include "log/log.hpp"
 #include "net/loop.hpp"
 #include "net/server.hpp"
+#include "net/wall_clock.hpp"
 #include "node/context/settings.hpp"
 #include "node/history/history.hpp"
 #include "store/directory.hpp"
@@ -49,11 +50,6 @@ struct Context {
 /// The shell command that resets the data directory, for use in messages to operators.
 [[nodiscard]] inline std::string reset_command(const Context& context) {
   return "`duckduckgoose reset --data " + context.directory.path() + "`";
-}
-
-/// The wall clock, for people.
-[[nodiscard]] inline wire::WallTime wall_now() {
-  return wire::WallTime{std::chrono::milliseconds{net::Loop::unix_ms()}};
 }
 
 /// True for a loopback address, such as "localhost:4001".

@@ -132,33 +132,30 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   if (runners.empty()) return;
   using enum names::ServiceState;
   // `value_of` returns the value for one runner, or none if the runner does not tell it.
-  const auto each = [&](const char* metric, const char* help, auto value_of) {
-    out.gauge(metric, help);
+  const auto each = [&](const wire::Metric& metric, auto value_of) {
+    out.gauge(metric);
     for (const auto& [name, runner] : runners) {
       const std::optional<std::uint64_t> value = value_of(runner.status);
       if (value) out.add(*value, {{"name", name}});
     }
   };
   const auto is_here = [&](const auto& it) { return turn_here(agent, it.name, now) != nullptr; };
-  each("duckduckgoose_name_is_goose", "1: this machine has the service.", is_here);
-  each("duckduckgoose_name_healthy", "0: this machine may not do the work of the service.",
-       [&](const auto& it) {
-         return it.state != failed && exchange.report_on(it.name).trouble.empty();
-       });
-  each("duckduckgoose_name_running", "1: the service runs here, and its check has succeeded.",
-       [&](const auto& it) {
-         return it.state == unknown ? std::nullopt
-                                    : std::optional{it.state == running && is_here(it)};
-       });
-  each("duckduckgoose_name_spare", "1: this machine would take the service.", [](const auto& it) {
+  each(wire::name_is_goose, is_here);
+  each(wire::name_healthy, [&](const auto& it) {
+    return it.state != failed && exchange.report_on(it.name).trouble.empty();
+  });
+  each(wire::name_running, [&](const auto& it) {
+    return it.state == unknown ? std::nullopt : std::optional{it.state == running && is_here(it)};
+  });
+  each(wire::name_spare, [](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == waiting};
   });
-  each("duckduckgoose_name_settings", "A hash of the kind and the addresses of the service.",
+  each({"duckduckgoose_name_settings", "A hash of the kind and the addresses of the service."},
        [](const auto& it) {
          return it.job.empty() ? std::nullopt
                                : std::optional{wire::hash_of(wire::identity_in(it.job))};
        });
-  out.gauge("duckduckgoose_name_state", "The state of the service on this machine; always 1.");
+  out.gauge(wire::name_state);
   for (const auto& [name, runner] : runners) {
     out.add(1, {{"name", name}, {"state", std::string{wire::word_of(runner.status.state)}}});
   }

@@ -297,9 +297,9 @@ std::optional<std::string> why_not_run(const Program& program) {
   if (can) return std::nullopt;
   const std::string& text = program.words.back();
   if (program.words != by_shell(text)) return can.error().message;
-  const auto direct = simple_command(text);
-  if (const auto it = direct ? check_program(direct->front()) : can; direct && !it) {
-    return it.error().message;
+  if (const auto direct = simple_command(text)) {
+    const auto can_without_shell = check_program(direct->front());
+    if (!can_without_shell) return can_without_shell.error().message;
   }
   return can.error().message + ", which `" + text +
          "` needs: write only a program and its arguments, with single quotes around an argument "
