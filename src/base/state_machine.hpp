@@ -25,12 +25,24 @@ inline void (*transition_observer)(const Transition&) = [](const auto& it) {
   ensure(it.is_listed);
 };
 
+/// A row in the table of a StateMachine: a state, its name in the log, and its allowed successors.
+template <typename State>
+struct StateRow {
+  constexpr StateRow(State own, std::string_view own_name, std::initializer_list<State> next)
+      : state{own}, name{own_name} {
+    for (const State it : next) successors |= 1U << unsigned(it);
+  }
+  State state;
+  std::string_view name;
+  unsigned successors = 0;  ///< One bit for each state.
+};
+
 /// Holds the state of a machine, and checks each change against the machine's table. `States` has:
 ///
 /// - `State`: an enum whose first enumerator is the initial state;
-/// - `machine` and `names`: the names of the machine and of the enumerators, for the log;
-/// - `transitions`: the allowed changes, as pairs {from, to}. The search must exercise each of
-/// them.
+/// - `machine`: the name of the machine in the log;
+/// - `table`: one StateRow for each enumerator, in the same order. The search must exercise every
+///   transition in it.
 template <typename States>
 class StateMachine {
  public:
@@ -42,14 +54,15 @@ class StateMachine {
   /// Changes the state, and appends the transition to `log`. Staying in a state is no transition.
   void set(State to, std::vector<Transition>& log) {
     if (to == state_) return;
-    log.push_back(describe({std::exchange(state_, to), to}));
+    log.push_back(describe(std::exchange(state_, to), to));
     if (transition_observer != nullptr) transition_observer(log.back());
   }
 
-  [[nodiscard]] static Transition describe(std::pair<State, State> change) {
-    return {States::machine, States::names.at(std::to_underlying(change.first)),
-            States::names.at(std::to_underlying(change.second)),
-            std::ranges::count(States::transitions, change) > 0};
+  [[nodiscard]] static Transition describe(State from, State to) {
+    static_assert(std::ranges::is_sorted(States::table, {}, &StateRow<State>::state));
+    const auto& row = States::table.at(unsigned(from));
+    return {States::machine, row.name, States::table.at(unsigned(to)).name,
+            (row.successors & (1U << unsigned(to))) != 0};
   }
 
  private:

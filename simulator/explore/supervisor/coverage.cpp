@@ -17,7 +17,12 @@ template <typename... States>
 std::vector<Transition> listed_transitions() {
   std::vector<Transition> all;
   const auto add = [&all]<typename Table>(Table /*table*/) {
-    for (const auto& it : Table::transitions) all.push_back(StateMachine<Table>::describe(it));
+    for (const auto& from : Table::table) {
+      for (const auto& to : Table::table) {
+        const Transition it = StateMachine<Table>::describe(from.state, to.state);
+        if (it.is_listed) all.push_back(it);
+      }
+    }
   };
   (add(States{}), ...);
   return all;

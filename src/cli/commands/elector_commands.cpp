@@ -35,7 +35,7 @@ class StoreClient {
     if (!elector) return std::unexpected(elector.error());
     std::unique_ptr<StoreClient> client{new StoreClient{*std::move(*elector)}};
     if (const auto named = read_trusted_store(client->name())) {
-      client->elector_.add_variables_of(*named);
+      client->elector_.add_variables_of(*named, call.values.environment());
     }
     auto settings = client->elector_.start();
     if (!settings) return std::unexpected(settings.error());

@@ -214,13 +214,12 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
     return log_exit(settings.log, runner::run(settings));
   };
   const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
-  const auto trace = [&log](const Transition& it) { log.transition(it); };
   const Environment& environment = call.values.environment();
   const auto port = elector ? std::nullopt : std::optional{*call.values.port()};
   record_groups(settings.name, units);
   record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code =
-      keeper::keep(settings.job->programs, log_error, trace, runner_main, settings.ignore,
+      keeper::keep(settings.job->programs, log, runner_main, settings.ignore,
                    {.child = "the runner",
                     .owner = settings.name,
                     .told = elector ? "its record is freed" : "its node was told",

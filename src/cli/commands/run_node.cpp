@@ -111,14 +111,12 @@ Expected<int> run_node(const ParsedCommand& call) {
     return log_exit(settings->log, node::run(*settings));
   };
   Log log = exit_log(settings->log);
-  const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
-  const auto trace = [&log](const Transition& it) { log.transition(it); };
   if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
   std::optional<os::Job> kept;
   if (settings->job) kept = settings->job->programs;
-  const int exit_code =
-      *has_no_keeper ? node_main({}, {})
-                     : keeper::keep(std::move(kept), log_error, trace, node_main, settings->ignore);
+  const int exit_code = *has_no_keeper
+                            ? node_main({}, {})
+                            : keeper::keep(std::move(kept), log, node_main, settings->ignore);
   if (exit_code != 0) return refuse(exit_code, {});  // the node has logged why
   return exit_code::success;
 }

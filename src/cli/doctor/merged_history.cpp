@@ -72,7 +72,7 @@ void sort_by_knowledge(Views& views) {
   });
 }
 
-wire::PastTenure joined(Views views) {
+wire::PastTenure merged_tenure(Views views) {
   sort_by_knowledge(views);
   wire::PastTenure tenure = views.front().tenure;
   const bool has_ended =
@@ -157,7 +157,7 @@ std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
   }
   std::vector<wire::PastTenure> tenures;
   for (auto& [token, views] : all) {
-    wire::PastTenure tenure = joined(std::move(views));
+    wire::PastTenure tenure = merged_tenure(std::move(views));
     if (tenures.empty()) {
       const bool continues = present && token >= *present;
       if (continues) tenure.until.reset();

@@ -3,4 +3,4 @@ target_link_libraries(ddg_keeper PUBLIC ddg_keeper_core ddg_os)
 
 # The keeper of this machine. Nodes in the simulator have others.
 add_library(ddg_keeper_process STATIC death_notice.cpp system_host.cpp)
-target_link_libraries(ddg_keeper_process PUBLIC ddg_keeper ddg_processes)
+target_link_libraries(ddg_keeper_process PUBLIC ddg_keeper ddg_log ddg_net ddg_processes)

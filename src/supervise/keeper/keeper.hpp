@@ -5,7 +5,6 @@
 #include <array>
 #include <csignal>
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,20 +29,17 @@ struct LogNames {
 };
 
 /// How far a Keeper is with the processes that its programs leave behind.
-///
-/// - watching: nothing has to be killed.
-/// - draining: the command has exited after SIGTERM, and its children have time to finish.
-/// - killing: all processes of the job are killed repeatedly until none is left.
 struct CleanupStates {
-  enum class State : std::uint8_t { watching, draining, killing };
+  enum class State { watching, draining, killing };
   using enum State;
   static constexpr std::string_view machine = "cleanup";
-  static constexpr std::array names{"watching", "draining", "killing"};
-  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
-      {watching, draining},  // the command exits while it is being stopped
-      {watching, killing},   // any other exit, or it is time for SIGKILL or for the last hook
-      {draining, killing},   // the children have exited, or it is time for SIGKILL
-      {killing, watching},   // no process is left, so the exit is reported
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // Nothing has to be killed, until a program exits or the core orders SIGKILL.
+      {watching, "watching", {draining, killing}},
+      // The command has exited after SIGTERM, and its children have time to finish.
+      {draining, "draining", {killing}},
+      // All processes of the job are killed repeatedly. When none is left, the exit is reported.
+      {killing, "killing", {watching}},
   });
 };
 

@@ -47,17 +47,15 @@ sigset_t own_signals(bool has_command, bool ignores) {
   return set;
 }
 
-using Say = std::function<void(const std::string& message)>;
 using Ignore = std::function<void(int signal)>;
 
 /// The system calls of one keeper.
 class SystemHost final : public Host {
  public:
-  SystemHost(pid_t node, const Say& say, const Trace& trace, const Ignore& ignore,
-             os::Liveness& liveness, Descriptor keeper_end, Descriptor signals, Descriptor clock)
+  SystemHost(pid_t node, Log& log, const Ignore& ignore, os::Liveness& liveness,
+             Descriptor keeper_end, Descriptor signals, Descriptor clock)
       : node_{node},
-        say_{say},
-        trace_{trace},
+        log_{log},
         ignore_{ignore},
         liveness_{liveness},
         socket_{std::move(keeper_end)},
@@ -131,8 +129,8 @@ class SystemHost final : public Host {
   }
 
   void kill_node() override { kill(node_, SIGKILL); }
-  void say(const std::string& message) override { say_(message); }
-  void trace(const Transition& transition) override { trace_(transition); }
+  void say(const std::string& message) override { log_.error("keeper", message); }
+  void trace(const Transition& transition) override { log_.transition(transition); }
 
   std::size_t prepare(Proof proof) override {
     death_notice_.set(std::move(proof));
@@ -161,8 +159,7 @@ class SystemHost final : public Host {
   }
 
   pid_t node_;
-  const Say& say_;
-  const Trace& trace_;
+  Log& log_;
   const Ignore& ignore_;
   os::Liveness& liveness_;
   Descriptor socket_;
@@ -175,21 +172,21 @@ class SystemHost final : public Host {
   bool has_dead_child_ = false;
 };
 
-int refused(const Say& say, const char* call) {
-  say(os::last_error(call));
+int refused(Log& log, const char* call) {
+  log.error("keeper", os::last_error(call));
   return exit_code::system;
 }
 
 }  // namespace
 
-int keep(std::optional<os::Job> job, const Say& say, const Trace& trace, const BeNode& be_node,
-         const Ignore& ignore, LogNames words) {
+int keep(std::optional<os::Job> job, Log& log, const BeNode& be_node, const Ignore& ignore,
+         LogNames words) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-    return refused(say, "socketpair");
+    return refused(log, "socketpair");
   }
   const auto liveness = os::make_shared_memory<os::Liveness>();
-  if (!liveness) return refused(say, "mmap");
+  if (!liveness) return refused(log, "mmap");
   Descriptor keeper_end{ends[0]};
   Descriptor node_end{ends[1]};
   // If SIGCHLD was ignored when this process was started, the kernel would reap the node itself,
@@ -200,11 +197,11 @@ int keep(std::optional<os::Job> job, const Say& say, const Trace& trace, const B
   pthread_sigmask(SIG_BLOCK, &signals, &before);
   Descriptor signal_fd{signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
   Descriptor clock{timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)};
-  if (!signal_fd.is_open() || !clock.is_open()) return refused(say, "signalfd or timerfd_create");
+  if (!signal_fd.is_open() || !clock.is_open()) return refused(log, "signalfd or timerfd_create");
 
   if (job) os::adopt_orphans();
   const pid_t node = fork();
-  if (node < 0) return refused(say, "fork");
+  if (node < 0) return refused(log, "fork");
   if (node == 0) {
     keeper_end.close();
     signal_fd.close();
@@ -222,14 +219,8 @@ int keep(std::optional<os::Job> job, const Say& say, const Trace& trace, const B
   node_end.close();
   static_cast<void>(os::keep_code_in_memory(false));  // the node says so if it cannot be done
   signal(SIGTSTP, SIG_IGN);                           // a stopped keeper is as bad as none
-  SystemHost system{node,
-                    say,
-                    trace,
-                    ignore,
-                    *liveness,
-                    std::move(keeper_end),
-                    std::move(signal_fd),
-                    std::move(clock)};
+  SystemHost system{
+      node, log, ignore, *liveness, std::move(keeper_end), std::move(signal_fd), std::move(clock)};
   Keeper keeper{system, node, std::move(job), std::move(words)};
   while (!keeper.has_ended()) {
     system.wait();

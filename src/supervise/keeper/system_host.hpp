@@ -3,8 +3,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 
+#include "log/log.hpp"
 #include "os/job.hpp"
 #include "os/liveness.hpp"
 #include "supervise/keeper/keeper.hpp"
@@ -16,7 +16,6 @@ namespace duckduckgoose::keeper {
 
 /// The main function of the child process. `socket` is its end of the socketpair to the keeper.
 using BeNode = std::function<int(int socket, os::SharedLiveness liveness)>;
-using Trace = std::function<void(const Transition& transition)>;
 
 /// Starts a node in a child process, and becomes its keeper. The child calls `be_node` with its end
 /// of the socket to the keeper, and exits with the code that `be_node` returns. The parent returns
@@ -26,17 +25,14 @@ using Trace = std::function<void(const Transition& transition)>;
 /// `job` has the programs that the node may start while it is the goose. If the job has a command,
 /// the keeper forwards SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 and SIGWINCH to the command.
 ///
-/// `say` writes one sentence of the keeper to the log, and `trace` a change of its state. They must
-/// not wait.
+/// `log` must not start a thread, and must not wait for its reader.
 ///
 /// SIGINT and SIGTERM stop the node, and so do SIGHUP and SIGQUIT if there is no command. A SIGINT
 /// during a stop kills the node. If `ignore` is set, SIGHUP and SIGUSR1 only call `ignore`.
 ///
 /// Call this before any thread is started. If the operating system refuses a process or a
 /// descriptor, the result is 71, and one sentence on standard error says why.
-[[nodiscard]] int keep(std::optional<os::Job> job,
-                       const std::function<void(const std::string& message)>& say,
-                       const Trace& trace, const BeNode& be_node,
+[[nodiscard]] int keep(std::optional<os::Job> job, Log& log, const BeNode& be_node,
                        const std::function<void(int signal)>& ignore = {}, LogNames words = {});
 
 }  // namespace duckduckgoose::keeper

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -150,30 +149,24 @@ inline constexpr Duration kill_timeout = std::chrono::seconds{10};
 /// the lease of a goose that no voter answers any more.
 [[nodiscard]] constexpr Duration grace_max(Duration promise) { return promise / 2; }
 
-/// The stages of the work, which is all programs of the goose.
-///
-/// - none: there is no work. A Release is sent only in this stage.
-/// - runs: programs can start.
-/// - ends: the programs got SIGTERM, or an early SIGKILL that leaves time for the last hook.
-/// - last_hook: the last hook is running.
-/// - is_killed: everything got SIGKILL.
-///
-/// No hook is due after EndNow, or for a warm command whose node is gone.
+/// The stages of the work, which is all programs of the goose. WorkEnded leads to `last_hook` if
+/// that hook is due, and otherwise to `none`. No hook is due after EndNow, or for a warm command
+/// whose node is gone.
 struct WorkStages {
-  enum class State : std::uint8_t { none, runs, ends, last_hook, is_killed };
+  enum class State { none, runs, ends, last_hook, is_killed };
   using enum State;
   static constexpr std::string_view machine = "work";
-  static constexpr std::array names{"none", "runs", "ends", "last_hook", "is_killed"};
-  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
-      {none, runs},            // WorkBegan
-      {runs, ends},            // EndWork, EndNow, the node is gone, or the lease is gone or low
-      {ends, last_hook},       // WorkEnded, and the last hook is due
-      {ends, none},            // WorkEnded, and no hook is due
-      {ends, is_killed},       // the time for stopping is over
-      {last_hook, none},       // WorkEnded
-      {last_hook, is_killed},  // the hook's time is over, or EndNow
-      {is_killed, last_hook},  // WorkEnded, and the last hook is still due
-      {is_killed, none},       // WorkEnded, and no hook is due
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // There is no work until WorkBegan. A Release is sent only in this stage.
+      {none, "none", {runs}},
+      // Programs can start, until EndWork or EndNow, the death of the node, or a low lease.
+      {runs, "runs", {ends}},
+      // The programs got SIGTERM, or an early SIGKILL that leaves time for the last hook.
+      {ends, "ends", {last_hook, none, is_killed}},
+      // The last hook is running, until it exits, its time is over, or EndNow.
+      {last_hook, "last_hook", {none, is_killed}},
+      // Everything got SIGKILL.
+      {is_killed, "is_killed", {last_hook, none}},
   });
 };
 

@@ -1,23 +1,15 @@
 #pragma once
 
-#include <cstdint>
 #include <optional>
 
 #include "supervise/supervisor/step.hpp"
 
 namespace duckduckgoose::supervise {
 
-/// The states of a Fallback.
-///
-/// - keeper: the keeper kills in time, or else the watchdog thread does.
-/// - keeper_hook: the keeper is running the last hook.
-/// - keeper_hook_late: the same, but the watchdog thread might have hit the hook.
-/// - killing: this process is killing all programs.
-/// - own_hook: this process is running the last hook.
-/// - own_hook_last: the same, and the keeper has already finished its part.
-/// - waiting: the keeper has yet to finish its part.
+/// The states of a Fallback. Unless this process is running the hook, begin() leads to `killing`,
+/// and the end of the work on the keeper's side leads back to `keeper`.
 struct FallbackStates {
-  enum class State : std::uint8_t {
+  enum class State {
     keeper,
     keeper_hook,
     keeper_hook_late,
@@ -28,24 +20,21 @@ struct FallbackStates {
   };
   using enum State;
   static constexpr std::string_view machine = "fallback";
-  static constexpr std::array names{"keeper",   "keeper_hook",   "keeper_hook_late", "killing",
-                                    "own_hook", "own_hook_last", "waiting"};
-  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
-      {keeper, keeper_hook},        // the keeper starts the last hook
-      {keeper, keeper_hook_late},   // ... after the watchdog thread has fired
-      {keeper, killing},            // begin()
-      {keeper_hook, keeper},        // the keeper is done
-      {keeper_hook, killing},       // begin()
-      {keeper_hook_late, keeper},   // the keeper is done
-      {keeper_hook_late, killing},  // begin()
-      {killing, own_hook},          // all programs are dead, and the last hook is due
-      {killing, waiting},           // ... and no hook is due
-      {killing, keeper},            // the keeper is done first
-      {own_hook, own_hook_last},    // the keeper is done
-      {own_hook, waiting},          // the hook exits
-      {own_hook_last, waiting},     // the hook exits
-      {waiting, keeper},            // the keeper is done
-      {waiting, killing},           // begin()
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // The keeper kills in time, or else the watchdog thread does.
+      {keeper, "keeper", {keeper_hook, keeper_hook_late, killing}},
+      // The keeper is running the last hook.
+      {keeper_hook, "keeper_hook", {keeper, killing}},
+      // The same, but the watchdog thread has fired and might have hit the hook.
+      {keeper_hook_late, "keeper_hook_late", {keeper, killing}},
+      // This process is killing all programs. It then runs the last hook, if that is due.
+      {killing, "killing", {own_hook, waiting, keeper}},
+      // This process is running the last hook.
+      {own_hook, "own_hook", {own_hook_last, waiting}},
+      // The same, and the keeper has already finished its part.
+      {own_hook_last, "own_hook_last", {waiting}},
+      // The keeper has yet to finish its part.
+      {waiting, "waiting", {keeper, killing}},
   });
 };
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -13,26 +12,20 @@ namespace duckduckgoose::supervise {
 /// Says how a check has failed that was killed at its `timeout`.
 [[nodiscard]] std::string too_slow_text(Duration timeout);
 
-/// The states of a HealthCheck.
-///
-/// - off: the command is not running.
-/// - waiting: the next check is due later.
-/// - running: a check is running.
-/// - killed: the check got SIGKILL, which is repeated until it exits.
+/// The states of a HealthCheck. stop() leads from each of them to `off`.
 struct HealthCheckStates {
-  enum class State : std::uint8_t { off, waiting, running, killed };
+  enum class State { off, waiting, running, killed };
   using enum State;
   static constexpr std::string_view machine = "health check";
-  static constexpr std::array names{"off", "waiting", "running", "killed"};
-  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
-      {off, waiting},      // start()
-      {waiting, running},  // the keeper was told to start a check
-      {waiting, off},      // stop()
-      {running, waiting},  // the check exits
-      {running, killed},   // the check times out
-      {running, off},      // stop()
-      {killed, waiting},   // the check exits
-      {killed, off},       // stop()
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // The command is not running.
+      {off, "off", {waiting}},
+      // The next check is due later.
+      {waiting, "waiting", {running, off}},
+      // A check is running, until it exits or times out.
+      {running, "running", {waiting, killed, off}},
+      // The check got SIGKILL, which is repeated until it exits.
+      {killed, "killed", {waiting, off}},
   });
 };
 

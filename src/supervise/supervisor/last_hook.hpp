@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -16,21 +15,17 @@ using HookFailure = std::optional<std::string>;
 [[nodiscard]] HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after);
 
 /// The states of a LastHook.
-///
-/// - done: there is nothing to undo.
-/// - due: the hook runs when the work ends, or after a backoff if it has failed.
-/// - interrupted: the hook runs again soon, if possible before the lease is gone.
 struct LastHookStates {
-  enum class State : std::uint8_t { done, due, interrupted };
+  enum class State { done, due, interrupted };
   using enum State;
   static constexpr std::string_view machine = "last hook";
-  static constexpr std::array names{"done", "due", "interrupted"};
-  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
-      {done, due},          // require()
-      {due, done},          // the hook succeeds
-      {due, interrupted},   // the hook is interrupted
-      {interrupted, done},  // the hook succeeds
-      {interrupted, due},   // the hook fails
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // There is nothing to undo, until require() is called.
+      {done, "done", {due}},
+      // The hook runs when the work ends, and again after a backoff until it succeeds.
+      {due, "due", {done, interrupted}},
+      // The hook runs again soon, if possible before the lease is gone.
+      {interrupted, "interrupted", {done, due}},
   });
 };
 

@@ -18,30 +18,23 @@ struct Condition {
   std::string why{};  ///< The reason for `state`, as a clause. Empty: none is needed.
 };
 
-/// The states of a Service.
-///
-/// - inactive: the job has not been started.
-/// - start_hook: the on-goose hook is due or running.
-/// - start_command: the command is due, perhaps after a backoff.
-/// - running: the command and the health checks are running, if the job has them.
-/// - stopping: the keeper or the KeeperFallback is stopping the command.
+/// The states of a Service. stop() leads to `stopping` if a command is running, and otherwise to
+/// `inactive`.
 struct ServiceStates {
-  enum class State : std::uint8_t { inactive, start_hook, start_command, running, stopping };
+  enum class State { inactive, start_hook, start_command, running, stopping };
   using enum State;
   static constexpr std::string_view machine = "service";
-  static constexpr std::array names{"inactive", "start_hook", "start_command", "running",
-                                    "stopping"};
-  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
-      {inactive, start_hook},       // start() with an on-goose hook
-      {inactive, start_command},    // start() without one
-      {start_hook, start_command},  // the hook succeeds
-      {start_hook, inactive},       // stop()
-      {start_command, running},     // the keeper was told to start the command, if there is one
-      {start_command, inactive},    // stop()
-      {running, start_command},     // the command exits
-      {running, stopping},          // stop() with a command
-      {running, inactive},          // stop() without one
-      {stopping, inactive},         // the command exits, or reset()
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // The job has not been started. start() skips the on-goose hook if there is none.
+      {inactive, "inactive", {start_hook, start_command}},
+      // The on-goose hook is due or running, until it succeeds.
+      {start_hook, "start_hook", {start_command, inactive}},
+      // The command is due, perhaps after a backoff, until the keeper is told to start it.
+      {start_command, "start_command", {running, inactive}},
+      // The command and the health checks are running, if the job has them. An exit restarts it.
+      {running, "running", {start_command, stopping, inactive}},
+      // The keeper or the KeeperFallback is stopping the command.
+      {stopping, "stopping", {inactive}},
   });
 };
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <optional>
 #include <variant>
 
@@ -14,44 +13,26 @@
 namespace duckduckgoose::supervise {
 
 /// The states of the "work": all programs that run under one lease.
-///
-/// - idle: only a warm command can be running.
-/// - scheduled: the event loop is about to begin the work.
-/// - opening: the supervisor is asking the lease source, and then the keeper.
-/// - opening_hook: like `opening`, but only the last hook is to run.
-/// - reopening: like `opening_hook`, but the lease is still held.
-/// - active: the Service is running.
-/// - stopping: all programs are stopping, and then the last hook runs.
 struct SupervisorStates {
-  enum class State : std::uint8_t {
-    idle,
-    scheduled,
-    opening,
-    opening_hook,
-    reopening,
-    active,
-    stopping
-  };
+  enum class State { idle, scheduled, opening, opening_hook, reopening, active, stopping };
   using enum State;
   static constexpr std::string_view machine = "supervisor";
-  static constexpr std::array names{"idle",      "scheduled", "opening", "opening_hook",
-                                    "reopening", "active",    "stopping"};
-  static constexpr auto transitions = std::to_array<std::pair<State, State>>({
-      {idle, scheduled},         // there is a lease, and is_clean()
-      {idle, opening_hook},      // the last hook is due
-      {idle, reopening},         // the last hook was interrupted, and the lease lasts
-      {idle, stopping},          // the keeper of a warm command has died
-      {scheduled, opening},      // Timer::start
-      {scheduled, idle},         // ... but the lease is gone, or the machine is not clean
-      {scheduled, stopping},     // the keeper of a warm command has died
-      {opening, active},         // the lease source and the keeper agree
-      {opening, idle},           // one of them does not
-      {opening_hook, stopping},  // the keeper agrees
-      {opening_hook, idle},      // it does not
-      {reopening, stopping},     // the lease source and the keeper agree
-      {reopening, idle},         // one of them does not
-      {active, stopping},        // the lease is revoked, gone or low, or the keeper is lost
-      {stopping, idle},          // the keeper reports the end
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // Only a warm command can be running. A lease schedules the work, and a last hook that is due
+      // or was interrupted runs alone. If the keeper dies, the warm command is stopped.
+      {idle, "idle", {scheduled, opening_hook, reopening, stopping}},
+      // The event loop is about to begin the work, unless the lease goes or the keeper dies first.
+      {scheduled, "scheduled", {opening, idle, stopping}},
+      // The lease source and then the keeper are being asked to begin the work. Either can refuse.
+      {opening, "opening", {active, idle}},
+      // The same, but only the last hook is to run.
+      {opening_hook, "opening_hook", {stopping, idle}},
+      // The same for an interrupted last hook, while the lease is still held.
+      {reopening, "reopening", {stopping, idle}},
+      // The Service runs until the lease is revoked, gone or low, or the keeper is lost.
+      {active, "active", {stopping}},
+      // All programs are stopping, and then the last hook runs. The keeper reports the end.
+      {stopping, "stopping", {idle}},
   });
 };
 
