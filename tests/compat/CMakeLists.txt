@@ -22,6 +22,6 @@ set_source_files_properties(${woven}
 set_target_properties(next_release PROPERTIES EXPORT_COMPILE_COMMANDS OFF)  # some are in two targets
 
 foreach(name mixed rolling strange)
-  ddg_add_process_test(versions.${name} ${name}_test.py LABEL slow
+  ddg_add_process_test(compat.${name} ${name}_test.py LABEL slow
     ARGS $<TARGET_FILE:duckduckgoose> $<TARGET_FILE:next_release>)
 endforeach()

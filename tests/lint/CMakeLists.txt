@@ -1,17 +1,17 @@
 find_program(DDG_CLANG_FORMAT clang-format-19 REQUIRED)
 find_program(DDG_SHELLCHECK shellcheck REQUIRED)
 
-ddg_add_python_test(tidy.tree tree.py TIMEOUT 600 ARGS ${PROJECT_SOURCE_DIR})
-ddg_add_python_test(tidy.tree_test tree_test.py TIMEOUT 600)
-ddg_add_python_test(tidy.python python.py TIMEOUT 600 ARGS ${PROJECT_SOURCE_DIR})
-ddg_add_python_test(tidy.python_test python_test.py TIMEOUT 600)
-ddg_add_python_test(tidy.cached_compiler cached_compiler_test.py TIMEOUT 600
+ddg_add_python_test(lint.tree tree.py TIMEOUT 600 ARGS ${PROJECT_SOURCE_DIR})
+ddg_add_python_test(lint.tree_test tree_test.py TIMEOUT 600)
+ddg_add_python_test(lint.python python.py TIMEOUT 600 ARGS ${PROJECT_SOURCE_DIR})
+ddg_add_python_test(lint.python_test python_test.py TIMEOUT 600)
+ddg_add_python_test(lint.cached_compiler cached_compiler_test.py TIMEOUT 600
   ARGS ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.format COMMAND sh -c
+add_test(NAME lint.format COMMAND sh -c
   "find src simulator library tests bench examples -regex '.*[.][ch]\\(pp\\)?' -print0 | \
    xargs -0 '${DDG_CLANG_FORMAT}' --dry-run --Werror"
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.shellcheck COMMAND sh -c
+add_test(NAME lint.shellcheck COMMAND sh -c
   "exec '${DDG_SHELLCHECK}' --external-sources --source-path=SCRIPTDIR scripts/* cmake/cached_compiler .ci/run packaging/*.sh packaging/debian/p*"
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-set_tests_properties(tidy.format tidy.shellcheck PROPERTIES TIMEOUT 600 LABELS quick)
+set_tests_properties(lint.format lint.shellcheck PROPERTIES TIMEOUT 600 LABELS quick)
