@@ -9,8 +9,6 @@ run that program. The last lines are a table. Exit code 1: two hosts answered at
 did for longer than the promise and --late.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import os
@@ -21,7 +19,7 @@ import sys
 import tempfile
 import time
 
-from tests.faults import name_rounds
+from tests.faults.cluster import Cluster, Host, restart_exited
 from tests.support import faults, harness, namespaces, vip_probe
 
 ADDRESSES = ("10.0.0.100", "fd00::100")
@@ -29,66 +27,52 @@ ROUNDS_OF_ONE = 20  # Then a new cluster with another promise.
 ALONE_S = 3  # So long a host may stay without its node.
 
 
-class Host(name_rounds.Process):
-    program = harness.PROGRAM
-
-    def start_as(self, command: list[str], *how: object, **variables: object) -> Host:
-        return super().start_as([self.program, *command[1:]], *how, **variables)
-
-
 class AddressFaults(faults.Faults):
     def parted(self, victim: Host) -> None:
         """The host keeps its clients, but does not reach the other hosts."""
-        namespaces.do(f"ip link set duck{victim.host} master away")
+        namespaces.do(f"ip link set {victim.link} master away")
         self._wait(4)
-        namespaces.do(f"ip link set duck{victim.host} master net0")
+        namespaces.do(f"ip link set {victim.link} master net0")
 
     def cable_cut(self, victim: Host) -> None:
-        namespaces.do(f"ip link set duck{victim.host} down")
+        namespaces.do(f"ip link set {victim.link} down")
         self._wait(4)
-        namespaces.do(f"ip link set duck{victim.host} up")
+        namespaces.do(f"ip link set {victim.link} up")
 
     def power_cut(self, victim: Host) -> None:
-        namespaces.do(f"ip link set duck{victim.host} down")
+        namespaces.do(f"ip link set {victim.link} down")
         victim.kill()
         self._wait(4)
         # The kernel of a machine without power forgets its addresses.
         for it in ADDRESSES:
-            namespaces.do(f"ip -n duck{victim.host} address flush dev net0 to {it}")
-        namespaces.do(f"ip link set duck{victim.host} up")
+            namespaces.do(f"ip -n {victim.link} address flush dev net0 to {it}")
+        namespaces.do(f"ip link set {victim.link} up")
 
     def rules_flushed(self, victim: Host) -> None:
         """As when somebody loads a firewall. The next fault mostly hits the same host."""
-        namespaces.do(f"nsenter --net=/run/netns/duck{victim.host} nft flush ruleset")
+        namespaces.do(f"nsenter --net=/run/netns/{victim.link} nft flush ruleset")
 
 
-class Cluster:
+class VipCluster(Cluster):
     def __init__(self, folder: str, chance: random.Random, promise_ms: int,
                  earlier: str | None) -> None:
-        self.promise_ms = promise_ms
+        super().__init__(folder, promise_ms)
         self.faults = AddressFaults(chance, self.promise_ms / 1000)
-        self.hosts = [Host(folder, number, "node", []) for number in (1, 2, 3)]
         self.earlier = set(chance.sample((1, 2, 3), chance.choice((1, 2)))) if earlier else set()
         for host in self.hosts:
-            if host.host in self.earlier:
+            if host.number in self.earlier:
                 host.program = earlier
-            host.start(DUCK_JOIN=",".join(it.address for it in self.hosts), DUCK_EXPECT=3,
-                       DUCK_PROMISE=f"{self.promise_ms}ms",
-                       DUCK_VIP=",".join(f"{it}@net0" for it in ADDRESSES))
+        self.bootstrap(DUCK_VIP=",".join(f"{it}@net0" for it in ADDRESSES))
         self.watch = vip_probe.Watch(ADDRESSES)
 
     def holder(self) -> Host | None:
         """The only host that answers. None: two do, or none does."""
-        return next((it for it in self.hosts if self.watch.now() == {frozenset([it.host])}), None)
+        return next((it for it in self.hosts if self.watch.now() == {frozenset([it.number])}), None)
 
     def is_settled(self) -> bool:
-        for host in self.hosts:
-            if not host.runs():
-                host.start()  # as its service manager would
-        statuses = [host.status() for host in self.hosts]
-        holder = self.holder()
-        return (all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses)
-                and holder is not None and holder.is_goose())
+        restart_exited(self.hosts)
+        is_whole, holder = self.is_whole(), self.holder()
+        return is_whole and holder is not None and holder.is_goose()
 
     def until_settled(self) -> None:
         harness.until("three voters, and the goose alone answers", self.is_settled,
@@ -109,8 +93,8 @@ class Cluster:
 
     def end(self) -> None:
         self.watch.end()
+        super().end()
         for host in self.hosts:
-            host.kill()
             self.faults.rules_flushed(host)  # An earlier program does not know them.
 
 
@@ -124,7 +108,7 @@ def play(options: argparse.Namespace) -> int:
     for first in range(0, options.rounds, ROUNDS_OF_ONE):
         with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
             promise_ms = chance.choice([int(it) for it in options.promises.split(",")])
-            cluster = Cluster(folder, chance, promise_ms, options.earlier)
+            cluster = VipCluster(folder, chance, promise_ms, options.earlier)
             try:
                 cluster.until_settled()
                 for number, fault in zip(range(first, min(first + ROUNDS_OF_ONE, options.rounds)),
@@ -137,8 +121,7 @@ def play(options: argparse.Namespace) -> int:
                         print(f"round {number}, {fault}, promise {cluster.promise_ms} ms, earlier "
                               f"{sorted(cluster.earlier)}: {it}", flush=True)
             except AssertionError:
-                for host in cluster.hosts:
-                    print(f"--- {host.address}: {host.status()}\n{host.words()[-4000:]}")
+                cluster.print_logs()
                 raise
             finally:
                 cluster.end()

@@ -41,11 +41,10 @@ DEPTH_MAX = 3    # So many events at the same time.
 RESTART_S = 1    # Of a service that has ended, as in the unit of the package.
 
 
-class FleetHost(hosts.Host):
+class FleetHost(hosts.SecureHost):
     def __init__(self, folder, number, name, words, **variables):
-        super().__init__(folder, number)
-        self.name, self.words_of_run, self.variables = name, words, variables
-        self.log = pathlib.Path(folder, f"{name}.log")
+        super().__init__(folder, number, name, words)
+        self.name, self.variables = name, variables
         self.is_on = self.is_frozen = self.is_away = False
         self.is_barred = False  # An operator does not want the worker here.
         self.is_in_use = False  # By an event.
@@ -53,7 +52,7 @@ class FleetHost(hosts.Host):
 
     def begin(self):
         self.is_on, self.ended_at = True, None
-        self.start(*self.words_of_run, **self.variables)
+        self.start()
 
     def type(self, *words):
         """Starts a command on this machine."""

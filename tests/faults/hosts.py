@@ -10,30 +10,26 @@ import shutil
 import signal
 import socket
 
+from tests.faults.cluster import Host
 from tests.support import harness, namespaces
 
 
-class Host(harness.Node):
-    def __init__(self, folder, number):
-        super().__init__(folder, namespaces.PORT)
-        self.number, self.link = number, f"duck{number}"
+class SecureHost(Host):
+    """A host with a shared secret and its own /etc/hosts."""
+
+    def __init__(self, folder, number, *more):
+        super().__init__(folder, number, *more)
         self.hosts = pathlib.Path(folder, f"hosts-{number}")
         self.hosts.write_text("127.0.0.1 localhost\n", encoding="ascii")
-        self.wrapper = ("nsenter", f"--net=/run/netns/{self.link}", "unshare", "--mount", "sh",
-                        "-c", f"mount --bind '{self.hosts}' /etc/hosts && exec \"$0\" \"$@\"")
-        self.be_at(f"10.0.0.{number}")
+        self.wrapper += ("unshare", "--mount", "sh", "-c",
+                         f"mount --bind '{self.hosts}' /etc/hosts && exec \"$0\" \"$@\"")
         self.secret = pathlib.Path(folder, "secret")
-        self.data = pathlib.Path(folder, f"data-{number}")
-        self.log = pathlib.Path(folder, f"{number}.log")
 
     def start(self, *words, **variables):
         return super().start(*words, **{"DUCK_SECRET_FILE": self.secret} | variables)
 
     def command(self, *words):
         return super().command(*words, "--secret-file", self.secret)
-
-    def be_at(self, ip):
-        self.ip, self.address = ip, f"{ip}:{namespaces.PORT}"
 
     def lose_disk(self):
         self.kill()
@@ -43,7 +39,7 @@ class Host(harness.Node):
 class HostsTest(harness.ClusterTest):
     def setUp(self):
         super().setUp()
-        self.nodes = [Host(self.folder, number) for number in (1, 2, 3)]
+        self.nodes = [SecureHost(self.folder, number) for number in (1, 2, 3)]
         self.assertEqual(harness.call("secret", self.nodes[0].secret)[0], 0)
 
     def first_alone(self, **variables):

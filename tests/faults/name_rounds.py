@@ -21,32 +21,12 @@ import time
 from collections.abc import Callable
 
 from tests.faults import commands, runs
+from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
 from tests.support import faults, harness, namespaces, processes
 
 PROMISE_S = 1
 BEHAVIOURS = ("plain", "ignores_term", "forks", "daemonizes", "new_group", "executes")
 NAMES = ("mail", "web", "report", "backup", "search", "billing", "clock", "sync")
-
-
-class Process(faults.Kept):
-    """A node or a runner on one host: a keeper and its child."""
-
-    def __init__(self, folder: str, host: int, name: str, words: list[str]) -> None:
-        super().__init__(folder, 4000 + host)  # The hosts share a disk, so each has its own port.
-        self.host, self.words_of_start = host, words
-        self.wrapper = ("nsenter", f"--net=/run/netns/duck{host}")
-        self.address = f"10.0.0.{host}:{self.port}"
-        self.log = pathlib.Path(folder, f"{name}-{host}.log")
-        self.variables = {"DUCK_LISTEN": f"10.0.0.{host}", "DUCK_ADVERTISE": self.address,
-                          "DUCK_INSECURE": "yes", "DUCK_PROMISE": f"{PROMISE_S}s"}
-
-    def start(self, **variables: object) -> "Process":
-        self.variables |= variables
-        return super().start(*self.words_of_start, **self.variables)
-
-    def pid(self) -> int | None:
-        keeper = self.keeper()
-        return next(iter(processes.children(keeper)), None) if keeper else None
 
 
 class Service:
@@ -59,9 +39,11 @@ class Service:
         self.commands = commands.Commands(own, worker)
         words = ["run", "--name", name, *contain, "--stop-timeout", "200ms", "--",
                  *self.commands.words]
-        self.runners = [Process(str(own), host, "runner", words) for host in (1, 2, 3)]
+        self.runners = three_hosts(own, 1000 * PROMISE_S, "runner", words)
+        for runner in self.runners:
+            runner.child_name = "ddg-runner"
 
-    def holder(self) -> Process | None:
+    def holder(self) -> Host | None:
         """The runner whose command has the newest token."""
         for pid in self.commands.pids()[:1]:
             for runner in self.runners:
@@ -76,14 +58,17 @@ class Hosts:
 
     def __init__(self, folder: str, options: argparse.Namespace, chance: random.Random) -> None:
         self._chance = chance
-        self._nodes = [Process(folder, host, "node", []) for host in (1, 2, 3)]
+        self._cluster = Cluster(folder, 1000 * PROMISE_S)
+        self._nodes = self._cluster.hosts
         self._services = self._make_services(folder, options)
         first, *others = self._nodes
         env = harness.environment(DUCK_PORT=first.port, DUCK_DATA=first.data, **first.variables)
         code, _, error = harness.call("init", env=env)
         assert code == 0, error
-        for node in (first, *others):
-            node.start(**({} if node is first else {"DUCK_JOIN": first.address}))
+        for node in others:
+            node.variables["DUCK_JOIN"] = first.address
+        for node in self._nodes:
+            node.start()
         self.is_claimed = True
         self._level = options.contain
 
@@ -91,28 +76,23 @@ class Hosts:
         contain = ["--contain", options.contain] if options.contain else []
         return [Service(folder, name, options.worker, contain) for name in NAMES[:options.names]]
 
-    def all(self) -> list[Process]:
+    def all(self) -> list[Host]:
         return self._nodes + [it for service in self._services for it in service.runners]
 
     def services(self) -> list[Service]:
         return self._services
 
     def is_settled(self) -> bool:
-        for process in self.all():
-            if not process.runs():
-                process.start()  # as its service manager would
-        statuses = [node.status() for node in self._nodes]
-        if not all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses):
-            return False
-        return all(service.commands.pids() for service in self._services)
+        restart_exited(self.all())
+        return self._cluster.is_whole() and all(it.commands.pids() for it in self._services)
 
-    def _runner(self) -> Process:
+    def _runner(self) -> Host:
         """A runner that has its name, mostly."""
         service = self._chance.choice(self._services)
         has_it = service.holder() if self._chance.random() < 0.8 else None
         return has_it or self._chance.choice(service.runners)
 
-    def _node(self) -> Process:
+    def _node(self) -> Host:
         geese = [node for node in self._nodes if node.is_goose()]
         return geese[0] if geese and self._chance.random() < 0.5 else self._chance.choice(
             self._nodes)
@@ -178,17 +158,17 @@ class Hosts:
         self._wait(2)
 
     def link_cut(self) -> None:
-        link = f"duck{self._node().host}"
+        link = self._node().link
         namespaces.do(f"ip link set {link} down")
         self._wait(5)
         namespaces.do(f"ip link set {link} up")
 
     def host_died(self) -> None:
         """All processes of a host end in the same instant, as when it loses its power."""
-        host = self._node().host
-        processes.kill_at_once(list(processes.inside("net", f"/run/netns/duck{host}")))
+        link = self._node().link
+        processes.kill_at_once(list(processes.inside("net", f"/run/netns/{link}")))
         for process in self.all():
-            if process.host == host:
+            if process.link == link:
                 process.wait(faults.PATIENCE_S)
         self._wait(4)
 

@@ -12,12 +12,12 @@ promises and --late that it was cut off.
 import argparse
 import dataclasses
 import itertools
-import pathlib
 import signal
 import sys
 import tempfile
 import time
 
+from tests.faults.cluster import Cluster
 from tests.support import harness, namespaces
 
 NUMBERS = (1, 2, 3)
@@ -35,23 +35,9 @@ def open_doors():
         namespaces.do(f"ip -n duck{i} link set door up")
 
 
-class Host(harness.Node):
-    def __init__(self, folder, number):
-        super().__init__(folder, namespaces.PORT)
-        self.wrapper = ("nsenter", f"--net=/run/netns/duck{number}")
-        self.port_of_switch = f"duck{number}"
-        self.place = f"10.0.0.{number}:{namespaces.PORT}"
-        self.address = f"10.0.{number}.2:{namespaces.PORT}"  # The address at its second cable.
-        self.data = pathlib.Path(folder, f"data-{number}")
-        self.log = pathlib.Path(folder, f"{number}.log")
-
-    def start(self, **variables):
-        # Without keepers, because on a busy machine they would kill nodes that are late.
-        return super().start(DUCK_LISTEN="0.0.0.0", DUCK_ADVERTISE=self.place, DUCK_INSECURE="yes",
-                             DUCK_NO_KEEPER="yes", **variables)
-
-    def connect(self, state):
-        namespaces.do(f"bridge link set dev {self.port_of_switch} state {state}")
+def set_switch_ports(hosts, state):
+    for host in hosts:
+        namespaces.do(f"bridge link set dev {host.link} state {state}")
 
 
 @dataclasses.dataclass
@@ -62,27 +48,15 @@ class Outage:
     all_follow_s: float = 0
 
 
-class Cluster:
+class OutageCluster(Cluster):
     def __init__(self, folder, promise_ms):
-        self.hosts = [Host(folder, number) for number in NUMBERS]
-        self.promise_ms = promise_ms
+        super().__init__(folder, promise_ms)
         self.patience_s = 60 + 3 * promise_ms / 1000
-
-    def begin(self):
-        places = ",".join(host.place for host in self.hosts)
         for host in self.hosts:
-            host.start(DUCK_JOIN=places, DUCK_EXPECT=3, DUCK_PROMISE=f"{self.promise_ms}ms")
-        self.until_whole()
-
-    def end(self):
-        for host in self.hosts:
-            host.kill()
+            host.address = f"10.0.{host.number}.2:{host.port}"  # The address at its second cable.
 
     def until_whole(self):
-        def is_whole():
-            statuses = [host.status() for host in self.hosts]
-            return all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses)
-        harness.until("three voters, linked, that know a goose", is_whole, self.patience_s)
+        harness.until("three voters, linked, that know a goose", self.is_whole, self.patience_s)
 
     def lose(self, who, seconds):
         """Cuts off all hosts, the goose or a duck for a while."""
@@ -90,8 +64,7 @@ class Cluster:
         hosts = self.hosts if who == "all" else [
             next(it for it in self.hosts if it.is_goose() == (who == "goose"))]
         cut_at = time.monotonic()
-        for host in hosts:
-            host.connect(BLOCKED)
+        set_switch_ports(hosts, BLOCKED)
         unaware = list(hosts)
         outage = Outage()
         while time.monotonic() < cut_at + seconds:
@@ -99,8 +72,7 @@ class Cluster:
             if not unaware and outage.known_s is None:
                 outage.known_s = time.monotonic() - cut_at
             time.sleep(harness.PAUSE)
-        for host in hosts:
-            host.connect(FORWARDING)
+        set_switch_ports(hosts, FORWARDING)
         back_at = time.monotonic()
 
         def follow():
@@ -134,10 +106,12 @@ def is_late(outage, seconds, promise_ms, late_s):
 
 def play(folder, promise_ms, options):
     """Plays all outages with one cluster. Returns how many took too long."""
-    cluster = Cluster(folder, promise_ms)
+    cluster = OutageCluster(folder, promise_ms)
     late = 0
     try:
-        cluster.begin()
+        # Without keepers, because on a busy machine they would kill nodes that are late.
+        cluster.bootstrap(DUCK_LISTEN="0.0.0.0", DUCK_NO_KEEPER="yes")
+        cluster.until_whole()
         for seconds, who, _ in itertools.product(options.seconds, options.cut,
                                                  range(options.rounds)):
             outage = cluster.lose(who, seconds)
@@ -147,8 +121,7 @@ def play(folder, promise_ms, options):
                   f"{text(outage.goose_s)} | {text(outage.all_follow_s)} |"
                   f"{' late' if was_late else ''}", flush=True)
     except AssertionError:
-        for host in cluster.hosts:
-            print(f"--- {host.place}: {host.status()}\n{host.words()[-4000:]}")
+        cluster.print_logs()
         raise
     finally:
         cluster.end()
