@@ -12,7 +12,6 @@ Exit code 1: the worker or the address was on two hosts at the same time, or the
 although it could.
 """
 
-import argparse
 import contextlib
 import json
 import os
@@ -359,7 +358,7 @@ def play(options, folder):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("worker", type=os.path.abspath)
     parser.add_argument("--events", type=int, default=150)
     parser.add_argument("--seed", type=int, default=1)

@@ -8,7 +8,6 @@ nodes are healthy, so none of them may be killed, and the goose may not change. 
 the numbers. Exit code 1: a node was killed or the goose changed. Needs stress-ng.
 """
 
-import argparse
 import os
 import signal
 import subprocess
@@ -54,7 +53,7 @@ class Busy(harness.ClusterTest):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("--seconds", type=int, default=60)
     parser.add_argument("--memory", type=int, default=90, help="percent of what is free")
     Busy.options = parser.parse_args()

@@ -16,7 +16,6 @@ After a death without proof the others wait for the promise. In a short run that
 than 1 % of the time, and it is allowed.
 """
 
-import argparse
 import dataclasses
 import pathlib
 import random
@@ -186,7 +185,7 @@ def play(options, folder):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("--seconds", type=int, default=60)
     parser.add_argument("--share", type=float, default=99, metavar="PERCENT")
     parser.add_argument("--seed", type=int, default=1)

@@ -245,7 +245,7 @@ def play_as_told(parser: argparse.ArgumentParser,
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("worker", type=os.path.abspath)
     parser.add_argument("--names", type=int, default=len(NAMES))
     parser.add_argument("--contain", choices=("pidns", "cgroup", "pid1", "sweep"))

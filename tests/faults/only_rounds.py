@@ -7,7 +7,6 @@ WORKER` again and again. The job must run on the goose only, never twice at once
 each failover. The last line has the numbers. Exit code 1: one of these was not so.
 """
 
-import argparse
 import os
 import random
 import signal
@@ -116,7 +115,7 @@ class Failovers:
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("worker", type=os.path.abspath)
     parser.add_argument("--failovers", type=int, default=50)
     parser.add_argument("--seed", type=int, default=1)

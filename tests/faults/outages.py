@@ -9,7 +9,6 @@ knew no goose within a promise and --late after the outage, or a host did not no
 promises and --late that it was cut off.
 """
 
-import argparse
 import dataclasses
 import itertools
 import signal
@@ -133,7 +132,7 @@ def numbers(words):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("--promises", type=numbers, default=[1000], help="milliseconds")
     parser.add_argument("--seconds", type=numbers, default=[8], help="of the outages")
     parser.add_argument("--cut", type=lambda it: it.split(","), default=["all"],

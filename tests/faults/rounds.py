@@ -7,7 +7,6 @@ the goose or another node; then all nodes are started again. One thread for each
 all the time. The last line has the numbers. Exit code 1: the answers contradict each other.
 """
 
-import argparse
 import random
 import sys
 import tempfile
@@ -59,7 +58,7 @@ class Rounds:
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("--rounds", type=int, default=100)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()

@@ -9,7 +9,6 @@ faults hit them. The last lines are a table. Exit code 1: something happened tha
 rules out.
 """
 
-import argparse
 import collections
 import dataclasses
 import os
@@ -132,7 +131,7 @@ def play(options, table):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = harness.parser(__doc__)
     parser.add_argument("worker", type=os.path.abspath)
     parser.add_argument("--rounds", type=int, default=50)
     parser.add_argument("--seed", type=int, default=1)

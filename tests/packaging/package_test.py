@@ -7,11 +7,10 @@ usage: package_test.py PROGRAM FOLDER-OF-THE-PACKAGE; needs root
 import os
 import pathlib
 import subprocess
-import sys
 
 from tests.support import harness
 
-PACKAGE, = pathlib.Path(sys.argv.pop(1)).glob("*.deb")
+PACKAGE, = pathlib.Path(harness.path_argument(2)).glob("*.deb")
 
 
 def output_of(line):

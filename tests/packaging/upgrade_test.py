@@ -408,7 +408,7 @@ class WithTakeoverDelay(Upgrade):
 
 
 if __name__ == "__main__":
-    chosen = {it.__name__: it for it in Upgrade.__subclasses__()}[sys.argv[1]]
+    chosen = {it.__name__: it for it in Upgrade.__subclasses__()}[sys.argv[2]]
     debian.mirror()  # This ends the test on a newer Debian, where the old commits do not compile.
     chosen.packages = building.packaged(building.full_name_of(chosen.commit))
     pages.DOCS = chosen.packages.parents[2] / "docs"

@@ -14,7 +14,6 @@ import pathlib
 import shutil
 import signal
 import sys
-import unittest
 
 from tests.released import building
 from tests.support import ROOT
@@ -109,4 +108,4 @@ def make():
 
 if __name__ == "__main__":
     make()
-    unittest.main(verbosity=2)
+    harness.main()

@@ -7,10 +7,8 @@ TOOL is tests/unit/wire/frames_tool.cpp. CLIENT is another program, which runs t
 """
 
 import json
-import os
 import pathlib
 import subprocess
-import sys
 import unittest
 
 import jsonschema
@@ -18,9 +16,7 @@ import jsonschema
 from tests.released import options, shape, uses
 from tests.support import harness
 
-TOOL = sys.argv.pop(1)
-if len(sys.argv) > 1:
-    uses.CLIENT = os.path.abspath(sys.argv.pop(1))  # the commands run in another folder
+TOOL, uses.CLIENT = harness.path_argument(2), harness.path_argument(3)
 RELEASES = sorted(it.parent for it in pathlib.Path(__file__).resolve().parent.glob("*/uses.json"))
 
 

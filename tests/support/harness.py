@@ -1,10 +1,11 @@
 """Runs nodes as real processes on loopback, and ends all of them after the test.
 
-The path of the program is the first argument of the test; importing this module takes it out of
-sys.argv. No test may depend on the speed of the machine: each waits for events, and the promises
-are long.
+The path of the binary is the first argument of the test. Read further paths with path_argument(),
+and options with parser(). No test may depend on the speed of the machine: each waits for events,
+and the promises are long.
 """
 
+import argparse
 import contextlib
 import http.client
 import json
@@ -22,7 +23,16 @@ import urllib.request
 
 from .processes import child_named, exists
 
-PROGRAM = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 else None
+PATH_POSITIONS = set()  # The positions in sys.argv that main() does not pass on to unittest.
+
+
+def path_argument(position):
+    """The absolute path at this position of the command line, or None if there is no argument."""
+    PATH_POSITIONS.add(position)
+    return os.path.abspath(sys.argv[position]) if position < len(sys.argv) else None
+
+
+PROGRAM = path_argument(1)
 # How many seconds a test waits for an event. Only a failing test waits that long. It is less than
 # the longest promise, LONG: so with LONG nothing can succeed by waiting for the end of a promise.
 LIMIT, LONG = 50, "60s"
@@ -311,7 +321,19 @@ class ClusterTest(unittest.TestCase):
             self.assertIn(str(part), last)
 
 
+def parser(docstring):
+    """An argument parser for a script whose first argument is the binary."""
+    def first_argument(word):
+        if word != sys.argv[1]:
+            raise argparse.ArgumentTypeError("must be the first argument")
+        return word
+    made = argparse.ArgumentParser(description=docstring.splitlines()[0])
+    made.add_argument("program", type=first_argument)
+    return made
+
+
 def main():
     # When ctest ends a test, the test must end its nodes.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    unittest.main(verbosity=2)
+    unittest.main(argv=[it for at, it in enumerate(sys.argv) if at not in PATH_POSITIONS],
+                  verbosity=2)

@@ -1,11 +1,10 @@
 """Common parts of the tests that use the library. Their arguments are PROGRAM LIBRARY."""
 
 import pathlib
-import sys
 
 from . import ROOT, harness
 
-FOLDER = pathlib.Path(sys.argv.pop(1)).resolve().parent  # The folder of the shared library.
+FOLDER = pathlib.Path(harness.path_argument(2)).resolve().parent  # Contains the shared library.
 SOURCES = ROOT / "tests/e2e/library"
 
 

@@ -6,13 +6,12 @@ environment chooses the release, as next_release.hpp says.
 
 import os
 import signal
-import sys
 import urllib.error
 import urllib.request
 
 from . import harness, history, pollers
 
-OTHER_PROGRAM = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 else None
+OTHER_PROGRAM = harness.path_argument(2)
 
 NOW = None
 NEXT = {"NEXT_PROTOCOL": "1-2"}

@@ -2,13 +2,12 @@
 
 import os
 import signal
-import sys
 
 from tests.support import harness
 from tests.support.processes import alive
 from tests.support.run_fixture import RunTest
 
-PRELOAD = harness.preloading(sys.argv.pop(1))
+PRELOAD = harness.preloading(harness.path_argument(2))
 
 
 class EndlessLoop(RunTest):

@@ -15,7 +15,7 @@ import sys
 
 from tests.support import harness
 
-UNIT = pathlib.Path(sys.argv.pop(1))
+UNIT = pathlib.Path(harness.path_argument(2))
 
 
 class Unit(configparser.ConfigParser):

@@ -2,13 +2,12 @@
 
 import pathlib
 import subprocess
-import sys
 
 from tests.support import harness
 from tests.support.processes import alive, kill
 from tests.support.run_fixture import RunTest
 
-PRELOAD = harness.preloading(sys.argv.pop(1))
+PRELOAD = harness.preloading(harness.path_argument(2))
 
 
 class SlowSave(harness.ClusterTest):

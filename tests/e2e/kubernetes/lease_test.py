@@ -127,4 +127,4 @@ class Pods(RunTest):
 if __name__ == "__main__":
     api_server.enter()
     SERVER = api_server.ApiServer()
-    unittest.main()
+    harness.main()
