@@ -6,7 +6,7 @@
 namespace duckduckgoose::sim {
 
 void SupervisorSearch::run(std::size_t states_max) {
-  for (; !waiting_.empty() && states_ < states_max; waiting_.pop_front()) {
+  for (; !waiting_.empty() && states_ < states_max * world_.states_factor; waiting_.pop_front()) {
     const std::vector<Branch>& branches = waiting_.front();
     SupervisorRun played{world_, branches};
     played.play();

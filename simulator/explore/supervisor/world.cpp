@@ -73,6 +73,12 @@ std::span<const SupervisorWorld> supervisor_worlds() {
        .plot = stall_renewals,
        .deviations = all},
       {.name = "work-stalls", .plot = handover, .deviations_max = 3, .deviations = stalls},
+      // The keeper dies just when an interrupted last hook is to be repeated.
+      {.name = "work-late-death",
+       .plot = handover,
+       .deviations_max = 3,
+       .states_factor = 2,
+       .deviations = {stall_keeper, kill_keeper}},
       {.name = "work-deaths", .plot = handover, .deviations_max = 3, .deviations = deaths},
   };
   return worlds;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -55,7 +56,8 @@ struct SupervisorWorld {
   /// This happens when the command runs for the first time, and the deviations come after it. With
   /// Deviation::none they come before, from the start of the node on.
   Deviation plot = Deviation::none;
-  int deviations_max = 2;  ///< The end of a stall does not count.
+  int deviations_max = 2;         ///< The end of a stall does not count.
+  std::size_t states_factor = 1;  ///< Multiplies the limit of states, to reach a rare transition.
   std::vector<Deviation> deviations{};
 };
 

@@ -67,6 +67,7 @@ void KeeperCore::on(const WorkBegan& began) {
 /// fails, something may be left undone. That counts as a hold, so the next goose comes no sooner
 /// than it would without a Release.
 void KeeperCore::on(const WorkEnded& ended) {
+  if (work_.is(Stage::runs)) work_.set(Stage::ends, out_.transitions);  // it has ended by itself
   if (last_hook_ && !is_forced_) {
     work_.set(Stage::last_hook, out_.transitions);
     const Instant last = now_ + *std::exchange(last_hook_, std::nullopt);
