@@ -20,7 +20,7 @@ spec:
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
-        # On OpenShift, delete the next three lines, because it assigns the IDs itself.
+        # On OpenShift, which assigns the IDs itself, delete the next three lines.
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
@@ -48,7 +48,7 @@ spec:
             - {name: DUCK_LEASE, value: 30s}
             - {name: DUCK_PROBE_PORT, value: "4001"}
             # - {name: DUCK_HEALTH, value: "curl -fs http://localhost:8080/"}  # Your application's health check.
-            # Replaces startupProbe: the time that your application gets until DUCK_HEALTH first succeeds.
+            # Replaces startupProbe: how long your application has to pass DUCK_HEALTH for the first time.
             - {name: DUCK_START_TIMEOUT, value: 60s}
             # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.
             # For that Service: externalTrafficPolicy: Local and AWS load balancers need these two names.
@@ -74,7 +74,7 @@ spec:
           volumeMounts:
             - {name: program, mountPath: /usr/bin/duckduckgoose, subPath: duckduckgoose, readOnly: true}
             - {name: run, mountPath: /run/duckduckgoose-names}
-      volumes:  # `kubectl drain` needs --delete-emptydir-data for these. They hold nothing that must be kept.
+      volumes:  # `kubectl drain` needs --delete-emptydir-data for these. Their contents are disposable.
         - {name: program, emptyDir: {}}
         # This volume outlives the container, so a killed container reclaims its Lease within seconds.
         - {name: run, emptyDir: {}}

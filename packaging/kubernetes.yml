@@ -1,4 +1,4 @@
-# Runs an application in one of three pods, the goose (the leader). If that pod or its machine dies, another
+# Runs an application in one of three pods: the goose (the leader). If that pod or its machine dies, another
 # pod takes over. See docs/containers.md. Fill in the four values marked REPLACE, then run:
 #
 #   kubectl apply --filename kubernetes.yml
@@ -50,7 +50,7 @@ spec:
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
-        # On OpenShift, delete the next three lines, because it assigns the IDs itself.
+        # On OpenShift, which assigns the IDs itself, delete the next three lines.
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532  # Otherwise the node cannot write to its volume, and exits with code 74.
@@ -80,7 +80,7 @@ spec:
             - {name: DUCK_DATA, value: /data}
             - {name: DUCK_LOG_FORMAT, value: json}
             # - {name: DUCK_HEALTH, value: "curl -fs http://localhost:8080/"}  # Your application's health check.
-            # Replaces startupProbe: the time that your application gets until DUCK_HEALTH first succeeds.
+            # Replaces startupProbe: how long your application has to pass DUCK_HEALTH for the first time.
             - {name: DUCK_START_TIMEOUT, value: 60s}
             # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.
             # For that Service: externalTrafficPolicy: Local and AWS load balancers need these two names.
