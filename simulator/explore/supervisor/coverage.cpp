@@ -45,11 +45,11 @@ std::optional<std::string> TransitionCoverage::take_unlisted() {
 }
 
 std::vector<std::string> TransitionCoverage::unexercised() const {
-  using namespace supervise;
   std::vector<std::string> texts;
   for (const Transition& it :
-       listed_transitions<SupervisorStates, ServiceStates, HealthCheckStates, LastHookStates,
-                          FallbackStates, keeper::WorkStages, keeper::CleanupStates>()) {
+       listed_transitions<supervise::SupervisorStates, supervise::ServiceStates,
+                          supervise::HealthCheckStates, supervise::LastHookStates,
+                          supervise::FallbackStates, keeper::WorkStages, keeper::CleanupStates>()) {
     if (!seen_.contains(it)) texts.push_back(text_of_transition(it));
   }
   return texts;

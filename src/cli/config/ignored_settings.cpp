@@ -170,7 +170,8 @@ bool sets_variable(std::string_view text, std::string_view variable, std::string
   for (const std::string_view line : lines_in(text)) {
     std::string bare = without_quoting(line);
     if (seen.empty() && bare.starts_with("export")) bare.erase(0, bare.find("DUCK_"));
-    seen = wanted.starts_with(seen + bare) ? seen + bare : wanted.starts_with(bare) ? bare : "";
+    seen += bare;
+    if (!wanted.starts_with(seen)) seen = wanted.starts_with(bare) ? bare : "";
     if (seen == wanted) return true;
   }
   return false;

@@ -120,7 +120,7 @@ void OneshotStop::observe(const Unit& unit, const UnitProperties& state) const {
 std::string OneshotStop::complete(const Unit& unit, Instant kill_at, Instant give_up_at) const {
   const OneshotMarker marker{name_, unit.id()};
   const auto group = os::Cgroup::at(unit.group);
-  const std::string pending = fmt::format(
+  std::string pending = fmt::format(
       "{} has not stopped yet, so its work might still be running; check `systemctl status {}`",
       unit.name, shell_word(unit.name));
   for (Duration backoff = unit_backoff_min;; backoff = std::min(2 * backoff, oneshot_backoff_max)) {

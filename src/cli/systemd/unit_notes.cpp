@@ -216,8 +216,8 @@ void UnitWatcher::watch(const std::stop_token& stop) {
   const std::string generated = "/run/systemd/generator";
   auto loaded = identity_of(generated);
   const auto identity_of_groups = [this] {
-    std::vector<decltype(loaded)> all;
-    for (const Unit& it : units_) all.push_back(identity_of(it.group));
+    std::vector<decltype(loaded)> all(units_.size());
+    std::ranges::transform(units_, all.begin(), identity_of, &Unit::group);
     return all;
   };
   auto group = identity_of_groups();
