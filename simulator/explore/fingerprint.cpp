@@ -82,8 +82,8 @@ class Fingerprint {
     of(id, by);
   }
   void see(const Configuration& it) {
-    const auto& [stamp, token_base, promise, limits, members, removed] = it;
-    of(stamp, promise, members, removed);
+    const auto& [stamp, token_base, promise, limits, members, removed, disabled] = it;
+    of(stamp, promise, members, removed, disabled.size());
   }
   void see(const Seen& it) {
     const auto& [who, saves] = it;

@@ -27,7 +27,24 @@ void HolderSearch::check(const State& state) {
       holders += (count++ == 0 ? "n" : " and n") + std::to_string(place + 1);
     }
     if (count > 1) violate("one holder", holders + " have the name " + holder_name(name), state);
+    if (count > 0 && name == 0 && state.first_name == Switch::stopped)
+      violate("disabled", holders + " runs a name that was reported as stopped", state);
   }
+}
+
+bool HolderSearch::is_settled(const State& state) const {
+  if (state.first_name == Switch::enabled) return are_all_held(state);
+  return state.first_name == Switch::stopped;
+}
+
+/// The command of a disabled name exits once its runner has been told to stop it.
+void HolderSearch::obey_ends(State& state) {
+  if (state.first_name == Switch::enabled) return;
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    const bool must_end = machines_[state.machines.at(place)].runners.front().must_end();
+    if (must_end) move_machine(state, place, {HolderEvent::Kind::end, 0});
+  }
+  note_stop(state);
 }
 
 bool HolderSearch::are_all_held(const State& state) const {
@@ -47,7 +64,7 @@ bool HolderSearch::are_all_held(const State& state) const {
 void HolderSearch::check_that_names_get_holders(State state) {
   const std::uint64_t print =
       print_of(state.machines, state.allocator, state.tokens, state.step, state.term, state.goose,
-               state.renewed, state.are_free, state.promise);
+               state.renewed, state.are_free, state.promise, state.first_name);
   constexpr std::uint64_t one_in = 8;
   // The messages under way do not count, so many states are alike here.
   if (print % one_in != 0 || !hopeful_.add(print, 0)) return;
@@ -74,9 +91,12 @@ void HolderSearch::check_that_names_get_holders(State state) {
           if (mail != none) read(state, std::exchange(mail, none));
         }
       }
+      obey_ends(state);
     }
     check(state);
-    if (are_all_held(state)) return;
+    if (is_settled(state)) return;
+    if (step == steps && state.first_name == Switch::disabled)
+      return violate("never stops", "a disabled name does not stop", state);
     if (step == steps) return violate("vacant", "a name gets no holder any more", state);
     pass(state, true);
   }
@@ -98,9 +118,9 @@ std::uint64_t HolderSearch::print_of_state(const State& state) {
   const HolderTally& left = state.left;
   return print_of(state.machines, state.mail, state.allocator, state.old_allocator, state.tokens,
                   left.time, left.questions, left.repeats, left.elections, left.crashes,
-                  left.machines, left.ends, left.handovers, state.step, state.term, state.goose,
-                  state.old_goose, state.old_term, state.renewed, state.are_free, state.can_prove,
-                  state.promise);
+                  left.machines, left.ends, left.handovers, left.switches, state.first_name,
+                  state.step, state.term, state.goose, state.old_goose, state.old_term,
+                  state.renewed, state.are_free, state.can_prove, state.promise);
 }
 
 std::vector<HolderSearch::Index> HolderSearch::path_to_last() const {
@@ -166,6 +186,10 @@ std::string HolderSearch::text_of(const State& state) const {
       return "the goose hands over";
     case Move::Kind::prove_death:
       return "the voters get the proof that the last goose is dead";
+    case Move::Kind::disable:
+      return "an operator disables " + holder_name(0);
+    case Move::Kind::enable:
+      return "an operator enables " + holder_name(0);
   }
   std::unreachable();
 }

@@ -19,7 +19,10 @@ using HolderEvent = HolderMachines::Event;
 
 /// One first state for each combination of clocks. n1 has led for long, the last machine has all
 /// names, and the others wait for them.
-HolderSearch::HolderSearch(const HolderWorld& world) : world_(world), machines_(world, mails_) {
+HolderSearch::HolderSearch(const HolderWorld& world)
+    : world_(world),
+      disabled_{{.name = holder_name(0), .delay = world.delay * fast_step}},
+      machines_(world, mails_) {
   for (std::size_t clocks = 0; clocks < std::size_t{1} << world.machines; ++clocks) {
     State first{.promise = world.was_longer ? Promise::is_long : Promise::is_short};
     for (std::size_t place = 0; place < world.machines; ++place) {
@@ -76,6 +79,9 @@ void HolderSearch::go_on_from(Index index) {
   if (is_led && state.promise == Promise::is_long) try_move(index, Kind::want_shorter);
   if (is_led && may_get_shorter(state)) try_move(index, Kind::get_shorter);
   if (is_led && left.handovers > 0) try_move(index, Kind::hand_over);
+  if (is_led && left.switches > 0) {
+    try_move(index, state.first_name == Switch::enabled ? Kind::disable : Kind::enable);
+  }
   if (!is_led && state.can_prove && !state.are_free) try_move(index, Kind::prove_death);
 }
 
@@ -85,6 +91,7 @@ void HolderSearch::try_move(Index index, Move::Kind kind, std::size_t place, std
   next.parent = index;
   next.move = {kind, static_cast<std::uint8_t>(place), static_cast<std::uint8_t>(detail)};
   make(next, next.move);
+  note_stop(next);
   tidy(next);
   add(next);
 }
@@ -144,6 +151,11 @@ void HolderSearch::make(State& state, Move move) {
     case Move::Kind::prove_death:
       state.are_free = true;
       return;
+    case Move::Kind::disable:
+    case Move::Kind::enable:
+      --left.switches;
+      state.first_name = move.kind == Move::Kind::disable ? Switch::disabled : Switch::enabled;
+      return step_allocator(state, none, false);
   }
   std::unreachable();
 }
@@ -215,7 +227,7 @@ void HolderSearch::step_allocator(State& state, Index question, bool is_old) {
   const std::uint8_t goose = is_old ? state.old_goose : state.goose;
   const std::uint64_t key =
       print_of(kept, question, is_old, machines_[state.machines.at(goose)].is_fast, state.step,
-               state.renewed, state.promise);
+               state.renewed, state.promise, state.first_name);
   auto known = step_of_allocator_.find(key);
   if (!known) {
     known = static_cast<std::uint32_t>(allocator_steps_.size());
@@ -304,7 +316,15 @@ names::GrantAuthority HolderSearch::authority(const State& state, bool is_old) c
   const Instant lease_end = clock_at(is_fast, state.renewed) + minus_clock_drift(holder_promise);
   return {.lease_end = is_old ? Instant{} : lease_end,
           .promise = holder_promise * (state.promise == Promise::is_short ? 1 : 2),
-          .version = 1};
+          .version = 1,
+          .disabled = std::span{disabled_}.first(state.first_name == Switch::enabled ? 0 : 1)};
+}
+
+void HolderSearch::note_stop(State& state) const {
+  if (state.first_name != Switch::disabled || state.allocator == none) return;
+  const bool has_stopped = allocators_[state.allocator].has_stopped(
+      now_at(state, state.goose), authority(state, false), holder_name(0));
+  if (has_stopped) state.first_name = Switch::stopped;
 }
 
 bool HolderSearch::may_get_shorter(const State& state) const {

@@ -18,7 +18,8 @@ namespace duckduckgoose::sim {
 
 /// Goes through all that can happen between a goose that gives names away, the nodes that ask for
 /// them, and their commands. In each state a name has one holder at most, and its tokens grow. And
-/// if the faults stopped there, each name would soon have a holder.
+/// if the faults stopped there, each name would soon have a holder. A disabled name stops, and
+/// stays stopped once a goose has reported that.
 class HolderSearch {
  public:
   explicit HolderSearch(const HolderWorld& world);
@@ -61,7 +62,9 @@ class HolderSearch {
       want_shorter,
       get_shorter,
       hand_over,
-      prove_death
+      prove_death,
+      disable,
+      enable
     };
     Kind kind = Kind::begin;
     std::uint8_t place = 0;
@@ -70,6 +73,13 @@ class HolderSearch {
 
   /// The promise of the configuration, which an operator may make shorter.
   enum class Promise : std::uint8_t { is_short, gets_shorter, is_long };
+
+  /// Whether the first name is disabled in the configuration that is in force.
+  enum class Switch : std::uint8_t {
+    enabled,
+    disabled,
+    stopped  ///< It is disabled, and a goose has told the operator that it has stopped.
+  };
 
   struct State {
     std::array<Index, machines_max> machines{};
@@ -90,6 +100,7 @@ class HolderSearch {
     bool are_free = true;        ///< The voters are bound no more.
     bool can_prove = false;      ///< The process of the last goose is dead.
     Promise promise = Promise::is_short;
+    Switch first_name = Switch::enabled;
     Move move{};
     Index parent = 0;
   };
@@ -117,6 +128,9 @@ class HolderSearch {
   [[nodiscard]] names::GrantAuthority authority(const State& state, bool is_old) const;
   [[nodiscard]] bool may_get_shorter(const State& state) const;
   [[nodiscard]] bool are_all_held(const State& state) const;
+  [[nodiscard]] bool is_settled(const State& state) const;
+  void note_stop(State& state) const;
+  void obey_ends(State& state);
   void check(const State& state);
   void check_that_names_get_holders(State state);
   void violate(std::string invariant, std::string what, const State& state);
@@ -126,6 +140,7 @@ class HolderSearch {
   [[nodiscard]] std::string text_of(const State& state) const;
 
   const HolderWorld& world_;
+  std::vector<DisabledName> disabled_;  ///< The list while the first name is disabled.
   Kept<HolderMail> mails_;
   HolderMachines machines_;
   Kept<names::NameAllocator> allocators_;

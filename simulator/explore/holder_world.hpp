@@ -19,6 +19,7 @@ struct HolderTally {
   std::uint8_t machines = 0;  ///< A machine dies, with its commands.
   std::uint8_t ends = 0;      ///< A command ends by itself, or stops before its delay is over.
   std::uint8_t handovers = 0;
+  std::uint8_t switches = 0;  ///< An operator disables the first name, or enables it again.
   bool operator==(const HolderTally&) const = default;
 };
 

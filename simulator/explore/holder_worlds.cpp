@@ -57,6 +57,15 @@ const std::vector<HolderWorld>& holder_worlds() {
        .limits = {.time = 5, .questions = 2, .elections = 1, .ends = 1, .handovers = 1},
        .hears_the_old = true,
        .delay = 2},
+      {.name = "names_disable", .limits = {.time = 4, .questions = 2, .ends = 1, .switches = 2}},
+      {.name = "names_disable_goose",
+       .limits = {.time = 5, .questions = 2, .elections = 1, .handovers = 1, .switches = 1}},
+      {.name = "names_disable_crash",
+       .limits = {.time = 5, .questions = 1, .elections = 1, .crashes = 1, .switches = 1}},
+      {.name = "names_disable_delay",
+       .limits = {.time = 7, .questions = 1, .elections = 1, .handovers = 1, .switches = 1},
+       .delay = 2,
+       .stops_silently = true},
   };
   return worlds;
 }

@@ -47,6 +47,13 @@ const std::vector<SmallWorld>& small_worlds() {
        .prelude = n1_leads,
        .limits = {.time = 2, .elections = 1},
        .edits = {drop(3), drop(2)}},
+      // The list of disabled services has to survive a change of the voters and of the leader.
+      {.name = "disabling",
+       .nodes = 3,
+       .voters = 3,
+       .prelude = n1_leads,
+       .limits = {.time = 2, .elections = 1},
+       .edits = {SetDisabled{{{.name = "mail"}}}, drop(3)}},
       {.name = "growing",
        .nodes = 5,
        .voters = 3,

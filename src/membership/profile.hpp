@@ -42,6 +42,8 @@ struct Profile {
   /// True if the node's machine gives up its virtual IP addresses when the lease ends, even if the
   /// node is dead or frozen.
   bool frees_vip = false;
+  /// The highest protocol version that the node speaks. 0: unknown.
+  std::uint32_t protocol = 0;
   bool operator==(const Profile&) const = default;
 };
 

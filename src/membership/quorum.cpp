@@ -196,6 +196,9 @@ std::vector<const Member*> Quorum::newcomers() const {
     const bool is_welcome = !is_voter(id) && !is_removed(id) && !is_to_go(id) &&
                             !seen.only_watches && !seen.member.address.empty();
     if (!is_prompt || !is_welcome || id == leader_view_.leader) continue;
+    // An older node never receives a configuration that lists disabled services, so as a voter it
+    // could not acknowledge one.
+    if (!config_.disabled.empty() && !seen.in_configuration) continue;
     if (is_taken(seen.member.address)) continue;
     keys.emplace_back(votes_on(host(id)), flaws(id), !seen.member.may_lead, id, &seen.member);
   }

@@ -2,10 +2,27 @@
 
 namespace duckduckgoose::names {
 
-std::optional<GrantAuthority> authority_of(const Raft& raft) {
-  if (!raft.configuration_is_in_force()) return std::nullopt;
+namespace {
+
+/// The configuration that a quorum has acknowledged. Null: this node has no such configuration.
+const Configuration* acknowledged_by_quorum(const Raft& raft) {
   const Configuration& config = raft.record().config;
-  return GrantAuthority{*raft.lease_end(), config.promise, config.stamp.version};
+  if (raft.configuration_is_in_force()) return &config;
+  const Leader* const leader = raft.leader();
+  if (leader == nullptr || !leader->change || !leader->change->before) return nullptr;
+  // Disabling one service must not delay the renewals of the others. Such a change leaves the
+  // voters and the promise alone, so the previous configuration remains a safe basis.
+  const Configuration& before = *leader->change->before;
+  return before.disabled != config.disabled ? &before : nullptr;
+}
+
+}  // namespace
+
+std::optional<GrantAuthority> authority_of(const Raft& raft) {
+  const Configuration* const config = acknowledged_by_quorum(raft);
+  if (config == nullptr) return std::nullopt;
+  return GrantAuthority{*raft.lease_end(), config->promise, config->stamp.version,
+                        config->disabled};
 }
 
 }  // namespace duckduckgoose::names

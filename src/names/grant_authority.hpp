@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "raft/raft.hpp"
 
@@ -18,6 +19,9 @@ struct GrantAuthority {
   /// The version of the goose's configuration. The tokens of names are computed from this version
   /// (docs/protocol.md, rule N7).
   std::uint64_t version = 0;
+  /// The disabled services in that configuration (docs/protocol.md, rule N13). The view is valid
+  /// until the core's next step.
+  std::span<const DisabledName> disabled{};
 };
 
 /// Returns this node's present right to grant names. None: this node is not the goose, or a

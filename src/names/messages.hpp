@@ -10,7 +10,7 @@
 #include "base/types.hpp"
 
 /// Many names in one cluster. Each name (`mail`, `web`) has one machine at a time, and the goose
-/// says which one. The comments refer to the rules N1 to N12 of docs/protocol.md.
+/// says which one. The comments refer to the rules N1 to N13 of docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It knows which node has which name, and grants free names.
 /// - NameAgent: the node's side. It speaks to the goose for all runners of its machine.

@@ -194,7 +194,37 @@ bool NameAllocator::may_answer(Instant now, const std::optional<GrantAuthority>&
     version_ = authority->version;
     tokens_made_ = 0;
   }
+  note_disabled(authority->disabled);
   return promise_ <= promise_max_with_names;
+}
+
+/// The holder of a newly disabled name is told at once, and a newly enabled name is given away.
+void NameAllocator::note_disabled(std::span<const DisabledName> disabled) {
+  if (std::ranges::equal(disabled_, disabled, {}, {}, &DisabledName::name)) return;
+  disabled_.clear();
+  for (const DisabledName& it : disabled) {
+    disabled_.push_back(it.name);
+    const auto known = entries_.find(it.name);
+    if (known == entries_.end() || !known->second.holder) continue;
+    const auto node = nodes_.find(known->second.holder->id);
+    if (node != nodes_.end()) node->second.hurries = true;
+  }
+  may_give_ = true;
+}
+
+bool NameAllocator::is_disabled(const std::string& name) const {
+  return std::ranges::find(disabled_, name) != disabled_.end();
+}
+
+/// A disabled name has stopped exactly when it could be given to another machine.
+bool NameAllocator::has_stopped(Instant now, const std::optional<GrantAuthority>& authority,
+                                const std::string& name) const {
+  if (!authority || now >= authority->lease_end) return false;
+  const auto disabled = std::ranges::find(authority->disabled, name, &DisabledName::name);
+  if (disabled == authority->disabled.end() || now < free_at(now, name)) return false;
+  const auto known = entries_.find(name);
+  if (known == entries_.end()) return now >= wait_until_ + disabled->delay;
+  return !known->second.holder;
 }
 
 std::optional<RenewResponse> NameAllocator::answer(Instant now,
@@ -221,7 +251,8 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     entry.until = std::max(entry.until, now + answer.lasts);
     entry.is_granted = true;
     answer.yours.push_back({claim.name, entry.token, entry.late});
-    if (entry.moves || gives_way(now, claim, node.who.id)) answer.end.push_back(claim.name);
+    const bool must_end = entry.moves || is_disabled(claim.name);
+    if (must_end || gives_way(now, claim, node.who.id)) answer.end.push_back(claim.name);
   }
   return answer;
 }
@@ -325,6 +356,7 @@ bool NameAllocator::give_away(Instant now) {
   }
   give_at_.reset();
   for (const std::string& name : wanted) {
+    if (is_disabled(name)) continue;
     if (const Instant at = free_at(now, name); now < at) {
       if (at > wait_until_) give_at_ = std::min(at, give_at_.value_or(at));
       continue;

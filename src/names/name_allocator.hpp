@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -86,6 +87,11 @@ class NameAllocator {
   /// (docs/protocol.md, rule N3).
   [[nodiscard]] std::optional<Duration> next_promise(Instant now, Duration wanted);
 
+  /// True if `name` is disabled under `authority` and no machine can still be running it. From then
+  /// on it stays stopped until an operator enables it (docs/protocol.md, rule N13).
+  [[nodiscard]] bool has_stopped(Instant now, const std::optional<GrantAuthority>& authority,
+                                 const std::string& name) const;
+
   /// The state of one name, for showing to an operator.
   struct View {
     std::string name{};
@@ -160,7 +166,7 @@ class NameAllocator {
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_made_, promise_,
-                    shorter_, may_give_, give_at_, is_waiting_);
+                    shorter_, may_give_, give_at_, is_waiting_, disabled_);
   }
 
   /// The most tokens that can be made under one version of the configuration (docs/protocol.md,
@@ -179,6 +185,8 @@ class NameAllocator {
   [[nodiscard]] Instant blocked_until(const std::string& name) const;
   [[nodiscard]] Instant free_at(Instant now, const std::string& name) const;
   [[nodiscard]] bool may_answer(Instant now, const std::optional<GrantAuthority>& authority);
+  void note_disabled(std::span<const DisabledName> disabled);
+  [[nodiscard]] bool is_disabled(const std::string& name) const;
   [[nodiscard]] RenewResponse answer(Instant now, Node& node);
   [[nodiscard]] Duration grant() const;
   [[nodiscard]] bool is_awake(Instant now, const Node& node) const;
@@ -203,6 +211,7 @@ class NameAllocator {
   /// The next promise of the configuration, while an operator shortens the promise. New grants are
   /// computed from this value already. None: no operator wants a shorter promise.
   std::optional<Duration> shorter_;
+  std::vector<std::string> disabled_;  ///< The disabled names in the last GrantAuthority.
   /// A dirty flag: the state has changed, so effects() must look for free names to grant.
   bool may_give_ = false;
   /// The next end of a delay or block that keeps a name from a waiting node. None: there is none.

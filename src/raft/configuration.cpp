@@ -21,6 +21,11 @@ std::optional<RemovedBy> Configuration::removed_by(NodeId id) const {
   return it == removed.end() ? std::nullopt : std::optional{it->by};
 }
 
+const DisabledName* Configuration::find_disabled(std::string_view name) const {
+  const auto it = std::ranges::find(disabled, name, &DisabledName::name);
+  return it == disabled.end() ? nullptr : &*it;
+}
+
 void Configuration::add(Member member) {
   const auto it = std::ranges::lower_bound(members, member.id, {}, &Member::id);
   ensure(it == members.end() || it->id != member.id);

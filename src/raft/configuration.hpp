@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/types.hpp"
@@ -43,7 +44,19 @@ struct Limits {
   bool operator==(const Limits&) const = default;
 };
 
-/// The cluster's configuration: the voters, the length of a promise, and the limits. It is the only
+/// A service that an operator has disabled (docs/protocol.md, rule N13). The core replicates these
+/// entries without interpreting them.
+struct DisabledName {
+  std::string name;
+  std::uint64_t since = 0;  ///< When the service was disabled, in Unix milliseconds.
+  std::string because{};    ///< The operator's reason. Empty: none was given.
+  /// The service's takeover delay when it was disabled. A later leader might not hear from any
+  /// machine that knows it.
+  Duration delay{0};
+  bool operator==(const DisabledName&) const = default;
+};
+
+/// The cluster's configuration: the voters, the settings and the disabled services. It is the only
 /// replicated state. A newer configuration replaces an older one, so this value takes the place of
 /// Raft's log (Schultz, Zhou, Dardik, Tripakis: logless dynamic reconfiguration, OPODIS 2021).
 struct Configuration {
@@ -54,10 +67,12 @@ struct Configuration {
   /// The time for which a voter that acknowledges a heartbeat votes for no other node.
   Duration promise = promise_default;
   Limits limits;
-  std::vector<Member> members{};   ///< The voters, ascending by id.
-  std::vector<Removed> removed{};  ///< The last `removed_max` removed ids, oldest first.
+  std::vector<Member> members{};         ///< The voters, ascending by id.
+  std::vector<Removed> removed{};        ///< The last `removed_max` removed ids, oldest first.
+  std::vector<DisabledName> disabled{};  ///< The disabled services, ascending by name.
   bool operator==(const Configuration&) const = default;
 
+  static constexpr std::size_t disabled_max = 32;
   static constexpr std::size_t removed_max = 64;
   static constexpr std::size_t members_max = 63;
   /// The maximum number of nodes that may found a cluster together.
@@ -67,6 +82,8 @@ struct Configuration {
   [[nodiscard]] bool has(NodeId id) const { return find(id) != nullptr; }
   [[nodiscard]] bool may_lead(NodeId id) const;
   [[nodiscard]] std::optional<RemovedBy> removed_by(NodeId id) const;
+  /// The entry for the service `name`. Null: the service is not disabled.
+  [[nodiscard]] const DisabledName* find_disabled(std::string_view name) const;
   [[nodiscard]] Token token(Term term) const { return Token{token_base + term.value}; }
   [[nodiscard]] bool is_single() const { return members.size() == 1; }
 

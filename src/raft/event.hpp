@@ -93,8 +93,13 @@ struct Undo {
 struct RenewVersion {
   bool operator==(const RenewVersion&) const = default;
 };
+/// Replaces the list of disabled services.
+struct SetDisabled {
+  std::vector<DisabledName> names;
+  bool operator==(const SetDisabled&) const = default;
+};
 using Edit = std::variant<AddVoter, DropVoter, BarNode, Readdress, LetLead, ChangeSettings, Undo,
-                          RenewVersion>;
+                          RenewVersion, SetDisabled>;
 
 /// Asks the leader for a change. The Answer has the same ticket.
 struct ChangeRequest {

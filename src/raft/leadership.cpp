@@ -224,6 +224,10 @@ std::expected<Configuration, Outcome> Raft::edited(const Leader& leader, const E
     if (!is_in_range(*settings)) return std::unexpected(Outcome::out_of_range);
     next.promise = settings->promise.value_or(next.promise);
     next.limits = settings->limits.value_or(next.limits);
+  } else if (const auto* disabled = std::get_if<SetDisabled>(&edit)) {
+    if (disabled->names.size() > Configuration::disabled_max)
+      return std::unexpected(Outcome::out_of_range);
+    next.disabled = disabled->names;
   } else if (std::holds_alternative<Undo>(edit)) {
     if (!leader.change || !leader.change->before) return std::unexpected(Outcome::nothing_to_undo);
     next = *leader.change->before;

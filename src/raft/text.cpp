@@ -295,6 +295,9 @@ std::string to_text(const Edit& edit, const Names& names) {
           },
           [](const Undo& /*undo*/) { return std::string{"undo the last change"}; },
           [](const RenewVersion& /*renewal*/) { return std::string{"renew the version"}; },
+          [](const SetDisabled& it) {
+            return "set " + std::to_string(it.names.size()) + " disabled services";
+          },
       },
       edit);
 }

@@ -75,6 +75,12 @@ void visit_cold(Archive& archive, AnyRecord& record, std::size_t seen_hot) {
     line.attribute("id", removed.id);
     line.attribute("by", removed.by);
   });
+  archive.list("config.disabled", record.config.disabled, [](auto& line, auto& disabled) {
+    line.attribute("name", disabled.name);
+    line.attribute("since_unix_ms", disabled.since);
+    line.attribute("delay_us", disabled.delay);
+    line.attribute("because", disabled.because);
+  });
   archive.list("seen", record.seen,
                [seen_hot, at = std::size_t{0}](auto& line, auto& seen) mutable {
                  line.attribute("id", seen.who.id);

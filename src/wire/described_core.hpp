@@ -15,6 +15,7 @@ BOOST_DESCRIBE_STRUCT(ConfigVersion, (), (term, version))
 BOOST_DESCRIBE_STRUCT(Member, (), (id, address, may_lead))
 BOOST_DESCRIBE_ENUM(RemovedBy, operator_, upkeep)
 BOOST_DESCRIBE_STRUCT(Removed, (), (id, by))
+BOOST_DESCRIBE_STRUCT(DisabledName, (), (name, since, because, delay))
 BOOST_DESCRIBE_STRUCT(Limits, (), (voters, replace_after, shrink_after))
 BOOST_DESCRIBE_ENUM(ReleaseReason, handover, stopped, removed, unhealthy, command_failed,
                     command_ended, keeper_silent, keeper_dead, lease_ran_low, lost_election, dead)
@@ -51,10 +52,17 @@ struct ConfigurationText {
   Limits limits;
   std::vector<Member> members;
   std::vector<Removed> removed;
+  std::vector<DisabledName> disabled;
 };
 BOOST_DESCRIBE_STRUCT(ConfigurationText, (),
-                      (term, version, token_base, promise, limits, members, removed))
-static_assert(arity<Configuration>() == 6);
+                      (term, version, token_base, promise, limits, members, removed, disabled))
+static_assert(arity<Configuration>() == 7);
+template <>
+inline constexpr bool mostly_usual<&ConfigurationText::disabled> = true;
+template <>
+inline constexpr bool mostly_usual<&DisabledName::because> = true;
+template <>
+inline constexpr bool mostly_usual<&DisabledName::delay> = true;
 
 /// The JSON of a Configuration is a ConfigurationText.
 template <>
@@ -62,7 +70,7 @@ struct Mirror<Configuration> {
   using Text = ConfigurationText;
   static Text text_of(const Configuration& it) {
     return {it.stamp.term, it.stamp.version, it.token_base, it.promise,
-            it.limits,     it.members,       it.removed};
+            it.limits,     it.members,       it.removed,    it.disabled};
   }
   static Configuration value_of(Text text) {
     return {.stamp = {text.term, text.version},
@@ -70,7 +78,8 @@ struct Mirror<Configuration> {
             .promise = text.promise,
             .limits = text.limits,
             .members = std::move(text.members),
-            .removed = std::move(text.removed)};
+            .removed = std::move(text.removed),
+            .disabled = std::move(text.disabled)};
   }
 };
 

@@ -29,6 +29,15 @@ struct ProtocolRange {
 /// The highest version that both nodes speak. None: there is no such version.
 [[nodiscard]] std::optional<std::uint32_t> agree(ProtocolRange mine, ProtocolRange theirs);
 
+/// The first protocol version in which a configuration can list disabled services.
+inline constexpr std::uint32_t disabled_since = 2;
+
+/// False if a node that speaks `theirs` must not receive `config`. It would drop the list of
+/// disabled services, and then forward the rest under the same stamp (docs/protocol.md, rule N13).
+[[nodiscard]] inline bool can_carry(ProtocolRange theirs, const Configuration& config) {
+  return theirs.max >= disabled_since || config.disabled.empty();
+}
+
 /// The data that a node sends while it waits to create a new cluster with other nodes (the
 /// founders): the time of its first start, and the settings that all founders must share.
 struct Founding {

@@ -16,10 +16,13 @@ BOOST_DESCRIBE_STRUCT(PastTenure, (),
                       (goose, term, token, from, until, lasted_ms, gap_ms, cause, cause_code,
                        because, about, outages))
 BOOST_DESCRIBE_STRUCT(NamedHistory, (), (name, tenures))
-BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names))
+BOOST_DESCRIBE_STRUCT(DisabledPeriod, (), (name, from, until, because))
+BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names, disabled))
 
 template <>
 inline constexpr bool json::mostly_usual<&PastTenure::outages> = true;
+template <>
+inline constexpr bool json::mostly_usual<&History::disabled> = true;
 
 bool PastTenure::is_guess(std::string_view key) const {
   return about && std::ranges::find(*about, key) != about->end();
@@ -49,6 +52,9 @@ History by_clock_of_reader(History history, WallTime now) {
     }
   };
   shift(history.tenures);
+  for (DisabledPeriod& it : history.disabled) {
+    if (it.until) *it.until += behind;
+  }
   if (history.names) {
     for (NamedHistory& it : *history.names) shift(it.tenures);
   }

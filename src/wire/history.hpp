@@ -67,6 +67,17 @@ struct NamedHistory {
   bool operator==(const NamedHistory&) const = default;
 };
 
+/// A period during which an operator kept a service disabled.
+struct DisabledPeriod {
+  std::string name{};
+  /// When the service was disabled. All nodes report the same value, so it identifies the period.
+  WallTime from{};
+  /// When the reporting node learned that the service was enabled. None: it is still disabled.
+  std::optional<WallTime> until{};
+  std::optional<std::string> because{};  ///< The operator's reason, if any.
+  bool operator==(const DisabledPeriod&) const = default;
+};
+
 /// The answer to GET /history. A node also keeps this on its disk.
 struct History {
   ClusterId cluster_id{};
@@ -77,6 +88,7 @@ struct History {
   /// The history of each service. Set only in the file on the disk, in answers to other nodes, and
   /// for GET /history?names.
   std::optional<std::vector<NamedHistory>> names{};
+  std::vector<DisabledPeriod> disabled{};  ///< The newest first.
   bool operator==(const History&) const = default;
 };
 /// Converts the times in `history` from the wall clock of the node that sent it to the wall clock

@@ -15,14 +15,17 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address))
 BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
+BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped))
 BOOST_DESCRIBE_STRUCT(SharedName, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
-                       waiting, state, why, state_ms, vips, differs, machines, delay_ms, stopping))
+                       waiting, state, why, state_ms, vips, differs, machines, delay_ms, stopping,
+                       disabled))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
                        since, since_ms, longer, was_goose_ms, priority, healthy, on_duck_failure,
-                       insecure, secure, promise_ms, version, held_for_ms, state, why, vips))
+                       insecure, secure, promise_ms, version, held_for_ms, state, why, vips,
+                       disabled))
 
 template <>
 inline constexpr bool json::informative<NamesPage> = true;
@@ -40,7 +43,7 @@ template <>
 inline constexpr bool json::mostly_usual<&NameStatus::vips> = true;
 /// It has not all members of its Status, but all of its own.
 template <>
-inline constexpr bool json::fully_described<NameStatus> = json::arity<NameStatus>() == 8;
+inline constexpr bool json::fully_described<NameStatus> = json::arity<NameStatus>() == 9;
 
 std::optional<NamePath> parse_name_path(std::string_view path) {
   if (!path.starts_with(names_path)) return std::nullopt;

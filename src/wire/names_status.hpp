@@ -48,6 +48,15 @@ struct MachineState {
   bool operator==(const MachineState&) const = default;
 };
 
+/// The state of a service that an operator has disabled.
+struct Disabled {
+  WallTime since{};
+  std::optional<std::string> because{};  ///< The operator's reason, if any.
+  /// True once a quorum has saved the decision and no machine can still be running the service.
+  bool stopped = false;
+  bool operator==(const Disabled&) const = default;
+};
+
 /// One name as the goose of the cluster knows it.
 struct SharedName {
   std::string name{};
@@ -89,6 +98,7 @@ struct SharedName {
   /// The node whose machine has had the name and has not confirmed its stop. If another
   /// machine has the name by now, the name cannot move.
   std::optional<WaitingNode> stopping{};
+  std::optional<Disabled> disabled{};  ///< None: the service is enabled.
   bool operator==(const SharedName&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;
@@ -129,8 +139,9 @@ struct NameStatus : Status {
   std::optional<bool> healthy{};
   /// The state of the service on its holder, as in SharedName. None: no machine has the service.
   std::optional<names::ServiceState> state{};
-  std::optional<std::string> why{};  ///< The reason for `state`, as a clause.
-  std::vector<std::string> vips{};   ///< The virtual IP addresses of the service.
+  std::optional<std::string> why{};    ///< The reason for `state`, as a clause.
+  std::vector<std::string> vips{};     ///< The virtual IP addresses of the service.
+  std::optional<Disabled> disabled{};  ///< None: the service is enabled.
   bool operator==(const NameStatus&) const = default;
 };
 [[nodiscard]] std::string to_json(const NameStatus& status);

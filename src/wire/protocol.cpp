@@ -4,6 +4,6 @@ namespace duckduckgoose::wire {
 
 // This function has a file of its own, so that tests/compat can link a node that speaks other
 // versions.
-ProtocolRange protocol_spoken() { return {.min = 1, .max = 1}; }
+ProtocolRange protocol_spoken() { return {.min = 1, .max = 2}; }
 
 }  // namespace duckduckgoose::wire

@@ -1,5 +1,6 @@
 #include "wire/request.hpp"
 
+#include <concepts>
 #include <optional>
 
 #include "wire/input.hpp"
@@ -12,6 +13,7 @@ namespace duckduckgoose::wire {
 BOOST_DESCRIBE_STRUCT(InviteRequest, (), (address))
 BOOST_DESCRIBE_STRUCT(HandoverRequest, (), (to, because))
 BOOST_DESCRIBE_STRUCT(CordonRequest, (), (node))
+BOOST_DESCRIBE_STRUCT(DisableRequest, (), (because))
 BOOST_DESCRIBE_STRUCT(HoldRequest, (), (ms))
 BOOST_DESCRIBE_STRUCT(DeathRequest, (), (id, starts, proof))
 BOOST_DESCRIBE_STRUCT(SettingsRequest, (), (promise_ms, voters, replace_after_ms, shrink_after_ms))
@@ -50,6 +52,7 @@ std::optional<WireError> misspelt_node(std::string_view json, std::string_view k
 std::string to_json(const InviteRequest& request) { return json::to_text_of(request); }
 std::string to_json(const HandoverRequest& request) { return json::to_text_of(request); }
 std::string to_json(const CordonRequest& request) { return json::to_text_of(request); }
+std::string to_json(const DisableRequest& request) { return json::to_text_of(request); }
 std::string to_json(const SettingsRequest& request) { return json::to_text_of(request); }
 std::string to_json(const HoldRequest& request) { return json::to_text_of(request); }
 std::string to_json(const DeathRequest& request) { return json::to_text_of(request); }
@@ -57,7 +60,8 @@ std::string to_json(const DeathRequest& request) { return json::to_text_of(reque
 template <class Request>
 std::expected<Request, WireError> parse_request(std::string_view json) {
   constexpr std::string_view key = node_key<Request>;
-  if (!key.empty() && json.empty()) return Request{};
+  constexpr bool may_be_empty = !key.empty() || std::same_as<Request, DisableRequest>;
+  if (may_be_empty && json.empty()) return Request{};
   auto read = json::from_text<Request>(json, body_bytes_max, json::Reader{true});
   if (key.empty() || !read) return read;
   if (auto why = misspelt_node(json, key)) return std::unexpected(*std::move(why));
@@ -66,6 +70,7 @@ std::expected<Request, WireError> parse_request(std::string_view json) {
 template std::expected<InviteRequest, WireError> parse_request(std::string_view json);
 template std::expected<HandoverRequest, WireError> parse_request(std::string_view json);
 template std::expected<CordonRequest, WireError> parse_request(std::string_view json);
+template std::expected<DisableRequest, WireError> parse_request(std::string_view json);
 template std::expected<SettingsRequest, WireError> parse_request(std::string_view json);
 template std::expected<HoldRequest, WireError> parse_request(std::string_view json);
 template std::expected<DeathRequest, WireError> parse_request(std::string_view json);

@@ -41,6 +41,13 @@ struct CordonRequest {
 };
 [[nodiscard]] std::string to_json(const CordonRequest& request);
 
+/// The body of POST /names/NAME/disable.
+struct DisableRequest {
+  std::optional<std::string> because{};  ///< The operator's reason, which `status` shows.
+  bool operator==(const DisableRequest&) const = default;
+};
+[[nodiscard]] std::string to_json(const DisableRequest& request);
+
 /// POST /settings: the settings of the cluster that change. At least one is given.
 struct SettingsRequest {
   std::optional<std::uint64_t> promise_ms{};
@@ -69,8 +76,8 @@ struct DeathRequest {
 };
 [[nodiscard]] std::string to_json(const DeathRequest& request);
 
-/// Reads the body of one of these requests. For a HandoverRequest and a CordonRequest an empty body
-/// means {}.
+/// Reads the body of one of these requests. If all of its keys are optional, an empty body means
+/// {}.
 template <class Request>
 [[nodiscard]] std::expected<Request, WireError> parse_request(std::string_view json);
 

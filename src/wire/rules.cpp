@@ -112,6 +112,11 @@ Flaw flaw_in(const Member& member) { return flaw_in_address(member.address); }
 
 Flaw flaw_in(const Limits& limits) { return flaw_in_voters(limits.voters); }
 
+Flaw flaw_in(const DisabledName& disabled) {
+  return first_of({flaw_in_name(disabled.name),
+                   disabled.because.empty() ? Flaw{} : flaw_in_because(disabled.because)});
+}
+
 Flaw flaw_in(const Configuration& config) {
   const auto& members = config.members;
   const auto out_of_order =
@@ -120,6 +125,7 @@ Flaw flaw_in(const Configuration& config) {
                           "members: {} are not 1 to {}", members.size(), members_max),
                    unless(out_of_order == members.end(), "members: the ids do not ascend"),
                    flaw_in_count("removed", config.removed.size(), Configuration::removed_max),
+                   flaw_in_count("disabled", config.disabled.size(), Configuration::disabled_max),
                    unless(config.token_base <= integer_max - config.stamp.term.value,
                           "token_base: a token of this term would not stay below 2^53"),
                    flaw_in_promise(config.promise)});
@@ -233,6 +239,10 @@ Flaw flaw_in(const HandoverRequest& request) {
 
 Flaw flaw_in(const CordonRequest& request) {
   return request.node ? flaw_in_word("node", *request.node, address_bytes_max) : Flaw{};
+}
+
+Flaw flaw_in(const DisableRequest& request) {
+  return request.because ? flaw_in_because(*request.because) : Flaw{};
 }
 
 Flaw flaw_in(const SettingsRequest& request) {

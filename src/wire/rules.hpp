@@ -16,6 +16,7 @@ namespace duckduckgoose::wire {
 
 [[nodiscard]] std::optional<std::string> flaw_in(const Member& member);
 [[nodiscard]] std::optional<std::string> flaw_in(const Limits& limits);
+[[nodiscard]] std::optional<std::string> flaw_in(const DisabledName& disabled);
 [[nodiscard]] std::optional<std::string> flaw_in(const Configuration& config);
 [[nodiscard]] std::optional<std::string> flaw_in(const Cause& cause);
 [[nodiscard]] std::optional<std::string> flaw_in(const Heartbeat& heartbeat);
@@ -41,6 +42,7 @@ namespace duckduckgoose::wire {
 [[nodiscard]] std::optional<std::string> flaw_in(const InviteRequest& request);
 [[nodiscard]] std::optional<std::string> flaw_in(const HandoverRequest& request);
 [[nodiscard]] std::optional<std::string> flaw_in(const CordonRequest& request);
+[[nodiscard]] std::optional<std::string> flaw_in(const DisableRequest& request);
 [[nodiscard]] std::optional<std::string> flaw_in(const SettingsRequest& request);
 
 }  // namespace duckduckgoose::wire

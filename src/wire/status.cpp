@@ -26,7 +26,7 @@ BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
 BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
 BOOST_DESCRIBE_STRUCT(Figures, (),
                       (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
-                       disk_full, delays))
+                       disk_full, delays, disabled))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
@@ -42,6 +42,8 @@ BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
 
 namespace json {
 
+template <>
+inline constexpr bool mostly_usual<&Figures::disabled> = true;
 template <>
 inline constexpr bool informative<Status> = true;
 template <>

@@ -137,6 +137,7 @@ struct Figures {
   std::vector<std::string> foreign_names{};
   bool disk_full = false;  ///< The file system of the node's data directory has no room left.
   bool delays = false;     ///< The node knows takeover delays. One of an older release does not.
+  std::vector<std::string> disabled{};  ///< The disabled services in the node's configuration.
   bool operator==(const Figures&) const = default;
 };
 /// Checks that all names in `figures` are valid (names::is_name()), because they become parts of

@@ -13,7 +13,7 @@ namespace {
 namespace js = boost::json;
 
 constexpr std::string_view gossip = "gossip";
-constexpr std::uint32_t gossip_since = 2;  ///< The first protocol version that has gossip.
+constexpr std::uint32_t gossip_since = 3;  ///< The first protocol version that has gossip.
 
 std::string told(const char* name, const char* otherwise) {
   const char* const value = std::getenv(name);
@@ -51,7 +51,7 @@ void say(const wire::Hello& theirs, const char* what) {
 wire::ProtocolRange wire::protocol_spoken() {
   static const ProtocolRange spoken = [] {
     ProtocolRange range;
-    const std::string text = told("NEXT_PROTOCOL", "1-2");
+    const std::string text = told("NEXT_PROTOCOL", "2-3");
     if (std::sscanf(text.c_str(), "%u-%u", &range.min, &range.max) != 2) std::abort();
     return range;
   }();

@@ -10,8 +10,8 @@
 /// The differences between the node of a future release and the present one. next_release.py puts
 /// them into the sources. The environment says which release it is:
 ///
-///   NEXT_PROTOCOL=1-2   the protocol versions that it speaks (1-2)
-///   NEXT_GOSSIP=all     sends frames of version 2 also to nodes that do not speak it
+///   NEXT_PROTOCOL=2-3   the protocol versions that it speaks (2-3)
+///   NEXT_GOSSIP=all     sends frames of version 3 also to nodes that do not speak it
 ///   NEXT_FORMAT=3       the format in which it writes its record (2)
 ///
 /// The test reads in the log how nodes handled gossip.

@@ -22,7 +22,7 @@ class Rolling(ReleasesTest):
         self.replace_all(nodes, NEXT, "next")
         self.replace_all(nodes, AFTER_NEXT, "next")
         for node in nodes:
-            self.assertEqual(node.status()["protocol"], {"min": 2, "max": 3})
+            self.assertEqual(node.status()["protocol"], {"min": 3, "max": 4})
         self.assertEqual(len(self.tokens_told()), 3)
 
     def test_a_record_of_a_newer_format_is_refused_and_left_as_it_is(self):

@@ -5,11 +5,11 @@ node must be upgraded first.
 from tests.support import harness
 from tests.support.release_fixture import AFTER_NEXT, NEXT, NOW, ReleasesTest
 
-BRIDGE = "to a release that speaks 1 and 2"
+BRIDGE = "to a release that speaks 2 and 3"
 VERSION = harness.call("version")[1].split()[1]
-NEWER = f"it (next) speaks 2 to 3, this node ({VERSION}) 1; upgrade this node first, {BRIDGE}"
+NEWER = f"it (next) speaks 3 to 4, this node ({VERSION}) 1 to 2; upgrade this node first, {BRIDGE}"
 # Only the other nodes are told that this version is the next one.
-OLDER = f"it ({VERSION}) speaks 1, this node ({VERSION}) 2 to 3; upgrade it first, {BRIDGE}"
+OLDER = f"it ({VERSION}) speaks 1 to 2, this node ({VERSION}) 3 to 4; upgrade it first, {BRIDGE}"
 
 
 def says(sentence, node):

@@ -14,9 +14,10 @@ from . import harness, history, pollers
 OTHER_PROGRAM = harness.path_argument(2)
 
 NOW = None
-NEXT = {"NEXT_PROTOCOL": "1-2"}
+NEXT = {"NEXT_PROTOCOL": "2-3"}
 RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends gossip also to nodes that cannot know it.
-AFTER_NEXT = {"NEXT_PROTOCOL": "2-3"}
+AFTER_NEXT = {"NEXT_PROTOCOL": "3-4"}
+PREVIOUS = {"NEXT_PROTOCOL": "1-1"}  # Announces the protocol of the release before this one.
 EARLIER = {}  # The other program is one that was released before.
 # A keeper kills a goose after a quarter of it, so it must be long on a busy machine.
 PROMISE_MS = 2000

@@ -67,7 +67,7 @@ class Version(unittest.TestCase):
         code, out, _ = harness.call("version")
         self.assertEqual(code, 0)
         self.assertRegex(
-            out, r"^duckduckgoose \d+\.\d+\.\d+(\+[\d.]+)? \(protocol 1 to 1, record format 2\)\n$")
+            out, r"^duckduckgoose \d+\.\d+\.\d+(\+[\d.]+)? \(protocol 1 to 2, record format 2\)\n$")
 
 
 if __name__ == "__main__":

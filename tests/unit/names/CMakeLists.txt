@@ -1,4 +1,4 @@
 ddg_add_tests(names_tests
-  SOURCES name_agent_test.cpp name_allocator_test.cpp grant_authority_test.cpp messages_test.cpp runner_lease_test.cpp
+  SOURCES disabled_test.cpp name_agent_test.cpp name_allocator_test.cpp grant_authority_test.cpp messages_test.cpp runner_lease_test.cpp
     takeover_delay_test.cpp
   LIBS ddg_names)

@@ -37,5 +37,15 @@ TEST(GrantAuthority, pauses_while_a_change_is_under_way) {
   EXPECT_EQ(authority_of(raft)->version, 3U);
 }
 
+TEST(GrantAuthority, continues_with_the_previous_list_while_a_service_is_being_disabled) {
+  auto [raft, now] = settled_leader();
+  const Effects sent = raft.step(now, ChangeRequest{SetDisabled{{{.name = "mail"}}}, Ticket{1}});
+  ASSERT_TRUE(authority_of(raft));
+  EXPECT_TRUE(authority_of(raft)->disabled.empty());
+  EXPECT_EQ(authority_of(raft)->version, 2U);
+  static_cast<void>(acknowledge(raft, now, n2, round_in(sent)));
+  EXPECT_EQ(authority_of(raft)->disabled.size(), 1U);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::test

@@ -36,8 +36,10 @@ class Goose {
 
   [[nodiscard]] std::optional<GrantAuthority> authority(Duration now) const {
     if (!may_answer) return {};
-    return GrantAuthority{
-        .lease_end = at(now + lease), .promise = its_promise, .version = its_version};
+    return GrantAuthority{.lease_end = at(now + lease),
+                          .promise = its_promise,
+                          .version = its_version,
+                          .disabled = disabled};
   }
 
   NameAllocator allocator{{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s)};
@@ -46,6 +48,7 @@ class Goose {
   Duration its_promise = promise;
   std::uint64_t its_version = version;
   bool may_answer = true;
+  std::vector<DisabledName> disabled;
 };
 
 inline constexpr RunnerId r1{1};
