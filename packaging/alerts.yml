@@ -57,7 +57,9 @@ groups:
       # Runners from older releases do not report whether their service is running. For those,
       # holding the service counts as running it.
       - alert: DuckDuckGooseNobodyHasName
-        expr: max by (job, name) (duckduckgoose_name_running or duckduckgoose_name_is_goose) == 0
+        expr: >-
+          max by (job, name) (duckduckgoose_name_running or duckduckgoose_name_is_goose) == 0
+          unless on (job, name) duckduckgoose_name_disabled
         for: 1m
         labels:
           severity: critical
@@ -69,8 +71,9 @@ groups:
       # remains in the `failing` state.
       - alert: DuckDuckGooseServiceKeepsFailing
         expr: >-
-          sum by (job, name) (increase(duckduckgoose_name_failures_total[10m])) > 3.5
-          or max by (job, name) (duckduckgoose_name_state{state="failing"})
+          (sum by (job, name) (increase(duckduckgoose_name_failures_total[10m])) > 3.5
+          or max by (job, name) (duckduckgoose_name_state{state="failing"}))
+          unless on (job, name) duckduckgoose_name_disabled
         for: 1m
         labels:
           severity: warning

@@ -211,7 +211,9 @@ std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_a
       return why;
     }
   }
-  engine_.meet(who, membership::profile_in(theirs.features, theirs.address, theirs.may_lead));
+  auto profile = membership::profile_in(theirs.features, theirs.address, theirs.may_lead);
+  profile.protocol = theirs.protocol.max;
+  engine_.meet(who, std::move(profile));
   if (!is_anew) {
     address_book_.save_address_of(who);
     reporter_.linked(theirs);

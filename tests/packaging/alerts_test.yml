@@ -100,6 +100,19 @@ tests:
       - {eval_time: 150s, alertname: DuckDuckGooseNobodyHasName}
       - {eval_time: 150s, alertname: DuckDuckGooseServiceKeepsFailing}
 
+  - name: A service that kept failing has been disabled.
+    interval: 1m
+    input_series:
+      - series: duckduckgoose_name_is_goose{job="pond", instance="a", name="mail"}
+        values: 0x10
+      - series: duckduckgoose_name_failures_total{job="pond", instance="a", name="mail"}
+        values: 0 5 10x8
+      - series: duckduckgoose_name_disabled{job="pond", instance="b", name="mail"}
+        values: 1x10
+    alert_rule_test:
+      - {eval_time: 6m, alertname: DuckDuckGooseNobodyHasName}
+      - {eval_time: 6m, alertname: DuckDuckGooseServiceKeepsFailing}
+
   - name: One service crashes each minute, and another one has crashed once.
     interval: 1m
     input_series:

@@ -62,6 +62,7 @@ enum class Opt : std::uint8_t {
   quiet,
   goose,
   any,
+  running,
   to,
   because,
   limit,

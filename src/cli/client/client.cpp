@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <map>
@@ -285,8 +286,10 @@ CliError error_in(const TargetNode& asked, const net::ClientResponse& answer) {
                        " runs an older release that does not know this request: ask another node"};
   }
   // Asking again would give the same answer, so the exit code says "no" and not "try again".
-  const bool is_final = problem->type == "last_leader" || problem->type == "no_successor" ||
-                        problem->type == "other_cluster" || problem->type == "witness";
+  constexpr auto final_types =
+      std::to_array<std::string_view>({"last_leader", "no_successor", "other_cluster", "witness",
+                                       "disabled", "enabled", "older_voter", "too_many_disabled"});
+  const bool is_final = std::ranges::find(final_types, problem->type) != final_types.end();
   const int exit_code = is_final ? exit_code::no : exit_code_for_status(answer.status);
   return {.exit_code = exit_code, .message = Colorizer{false}(Style::plain, problem->detail)};
 }

@@ -50,6 +50,7 @@ std::string leaves_text(const wire::SharedName& name) {
 
 /// The worst trouble of the service, for an operator. Empty: there is none.
 std::string remark_on(const wire::SharedName& name) {
+  if (name.disabled && !name.stopping) return disabled_text(*name.disabled);
   if (std::string trouble = wire::trouble_with(name); !trouble.empty()) return trouble;
   if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
   if (name.why) return *name.why;
@@ -60,23 +61,30 @@ std::string remark_on(const wire::SharedName& name) {
   return absent == name.machines.end() ? "" : text_of_absent(*absent);
 }
 
+/// True for a disabled service that no machine has or is still stopping.
+bool is_switched_off(const wire::SharedName& name) {
+  return name.disabled && !name.goose && !name.stopping;
+}
+
 /// While the machine of a service is silent, nobody knows whether it still has the service.
 Table::Row row_of(const wire::SharedName& name, bool shows_addresses) {
   const std::string remark = remark_on(name);
   const bool is_sure = name.goose && !name.free_in_ms;
   const auto silence = name.goose ? name.goose->heard_ms : std::nullopt;
   const names::ServiceState state = name.state.value_or(names::ServiceState::unknown);
-  const bool is_bad = !is_sure || state == names::ServiceState::failing;
+  const bool is_off = is_switched_off(name);
+  const bool is_bad = (!is_sure && !is_off) || state == names::ServiceState::failing;
+  const std::string_view without_holder = is_off ? "disabled" : "nowhere";
   Table::Row row{{.text = "  " + name.name},
                  {.text = is_sure ? place_of(*name.goose) : "-"},
-                 {.text = std::string{name.goose ? wire::word_of(state) : "nowhere"},
+                 {.text = std::string{name.goose ? wire::word_of(state) : without_holder},
                   .style = is_bad ? Style::red : Style::plain}};
   if (shows_addresses) row.push_back({.text = name.vips.empty() ? "-" : few_of(name.vips, 2)});
   row.push_back({.text = is_sure && name.token ? std::to_string(name.token->value) : "-"});
   row.push_back(
       {.text = is_sure ? length_text(name.since_ms, name.longer) : length_text(silence, false)});
   row.push_back({.text = std::to_string(name.runners)});
-  if (!remark.empty()) row.push_back({.text = remark, .style = Style::red});
+  if (!remark.empty()) row.push_back({.text = remark, .style = is_off ? Style::plain : Style::red});
   return row;
 }
 
@@ -107,6 +115,11 @@ std::optional<wire::SharedName> name_like(TargetNode asked, const std::string& w
 
 }  // namespace
 
+std::string disabled_text(const wire::Disabled& disabled) {
+  return "disabled since " + local_text(disabled.since) +
+         (disabled.because ? ": " + *disabled.because : "");
+}
+
 Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked) {
   auto response = ask_for(asked, std::string{wire::names_path}, wire::parse_names);
   if (!response) return std::unexpected(response.error());
@@ -114,8 +127,8 @@ Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked) {
 }
 
 std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names) {
-  const auto stuck =
-      std::ranges::find_if(names, [](const auto& it) { return it.cause && it.runners > 0; });
+  const auto stuck = std::ranges::find_if(
+      names, [](const auto& it) { return it.cause && it.runners > 0 && !it.disabled; });
   return stuck == names.end() ? std::nullopt : stuck->cause;
 }
 
@@ -160,6 +173,8 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
     first += " is on " + place_of(*status.goose);
     if (status.since_ms) first += " for " + length_text(status.since_ms, status.longer);
     if (status.token) first += ", token " + std::to_string(status.token->value);
+  } else if (known != nullptr && is_switched_off(*known)) {
+    first += " has been " + disabled_text(*known->disabled);
   } else {
     first += " is on no machine" + (status.cause.empty() ? "" : ": " + status.cause);
   }
@@ -168,6 +183,11 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
   if (status.goose) lines.push_back(paint(fails ? Style::red : Style::plain, state_text(status)));
   if (is_unhealthy) lines.push_back(paint(Style::red, status.address + ": " + status.cause));
   if (known == nullptr) return lines;
+  if (known->disabled) {
+    const std::string since = is_switched_off(*known) ? "" : disabled_text(*known->disabled) + "; ";
+    lines.push_back(
+        paint(Style::plain, since + "run `duckduckgoose enable " + status.name + "` to start it"));
+  }
   if (known->goose && known->leaves.value_or(false)) {
     lines.push_back(paint(Style::plain, "it " + leaves_text(*known)));
   }

@@ -10,6 +10,9 @@
 /// The names of the cluster, as the commands ask for them and print them.
 namespace duckduckgoose::cli {
 
+/// "disabled since 2026-12-26 09:30:00: restoring a backup"
+[[nodiscard]] std::string disabled_text(const wire::Disabled& disabled);
+
 /// Asks for all names of the cluster, in alphabetical order. The errors are those of ask_for().
 [[nodiscard]] Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked);
 

@@ -61,6 +61,9 @@ namespace duckduckgoose::cli {
 /// Runs both `cordon` and `uncordon`.
 [[nodiscard]] Expected<int> run_cordon(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_spread(const ParsedCommand& call);
+/// Exit code 1: the service is disabled, but did not stop cleanly.
+[[nodiscard]] Expected<int> run_disable(const ParsedCommand& call);
+[[nodiscard]] Expected<int> run_enable(const ParsedCommand& call);
 
 // With --elector these commands ask the store that has the record of a name, and no node.
 

@@ -142,7 +142,7 @@ std::vector<std::string> stranded(const NameList& names, const std::vector<Held>
     const bool is_there = it.goose ? it.goose->id == node : it.stopping && it.stopping->id == node;
     if (is_there) {
       services.insert(it.name);
-    } else if (it.goose || !it.waiting.empty()) {
+    } else if (it.goose || it.disabled || !it.waiting.empty()) {
       services.erase(it.name);
     }
   }

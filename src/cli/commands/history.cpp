@@ -142,6 +142,19 @@ std::optional<wire::History> kept_history(const ParsedCommand& call) {
   return *std::move(history);
 }
 
+void print_disabled(const std::vector<wire::DisabledPeriod>& periods, const Colorizer& paint) {
+  if (periods.empty()) return;
+  Table table{{"SERVICE", "DISABLED", "ENABLED", "BECAUSE"}};
+  for (const wire::DisabledPeriod& it : periods) {
+    table.add({{.text = it.name},
+               {.text = local_text(it.from)},
+               {.text = it.until ? local_text(*it.until) : "-"},
+               {.text = it.because.value_or("")}});
+  }
+  print_line("");
+  print_lines(table.lines(paint));
+}
+
 }  // namespace
 
 std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
@@ -183,6 +196,7 @@ Expected<int> run_history(const ParsedCommand& call) {
 
   std::vector<SeenBy> seen =
       kept ? std::vector{SeenBy{{}, *kept}} : ask_all(call, *asked, status, name->value_or(""));
+  auto disabled = merged_disabled(seen);
   if (*name) seen = {whole_turns(seen)};
   const auto token = *name ? token_of(*asked, **name) : status.goose ? status.token : std::nullopt;
   if (!token) return std::unexpected(token.error());
@@ -190,12 +204,17 @@ Expected<int> run_history(const ParsedCommand& call) {
   auto tenures = merged(seen, present);
   const wire::WallTime now = wall_now();
   const std::string no_goose = no_goose_text(tenures, status.cause, now, answer.has_value());
-  std::erase_if(tenures, [&](const wire::PastTenure& it) {
-    return *since && it.until && *it.until < now - **since;
-  });
-  tenures.resize(std::min(tenures.size(), static_cast<std::size_t>(*limit)));
+  const auto keep_recent = [&](auto& periods) {
+    std::erase_if(periods,
+                  [&](const auto& it) { return *since && it.until && *it.until < now - **since; });
+    periods.resize(std::min(periods.size(), static_cast<std::size_t>(*limit)));
+  };
+  keep_recent(tenures);
+  keep_recent(disabled);
   if (call.values.has_flag(Opt::json)) {
-    print_line(wire::to_json(wire::History{status.cluster_id.value_or(ClusterId{}), tenures}));
+    print_line(wire::to_json(wire::History{.cluster_id = status.cluster_id.value_or(ClusterId{}),
+                                           .tenures = tenures,
+                                           .disabled = disabled}));
     return code;
   }
   const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
@@ -204,12 +223,12 @@ Expected<int> run_history(const ParsedCommand& call) {
   if (!present) {
     const std::string text = *name ? **name + " is on no machine" : paint(Style::red, no_goose);
     for (const std::string& line : folded(text, columns, 2)) print_line(line);
-    if (tenures.empty()) return code;
   }
-  const auto shown_now = present ? std::optional{now} : std::nullopt;
-  for (const std::string& line : history_lines(tenures, shown_now, paint, columns)) {
-    print_line(line);
+  if (present || !tenures.empty()) {
+    print_lines(
+        history_lines(tenures, present ? std::optional{now} : std::nullopt, paint, columns));
   }
+  print_disabled(disabled, paint);
   return code;
 }
 

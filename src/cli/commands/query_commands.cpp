@@ -1,5 +1,6 @@
 #include "cli/commands/commands.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -32,16 +33,22 @@ Duration since(Clock::time_point begin) {
 /// An operator restarts the nodes one after the other, and waits for each. A voter that may not
 /// vote yet cannot replace the next one, so it is waited for as well. So is a node that was away
 /// for so long that it joins again.
-bool is_waited_for(const wire::Status& status, bool must_be_goose) {
+bool is_waited_for(const wire::NameStatus& status, bool must_be_goose, bool must_run) {
+  if (must_run && (status.state != names::ServiceState::running || status.disabled)) return false;
   if (must_be_goose) return status.mode == wire::Mode::goose;
   return status.goose && status.role != wire::ShownRole::restarting &&
          status.role != wire::ShownRole::joining;
 }
 
 /// `name`: none stands for the leadership of the cluster.
-std::string why_not_yet(const wire::Status& status, bool must_be_goose,
+std::string why_not_yet(const wire::NameStatus& status, bool must_be_goose,
                         const std::optional<std::string>& name) {
   if (name && !status.goose) return *name + " is on no machine";
+  if (name && (!must_be_goose || status.mode == wire::Mode::goose)) {
+    const auto state = status.state.value_or(names::ServiceState::unknown);
+    return fmt::format("{} is still not running (state: {}{})", *name, wire::word_of(state),
+                       status.why ? "; " + *status.why : "");
+  }
   if (name) return *name + " is not on " + status.address;
   if (!status.goose) return "there is no goose";
   if (status.role == wire::ShownRole::joining) return status.address + " has not joined yet";
@@ -133,6 +140,8 @@ Expected<int> run_wait(const ParsedCommand& call) {
   }
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
+  const bool must_run = call.values.has_flag(Opt::running);
+  if (must_run && !*name) return refuse(exit_code::usage, "--running requires --name");
   const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
   if (!asked) return std::unexpected(asked.error());
   const Duration interval = asked->credentials ? wait_interval_in_tls : wait_interval;
@@ -155,7 +164,7 @@ Expected<int> run_wait(const ParsedCommand& call) {
       if (error->exit_code == exit_code::usage || is_too_old) return std::unexpected(*error);
     } else if (answer->status.role == wire::ShownRole::removed) {
       return refuse(exit_code::no, "{}: {}", answer->status.address, answer->status.cause);
-    } else if (is_waited_for(answer->status, must_be_goose)) {
+    } else if (is_waited_for(answer->status, must_be_goose, must_run)) {
       if (call.values.has_flag(Opt::quiet)) return exit_code::success;
       if (call.values.has_flag(Opt::json)) {
         print_body(answer->body);

@@ -67,14 +67,18 @@ const std::vector<Command> everyday_table{
          "responding yet, the command keeps retrying. NODE is the node to contact, and is "
          "equivalent to --node.\n\n"
          "With --name, wait until any machine has that service. With --name and --goose, wait "
-         "until the contacted node's machine has it.\n\n"
+         "until the contacted node's machine has it. Add --running to also wait until the service "
+         "has started and passed its health check.\n\n"
          "The exit code is 75 if the wait timed out, 69 if the node never responded, and 1 if "
          "the node has been removed from the cluster.",
-     .options = options_in({std::array{Opt::goose, Opt::any, Opt::name}, client_options}),
+     .options =
+         options_in({std::array{Opt::goose, Opt::any, Opt::name, Opt::running}, client_options}),
      .examples = {{"duckduckgoose wait --timeout 10s", "Wait up to 10 seconds for a goose"},
                   {"duckduckgoose wait --goose --node localhost:4002",
                    "Wait until the node on port 4002 is the goose"},
-                  {"duckduckgoose wait --name mail", "Wait until a machine has the service mail"}},
+                  {"duckduckgoose wait --name mail", "Wait until a machine has the service mail"},
+                  {"duckduckgoose wait --name mail --running",
+                   "Wait until mail is up and healthy"}},
      .timeout = wait_timeout,
      .run = run_wait},
     {.name = "members",
@@ -228,6 +232,33 @@ const std::vector<Command> everyday_table{
      .examples = {{"duckduckgoose uncordon b", "Uncordon the node on host b"}},
      .timeout = change_timeout,
      .run = run_cordon},
+    {.name = "disable",
+     .group = "Maintenance",
+     .arguments = {{.name = "NAME"}},
+     .summary = "Stop a service on all machines until it is enabled",
+     .details =
+         "Stop the service NAME without starting it elsewhere, and keep it stopped until you run "
+         "`duckduckgoose enable NAME`, even if machines restart in between. You can run this "
+         "command on any machine in the cluster.\n\n"
+         "The exit code is 0 once a quorum has saved the decision and the service has stopped. "
+         "It is 1 if the request was refused or the stop failed, and 75 if the wait timed out. "
+         "If the stop fails, the service remains disabled.",
+     .options = options_in({std::array{Opt::because}, client_options}),
+     .examples = {{"duckduckgoose disable db --because 'restoring a backup'",
+                   "Stop the service db, and record the reason"}},
+     .timeout = change_timeout,
+     .run = run_disable},
+    {.name = "enable",
+     .group = "Maintenance",
+     .arguments = {{.name = "NAME"}},
+     .summary = "Let a disabled service start again",
+     .details = "Undo `duckduckgoose disable`. The command returns once a quorum has saved the "
+                "decision. To wait for the service to start, run `duckduckgoose wait --name NAME "
+                "--running`.",
+     .options = options_in({client_options}),
+     .examples = {{"duckduckgoose enable db", "Start the service db again"}},
+     .timeout = change_timeout,
+     .run = run_enable},
     {.name = "spread",
      .group = "Maintenance",
      .summary = "Rebalance services evenly across machines",

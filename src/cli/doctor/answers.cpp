@@ -50,6 +50,14 @@ std::optional<KnownGoose> goose_in(const Answers& answers) {
   return goose;
 }
 
+bool is_disabled(const Answers& answers, const std::string& name) {
+  // A node that is cut off might have an outdated list, so only the goose counts.
+  const auto goose = goose_in(answers);
+  return goose && std::ranges::any_of(answers.nodes, [&](const NodeAnswer& it) {
+           return it.id == goose->id && std::ranges::count(it.figures.disabled, name) > 0;
+         });
+}
+
 std::set<std::string> services_not_running(const Answers& answers) {
   using enum names::ServiceState;
   std::set<std::string> wanted;
@@ -63,7 +71,9 @@ std::set<std::string> services_not_running(const Answers& answers) {
       if (it.state == running || it.state == unknown) may_run.insert(it.name);
     }
   }
-  std::erase_if(wanted, [&](const std::string& it) { return may_run.contains(it); });
+  std::erase_if(wanted, [&](const std::string& it) {
+    return may_run.contains(it) || is_disabled(answers, it);
+  });
   return wanted;
 }
 

@@ -85,6 +85,9 @@ struct KnownGoose {
 /// knows a goose.
 [[nodiscard]] std::optional<KnownGoose> goose_in(const Answers& answers);
 
+/// True if the goose reports that an operator has disabled the service `name`.
+[[nodiscard]] bool is_disabled(const Answers& answers, const std::string& name);
+
 /// True if the goose has answered and all members agree on it. If not, an election may be under
 /// way, and it is worth asking again.
 [[nodiscard]] bool is_settled(const Answers& answers);

@@ -102,6 +102,8 @@ void find_broken_services(const Evidence& it, Findings& found);
 void find_other_services(const Evidence& it, Findings& found);
 /// Adds the notes about services: other words in their settings, and failures that may be over.
 void note_services(const Members& members, Findings& found);
+/// Adds a note for each disabled service.
+void note_disabled_services(const Answers& answers, Findings& found);
 /// Finds machines that are unhealthy for a name, and so cannot run its service.
 void find_unhealthy_names(const Evidence& it, Findings& found);
 /// Finds names that no other machine could take over.

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
 
@@ -84,6 +85,7 @@ void find_lost_names(const Evidence& it, Findings& found) {
   if (!it.goose) return;
   for (const wire::SharedName& name : it.answers.names) {
     if (name.goose && !name.free_in_ms) continue;
+    if (name.disabled && !name.goose && !name.stopping) continue;
     std::string why = wire::trouble_with(name);
     Remedy remedy;  // without a command, `why` says what to type
     if (!name.cause) remedy.command = "duckduckgoose wait --name " + name.name;
@@ -101,13 +103,24 @@ void find_lost_names(const Evidence& it, Findings& found) {
   }
 }
 
+void note_disabled_services(const Answers& answers, Findings& found) {
+  const auto goose = goose_in(answers);
+  for (const wire::SharedName& it : answers.names) {
+    if (!goose || !it.disabled) continue;
+    found.add("name_disabled", goose->name,
+              fmt::format("reports that {} has been {}", it.name, disabled_text(*it.disabled)),
+              {"duckduckgoose enable " + it.name});
+  }
+}
+
 void find_unhealthy_names(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     const std::string& address = member->status->address;
     for (const std::string& name : member->figures.ill_names) {
       const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
       // It is on no machine, and that was said with the reason.
-      if (shared != it.answers.names.end() && shared->cause && shared->runners == 0) continue;
+      const bool is_listed = shared != it.answers.names.end() && !shared->disabled;
+      if (is_listed && shared->cause && shared->runners == 0) continue;
       const auto* const runner = runner_on(*member, name);
       const auto state = runner != nullptr ? runner->state : names::ServiceState::unknown;
       // find_broken_services() has said it.
@@ -126,6 +139,7 @@ void find_names_without_failover(const Evidence& it, Findings& found) {
   for (const wire::SharedName& name : it.answers.names) {
     const auto cordoned = cordoned_runners(it, name);
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
+    if (name.disabled) continue;
     if (is_refused_somewhere(it, name.name) || find_unready_spares(it, name.name, found)) continue;
     const std::string machine = place_of(*name.goose);
     names[{machine, cordoned}].push_back(name.name);

@@ -147,6 +147,22 @@ SeenBy whole_turns(const std::vector<SeenBy>& seen) {
   return whole;
 }
 
+std::vector<wire::DisabledPeriod> merged_disabled(const std::vector<SeenBy>& seen) {
+  std::map<std::pair<wire::WallTime, std::string>, wire::DisabledPeriod, std::greater<>> periods;
+  for (const SeenBy& by : seen) {
+    for (const wire::DisabledPeriod& it : by.history.disabled) {
+      wire::DisabledPeriod& known = periods.try_emplace({it.from, it.name}, it).first->second;
+      // A node that was down learns of `enable` late, so the earliest time is the best.
+      if (it.until && (!known.until || it.until < known.until)) known.until = it.until;
+      if (!known.because) known.because = it.because;
+    }
+  }
+  std::vector<wire::DisabledPeriod> all;
+  all.reserve(periods.size());
+  for (auto& [key, period] : periods) all.push_back(std::move(period));
+  return all;
+}
+
 std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
                                      std::optional<Token> present) {
   std::map<Token, Views, std::greater<>> all;

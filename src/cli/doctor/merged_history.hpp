@@ -20,6 +20,9 @@ struct SeenBy {
 /// has seen the name move to machine b, and n2, the next goose, has seen it leave b.
 [[nodiscard]] SeenBy whole_turns(const std::vector<SeenBy>& seen);
 
+/// Merges the periods during which services were disabled, the newest first.
+[[nodiscard]] std::vector<wire::DisabledPeriod> merged_disabled(const std::vector<SeenBy>& seen);
+
 /// Merges the tenures of all nodes, the newest first. `present` is the token of the present goose,
 /// or none if there is no goose.
 ///

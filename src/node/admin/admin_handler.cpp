@@ -22,6 +22,11 @@ Flaw check_invitation(AdminRequest& request, NodeId /*me*/) {
   return read ? Flaw{} : read.error();
 }
 
+Flaw check_disable(AdminRequest& request, NodeId /*me*/) {
+  const auto read = wire::parse_request<wire::DisableRequest>(request.body);
+  return read ? Flaw{} : read.error();
+}
+
 /// A handover that names no successor must not be repeated blindly. `flag` says what to do instead.
 template <bool AdminRequest::* flag>
 Flaw prepare_handover(AdminRequest& request, NodeId /*me*/) {
@@ -56,7 +61,7 @@ void perform_by(AdminHandler& handler, const AdminRequest& request, OnResult on_
 std::span<const AdminHandler::Operation> AdminHandler::operations() {
   using Admin = AdminHandler;
   constexpr auto cordon = perform_by<&Admin::cordons_, &Cordons::set>;
-  static constexpr std::array<Operation, 9> table{{
+  static constexpr std::array<Operation, 11> table{{
       {"DELETE", wire::members_path, drop_body,
        perform_by<&Admin::members_, &MembershipChanges::remove>},
       {"POST", "/members", check_invitation,
@@ -65,6 +70,9 @@ std::span<const AdminHandler::Operation> AdminHandler::operations() {
        perform_by<&Admin::handover_, &Handover::hand_over>},
       {"POST", "/names/NAME/handover", prepare_handover<&AdminRequest::is_once>,
        perform_by<&Admin::names_, &NameRequests::move>},
+      {"POST", "/names/NAME/disable", check_disable,
+       perform_by<&Admin::names_, &NameRequests::disable>},
+      {"POST", "/names/NAME/enable", drop_body, perform_by<&Admin::names_, &NameRequests::enable>},
       {"POST", wire::cordon_path, prepare_cordon, cordon},
       {"POST", wire::uncordon_path, prepare_cordon, cordon},
       {"POST", "/settings", prepare_settings, perform_by<&Admin::settings_, &SettingsChanges::set>},

@@ -66,6 +66,7 @@ Result NameRequests::page_after(std::string_view name) const {
   if (!views) return not_goose();
   std::map<std::string, const names::NameAllocator::View*> all;  // null: no machine asks for it
   for (const auto& [it, runners] : facts_.name_exchange.sync().services()) all[it] = nullptr;
+  for (const DisabledName& it : node_.engine.config().disabled) all[it.name] = nullptr;
   for (const names::NameAllocator::View& view : *views) all[view.name] = &view;
   wire::NamesPage page;
   std::size_t bytes = 0;
@@ -89,6 +90,10 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   if (!wanted) return on_result(bad_request(wanted.error().reason));
   const auto views = facts_.name_exchange.view(net::Loop::now());
   if (!views) return on_result(not_goose());
+  if (node_.engine.config().find_disabled(name) != nullptr) {
+    return on_result(conflict(
+        "disabled", name + " is disabled. Run `duckduckgoose enable " + name + "` to start it."));
+  }
   const auto* const view = find_view(*views, name);
   if (view == nullptr) return on_result(unknown_name(name));
   if (!view->holder) {

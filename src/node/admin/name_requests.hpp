@@ -5,14 +5,16 @@
 
 namespace duckduckgoose::node {
 
-/// Carries out the requests about names that only the goose can answer: it lists all names, and
-/// moves a name to another machine.
+/// Carries out the requests about names that only the goose can answer: it lists all names,
+/// moves a name to another machine, and disables or enables a name.
 class NameRequests {
  public:
   NameRequests(AdminContext& node, const StatusInputs& facts) : node_{node}, facts_{facts} {}
 
-  void list(const AdminRequest& request, OnResult on_result);  ///< GET /names?after=NAME.
-  void move(const AdminRequest& request, OnResult on_result);  ///< POST /names/NAME/handover.
+  void list(const AdminRequest& request, OnResult on_result);     ///< GET /names?after=NAME.
+  void move(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/handover.
+  void disable(const AdminRequest& request, OnResult on_result);  ///< POST /names/NAME/disable.
+  void enable(const AdminRequest& request, OnResult on_result);   ///< POST /names/NAME/enable.
 
  private:
   /// A name on its way to another machine.
@@ -26,6 +28,13 @@ class NameRequests {
   [[nodiscard]] Result page_after(std::string_view name) const;
   void begin_move(const AdminRequest& request, OnResult on_result);
   void await_move(const MovingName& moving, Instant until, OnResult on_result);
+
+  // name_switches.cpp
+  [[nodiscard]] std::optional<Duration> delay_of_known(const std::string& name) const;
+  [[nodiscard]] std::optional<Result> why_not_disable(const std::string& name) const;
+  void begin_disable(const AdminRequest& request, OnResult on_result);
+  void await_stop(const std::string& name, Instant until, OnResult on_result);
+  void begin_enable(const AdminRequest& request, OnResult on_result);
 
   static constexpr std::size_t early_max = 1024;  ///< The most requests in `early_`.
 

@@ -1,6 +1,7 @@
 #include "node/history/history.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <ranges>
 #include <tuple>
 #include <utility>
@@ -37,6 +38,7 @@ void History::load() {
   }
   cluster_ = kept->cluster_id;
   for (wire::PastTenure& it : kept->tenures) seen_.push_back({.tenure = std::move(it)});
+  disabled_ = std::move(kept->disabled);
   if (kept->names) names_.load(*std::move(kept->names));
   if (!has_goose()) return;
   // began() takes this back if that goose still leads
@@ -62,6 +64,7 @@ void History::enter(ClusterId cluster) {
             "the history in " + file_.path() + " is that of another cluster and begins anew");
   seen_.clear();
   names_ = {};
+  disabled_.clear();
 }
 
 bool History::began(ClusterId cluster, wire::PastTenure tenure, bool took_part) {
@@ -159,6 +162,36 @@ void History::catch_up(const std::vector<wire::PastTenure>& theirs) {
   if (seen_.size() > tenures_max) seen_.resize(tenures_max);
 }
 
+void History::note_disabled(const std::vector<DisabledName>& disabled) {
+  const auto is_same = [](const wire::DisabledPeriod& period, const DisabledName& entry) {
+    return period.name == entry.name && period.from == wire::WallTime{milliseconds{entry.since}};
+  };
+  const std::vector<wire::DisabledPeriod> before = disabled_;
+  for (wire::DisabledPeriod& it : disabled_) {
+    if (it.until || std::ranges::any_of(disabled, std::bind_front(is_same, it))) continue;
+    it.until = std::max(it.from, wall_time_of(net::Loop::now()));
+    log_.info("name_enabled", it.name + " was enabled", {{"name", it.name}});
+  }
+  for (const DisabledName& it : disabled) {
+    auto period =
+        std::ranges::find_if(disabled_, [&](const auto& known) { return is_same(known, it); });
+    if (period == disabled_.end()) {
+      period = disabled_.insert(disabled_.begin(),
+                                {.name = it.name, .from = wire::WallTime{milliseconds{it.since}}});
+      log_.info("name_disabled",
+                it.name + " was disabled" + (it.because.empty() ? "" : ": " + it.because),
+                {{"name", it.name}});
+    }
+    period->until.reset();  // An `enable` that never reached a quorum can be rolled back.
+    if (!it.because.empty()) period->because = it.because;
+  }
+  // Drop the oldest finished periods. There are at most Configuration::disabled_max others.
+  for (std::size_t i = disabled_.size(); i-- > 0 && disabled_.size() > tenures_max;) {
+    if (disabled_[i].until) disabled_.erase(disabled_.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+  if (disabled_ != before) save_later();
+}
+
 std::optional<NameHistory::LastGoose> History::last_goose() const {
   if (seen_.size() < 2) return std::nullopt;
   const Seen& newest = seen_.front();
@@ -210,6 +243,7 @@ void History::save() {
   }
   wire::History all = of(cluster_, tenures_max);
   if (auto names = names_.all(); !names.empty()) all.names = std::move(names);
+  all.disabled = disabled_;
   std::string text = wire::to_json(all);
   // The next start reads no longer file. The tenures of the geese matter more than the names.
   if (text.size() > wire::answer_bytes_max) {

@@ -9,6 +9,7 @@
 #include "net/loop.hpp"
 #include "node/history/history_file.hpp"
 #include "node/history/name_history.hpp"
+#include "raft/configuration.hpp"
 #include "wire/history.hpp"
 
 namespace duckduckgoose::node {
@@ -60,6 +61,10 @@ class History {
   /// The history of the names. After a change call names_changed(), so that the file is written.
   [[nodiscard]] NameHistory& names() { return names_; }
   void names_changed() { save_later(); }
+  /// Records which services have been disabled or enabled, given the list in a new configuration.
+  void note_disabled(const std::vector<DisabledName>& disabled);
+  /// The periods during which services were disabled, the newest first.
+  [[nodiscard]] const std::vector<wire::DisabledPeriod>& disabled() const { return disabled_; }
   /// The goose before the present one, and until when it led. None: this node does not know.
   [[nodiscard]] std::optional<NameHistory::LastGoose> last_goose() const;
 
@@ -112,6 +117,7 @@ class History {
   std::vector<Seen> seen_;  ///< The tenures, the newest first.
   bool continues_ = false;  ///< True if the next cluster is to keep these tenures.
   NameHistory names_;
+  std::vector<wire::DisabledPeriod> disabled_;
   std::optional<std::string> because_;  ///< The reason for the next tenure: see explain().
   net::Timer timer_;                    ///< Begins the next write. Not set: all is written.
   net::Timer confirm_timer_;            ///< Fires every `confirm_every`.

@@ -24,6 +24,7 @@ bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, 
   for (const wire::SharedName& it : names) {
     Last& last = last_[it.name];
     const auto token = it.goose ? it.token : std::nullopt;
+    if (it.disabled) last.was_disabled = true;
     if (token == last.token) {
       if (it.goose) last.heard = now - milliseconds{it.goose->heard_ms.value_or(0)};
       if (token) note_silence(it.name, last, it.free_in_ms.has_value());
@@ -127,6 +128,7 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
     return;
   }
   if (!longer && !last.ended && !turns.empty()) recall(name, turns.front(), last);
+  if (std::exchange(last.was_disabled, false)) last.why = {"enabled", "an operator enabled it"};
   wire::PastTenure turn{
       .goose = {.id = name.goose->id, .address = name.goose->address},
       .term = term,

@@ -83,10 +83,11 @@ class NameHistory {
   /// The state of one name: the machine that has the name now, or how the last machine lost it.
   struct Last {
     std::optional<Token> token{};  ///< The token of the turn. None: no machine has the name.
-    std::string machine{};   ///< The address of the machine, or else the short id of its node.
-    bool is_silent = false;  ///< The machine has stopped renewing the name.
-    wire::WallTime heard{};  ///< When the machine said last that it has the name.
-    bool is_moving = false;  ///< An operator has asked to move the name.
+    std::string machine{};      ///< The address of the machine, or else the short id of its node.
+    bool is_silent = false;     ///< The machine has stopped renewing the name.
+    wire::WallTime heard{};     ///< When the machine said last that it has the name.
+    bool is_moving = false;     ///< An operator has asked to move the name.
+    bool was_disabled = false;  ///< The name has been disabled since the last turn began.
     std::optional<std::string> because{};   ///< The reason that the operator has given, if any.
     std::optional<wire::WallTime> ended{};  ///< When the last turn ended. None: that is not known.
     bool is_guess = false;                  ///< True if the turn may have ended later than `ended`.

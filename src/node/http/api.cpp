@@ -70,6 +70,11 @@ net::Response get_history(const StatusInputs& facts, const net::Request& request
     }
   };
   cut(history.tenures);
+  for (const wire::DisabledPeriod& it : facts.context.history.disabled()) {
+    if (history.disabled.size() == *limit || (!name.empty() && it.name != name)) continue;
+    history.disabled.push_back(it);
+    if (!may_change) history.disabled.back().because.reset();
+  }
   if (name.empty() && value_of(request.target, "names")) {
     history.names = facts.context.history.names().all();
     for (wire::NamedHistory& it : *history.names) cut(it.tenures);

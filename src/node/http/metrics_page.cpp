@@ -57,6 +57,10 @@ void show_cluster(wire::MetricsWriter& out, const Configuration& config,
       .add(*status.tolerates_hosts);
   out.gauge("duckduckgoose_observers", "The nodes without a vote that this node knows.")
       .add(*status.observers);
+  if (!config.disabled.empty()) {
+    out.gauge("duckduckgoose_name_disabled", "1 for each service that an operator has disabled.");
+    for (const DisabledName& it : config.disabled) out.add(1, {{"name", it.name}});
+  }
   out.gauge("duckduckgoose_link_up", "1: this voter is connected to this node.");
   for (const wire::MemberStatus& it : status.members) {
     if (it.voter && it.id != status.id) out.add(it.connected, {{"peer", wire::to_text(it.id)}});
@@ -141,9 +145,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   };
   const auto is_here = [&](const auto& it) { return turn_here(agent, it.name, now) != nullptr; };
   each(wire::name_is_goose, is_here);
-  each(wire::name_healthy, [&](const auto& it) {
-    return it.state != failed && exchange.report_on(it.name).trouble.empty();
-  });
+  each(wire::name_healthy, [&](const auto& it) { return !exchange.is_ill(it.name, it.state); });
   each(wire::name_running, [&](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == running && is_here(it)};
   });

@@ -84,7 +84,8 @@ POST:
 constexpr std::string_view paths_of_names = R"(
 /names           all services, where they are, and in which state
 /names/NAME/...  status, goose, duck, hold and handover as above, for one service;
-                 running is 200 where it runs and its check has succeeded
+                 running is 200 where it runs and its check has succeeded;
+                 POST disable stops it on all machines until POST enable
 )";
 
 }  // namespace

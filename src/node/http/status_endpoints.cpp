@@ -58,13 +58,13 @@ wire::Figures figures_of(const StatusInputs& facts) {
   for (const auto& [name, runner] : facts.name_exchange.runners_here()) {
     figures.runners.push_back(runner.at(net::Loop::now()));
     // An older `status --all` reads only `ill_names`.
-    if (runner.status.state == names::ServiceState::failed) figures.ill_names.push_back(name);
+    if (facts.name_exchange.is_ill(name, runner.status.state)) figures.ill_names.push_back(name);
   }
+  for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
   for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
     if (entry.runners.empty()) continue;
     figures.names.push_back(name);
     const names::Report report = facts.name_exchange.report_on(name);
-    if (!report.trouble.empty()) figures.ill_names.push_back(name);
     for (const std::string& it : report.notes) figures.notes.push_back({name, it});
     if (std::string note = facts.name_exchange.units().note_on(name); !note.empty()) {
       figures.notes.push_back({name, std::move(note)});

@@ -141,6 +141,16 @@ std::optional<names::NameAllocator::Moved> NameExchange::move(const std::string&
   return moved;
 }
 
+bool NameExchange::has_stopped(const std::string& name, Instant now) const {
+  return allocator_ && allocator_->has_stopped(now, names::authority_of(engine_.raft()), name);
+}
+
+bool NameExchange::is_ill(const std::string& name, names::ServiceState state) const {
+  const names::Report report = report_on(name);
+  if (engine_.config().find_disabled(name) != nullptr) return report.on_duck_failure.has_value();
+  return state == names::ServiceState::failed || !report.trouble.empty();
+}
+
 std::optional<Duration> NameExchange::next_promise(Duration wanted) {
   if (!allocator_) return wanted;  // the core refuses the change
   update();                        // the allocator has to know the present promise
@@ -166,11 +176,12 @@ void NameExchange::goose_changed(const Leadership& leadership) {
 NameExchange::NodeState NameExchange::node_state() const {
   const Raft& core = engine_.raft();
   const Leadership known = core.leadership();
+  const auto authority = names::authority_of(core);
   return {.goose = known.leader,
           .is_linked = known.leader && peers_.has(known.leader->id),
           .term = known.term,
           .config = engine_.config().stamp,
-          .may_answer = names::authority_of(core).has_value(),
+          .authority = authority ? std::optional{authority->version} : std::nullopt,
           .is_cordoned = context_.directory.is_cordoned()};
 }
 

@@ -65,6 +65,11 @@ class NameExchange {
   /// machine that waits for it. None: this node is not the goose.
   [[nodiscard]] std::optional<names::NameAllocator::Moved> move(const std::string& name,
                                                                 std::optional<NodeId> heir);
+  /// True if this node is the goose, and knows that the disabled service `name` has stopped.
+  [[nodiscard]] bool has_stopped(const std::string& name, Instant now) const;
+  /// True if the runner of `name` on this machine has a problem that an operator should look at.
+  /// While a service is disabled, only a failed stop counts.
+  [[nodiscard]] bool is_ill(const std::string& name, names::ServiceState state) const;
   /// The next value that the promise of the configuration may take on the way to `wanted`. Names
   /// may force the promise to change in steps (docs/protocol.md, rule N8). None: no step is allowed
   /// yet, so the caller retries soon. If the change fails, the caller has to call this function
@@ -100,7 +105,8 @@ class NameExchange {
     bool is_linked = false;  ///< This node has a link to the goose.
     Term term{};
     ConfigVersion config{};
-    bool may_answer = false;  ///< This node is the goose, and has a lease.
+    /// The configuration version under which this node can grant names. None: it cannot grant any.
+    std::optional<std::uint64_t> authority{};
     bool is_cordoned = false;
     bool operator==(const NodeState&) const = default;
   };

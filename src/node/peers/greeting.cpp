@@ -73,6 +73,18 @@ RefusePeer old_copy() {
           .here = "its data are an old copy"};
 }
 
+RefusePeer too_old_to_join() {
+  return {.to_peer = "this node is too old to join while a service is disabled; upgrade it",
+          .here = "it is too old to join while a service is disabled; upgrade it"};
+}
+
+std::optional<Message> reduced_for(const wire::Hello& theirs, const Message& message) {
+  if (!message.config || wire::can_carry(theirs.protocol, *message.config)) return std::nullopt;
+  Message reduced = message;
+  reduced.config.reset();
+  return reduced;
+}
+
 Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart) {
   if (!wire::agree(mine.protocol, theirs.protocol)) return no_common_version(mine, theirs);
   const NodeId id = mine.incarnation.id;

@@ -43,6 +43,12 @@ using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, Ref
 /// The refusal for a node that wants to join, but was a member before and runs on an old copy of
 /// its data, such as a restored backup.
 [[nodiscard]] RefusePeer old_copy();
+/// The refusal of a joining node that would drop the list of disabled services.
+[[nodiscard]] RefusePeer too_old_to_join();
+
+/// Returns `message` without its configuration if the peer must not receive that (see
+/// wire::can_carry()). None: `message` can be sent as it is.
+[[nodiscard]] std::optional<Message> reduced_for(const wire::Hello& theirs, const Message& message);
 
 /// The number of a link at each of its two nodes. Each node counts its links, so a newer link has a
 /// higher number.

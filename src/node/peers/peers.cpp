@@ -134,7 +134,10 @@ void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
   }
   if (std::holds_alternative<WelcomePeer>(greeting)) {
     if (owner_.is_old_copy(theirs)) return refuse(connection, old_copy());
-    connection.link->send(wire::encode(me_.welcome()));
+    const wire::Welcome welcome = me_.welcome();
+    if (!wire::can_carry(theirs.protocol, welcome.enrolment->config))
+      return refuse(connection, too_old_to_join());
+    connection.link->send(wire::encode(welcome));
   } else if (std::holds_alternative<AwaitWelcome>(greeting)) {
     if (!theirs.cluster_id) {
       connection.link->send(wire::encode(me_.welcome()));
@@ -172,8 +175,9 @@ void Peers::refused(Incarnation who, Refusal why) {
 
 void Peers::reject(Connection& connection, Refusal why) {
   ++counts_.refused_links;
-  const NodeId id = connection.link->theirs()->incarnation.id;
-  connection.link->send(wire::encode(me_.rejection(id, why)));
+  const wire::Hello& theirs = *connection.link->theirs();
+  const Message rejection = me_.rejection(theirs.incarnation.id, why);
+  connection.link->send(wire::encode(reduced_for(theirs, rejection).value_or(rejection)));
   const std::string text{to_text(why)};
   if (connection.goal) routes_.failed(*connection.goal, "this node refused it: " + text);
   connection.link->close(Close::refused, "refused: " + text);
@@ -386,7 +390,8 @@ void Peers::send(NodeId to, const Message& message, const wire::AboutNames& abou
   const auto known = peers_.find(to);
   if (known == peers_.end()) return;
   ++counts_.sent[wire::type_of(message.body)];
-  known->second.current().link->send(encoded(message, about_names));
+  const auto reduced = reduced_for(known->second.hello, message);
+  known->second.current().link->send(encoded(reduced ? *reduced : message, about_names));
 }
 
 void Peers::send(NodeId to, std::string frame) {
@@ -400,7 +405,8 @@ void Peers::send_to_others(const Message& notice, const std::vector<NodeId>& exc
     if (std::ranges::find(except, id) != except.end()) continue;
     if (!text) text = encoded(notice);
     ++counts_.sent[wire::type_of(notice.body)];
-    known.current().link->send(text);
+    const auto reduced = reduced_for(known.hello, notice);
+    known.current().link->send(reduced ? encoded(*reduced) : text);
   }
 }
 

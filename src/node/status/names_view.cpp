@@ -13,6 +13,11 @@ namespace {
 /// The longest reason of a machine in a SharedName. With all its machines a name must fit a reply.
 constexpr std::size_t why_bytes_max = 256;
 
+wire::Disabled disabled_of(const DisabledName& entry) {
+  return {.since = wire::WallTime{std::chrono::milliseconds{entry.since}},
+          .because = entry.because.empty() ? std::nullopt : std::optional{entry.because}};
+}
+
 /// All that a status says of this node, whatever the name.
 wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name, Instant now) {
   const Record& record = facts.engine.record();
@@ -125,6 +130,19 @@ std::string why_blocked(const StatusInputs& facts, const wire::SharedName& name,
          name.name + "` there";
 }
 
+/// Marks the service if it is disabled. Once it has stopped, that is also its `cause`, which is all
+/// that an older client shows.
+void show_disabled(const StatusInputs& facts, wire::SharedName& shown, Instant now) {
+  const DisabledName* const entry = facts.engine.config().find_disabled(shown.name);
+  if (entry == nullptr) return;
+  shown.disabled = disabled_of(*entry);
+  shown.disabled->stopped = facts.name_exchange.has_stopped(shown.name, now);
+  if (entry->delay > Duration{0} && !shown.delay_ms) shown.delay_ms = ms_of(entry->delay);
+  if (shown.goose || shown.stopping) return;
+  shown.cause = "it is disabled" + (entry->because.empty() ? "" : " (" + entry->because + ")");
+  shown.free_in_ms.reset();
+}
+
 }  // namespace
 
 bool knows_names(const StatusInputs& facts, Instant now) {
@@ -154,6 +172,7 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
     if (left > Duration{0} && !view.blocker) shown.free_in_ms = ms_of(left);
     add_machines(facts, shown, view.waiting, now);
     if (view.blocker) shown.cause = why_blocked(facts, shown, *view.blocker);
+    show_disabled(facts, shown, now);
     return shown;
   }
   // Each answer to its node makes a grant whole again, about ten times in a promise. While an
@@ -173,6 +192,7 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   if (longer) shown.longer = true;
   if (view.leaves) shown.leaves = true;
   add_machines(facts, shown, view.waiting, now);
+  show_disabled(facts, shown, now);
   return shown;
 }
 
@@ -187,6 +207,7 @@ std::optional<wire::SharedName> untaken_name(const StatusInputs& facts, const st
     if (!it.why || (shown.cause && !runner.cordoned)) continue;
     shown.cause = why_not_taken(it.address.value_or(wire::short_text(it.id)), runner);
   }
+  show_disabled(facts, shown, now);
   return shown.cause ? std::optional{std::move(shown)} : std::nullopt;
 }
 
@@ -204,6 +225,8 @@ std::optional<wire::NameStatus> status_here(const StatusInputs& facts, const std
   const names::NameAgent::Entry* const turn = turn_here(facts.name_exchange.agent(), name, now);
   if (turn == nullptr) return std::nullopt;
   wire::NameStatus status = of_this_node(facts, name, now);
+  if (const auto* const entry = facts.engine.config().find_disabled(name))
+    status.disabled = disabled_of(*entry);
   status.mode = wire::Mode::goose;
   status.token = turn->token;
   status.lease_ms = ms_of(turn->until - now);
@@ -255,6 +278,7 @@ std::vector<wire::SharedName> names_here(const StatusInputs& facts, const std::s
 wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::SharedName& entry,
                                   Instant now) {
   wire::NameStatus status = of_this_node(facts, entry.name, now);
+  status.disabled = entry.disabled;
   const std::string why_nowhere = wire::trouble_with(entry);
   if (!why_nowhere.empty()) status.cause = why_nowhere;
   if (!entry.goose || !why_nowhere.empty()) return status;

@@ -72,6 +72,7 @@ void Reporter::config_changed(const Configuration& before) {
   std::erase_if(observed_.heard, [&](const auto& it) { return !config.has(it.first); });
   if (before.members != config.members) observed_.voters_since = net::Loop::now();
   log_.voters(before);
+  context_.history.note_disabled(config.disabled);
   std::vector<Member> newcomers = config.members;
   std::erase_if(newcomers, [&](const Member& it) { return before.has(it.id); });
   history_.send_last_turns(newcomers);

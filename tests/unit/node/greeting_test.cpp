@@ -86,6 +86,16 @@ TEST(Greeting, refuses_to_join_two_machines_under_a_loopback_address) {
 }
 
 // No version in common: one sentence names both ranges, and the node that must be upgraded first.
+TEST(Greeting, withholds_a_configuration_with_disabled_services_from_an_older_node) {
+  const wire::Hello older{.protocol = {.min = 1, .max = 1}};
+  Message message{.config = Configuration{}, .body = Heartbeat{}};
+  EXPECT_FALSE(reduced_for(older, message));
+  message.config->disabled = {{.name = "mail"}};
+  EXPECT_FALSE(reduced_for(wire::Hello{}, message));
+  ASSERT_TRUE(reduced_for(older, message));
+  EXPECT_FALSE(reduced_for(older, message)->config);
+}
+
 TEST(Greeting, refuses_a_protocol_that_it_does_not_speak) {
   wire::Hello old = hello(1);
   old.version = "0.3.1";

@@ -1,0 +1,141 @@
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <string>
+#include <thread>
+
+#include "cli/args/terminal.hpp"
+#include "cli/client/name_status.hpp"
+#include "cli/client/status_text.hpp"
+#include "cli/commands/change_commands.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/config/name_file.hpp"
+#include "wire/rules.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr Duration stop_poll_interval = std::chrono::milliseconds{100};
+
+/// The service to disable or enable, and the node that receives the request.
+struct Switch {
+  std::string name;
+  TargetNode asked;
+};
+
+Expected<Switch> switch_in(const ParsedCommand& call) {
+  const std::string& name = call.arguments.front();
+  if (auto valid = check_name(name, Capitals::taken); !valid) return std::unexpected(valid.error());
+  const bool names_node = call.values.has_flag(Opt::node);
+  if (const auto store = read_trusted_store(name); !names_node && store && !store->place.empty()) {
+    return refuse(exit_code::no,
+                  "cannot {} {}: it uses an external store (DUCK_ELECTOR); stop or start its "
+                  "runner on each machine instead",
+                  call.command.name, name);
+  }
+  const auto node = target_node(call.values, call.command.timeout);
+  if (!node) return std::unexpected(node.error());
+  auto asked = as_operator(call.values, *node);
+  if (!asked) return std::unexpected(asked.error());
+  return Switch{name, *std::move(asked)};
+}
+
+Expected<net::ClientResponse> post(const Switch& it, std::string_view path, std::string_view body) {
+  return ask(it.asked, "POST", only_for(it.asked, wire::target_of(it.name, path)), body);
+}
+
+/// The goose's view of the service. None: there is no goose, or it does not list the service.
+std::optional<wire::SharedName> look_up(Switch it) {
+  it.asked.timeout = std::min(it.asked.timeout, goose_query_timeout);
+  const auto names = ask_names(it.asked).value_or(std::vector<wire::SharedName>{});
+  const auto found = std::ranges::find(names, it.name, &wire::SharedName::name);
+  return found == names.end() ? std::nullopt : std::optional{*found};
+}
+
+/// Adds the machines on which a stop might have failed.
+void add_suspects(const std::optional<wire::SharedName>& service, std::set<std::string>& machines) {
+  if (!service) return;
+  if (service->goose && !service->free_in_ms) machines.insert(place_of(*service->goose));
+  if (service->stopping && !service->free_in_ms) machines.insert(place_of(*service->stopping));
+  for (const wire::MachineState& it : service->machines) {
+    if (it.state == names::ServiceState::aside) machines.insert(place_of(it));
+  }
+}
+
+Expected<void> check_stops(const Values& values, const std::string& name,
+                           const std::set<std::string>& machines) {
+  for (const std::string& address : machines) {
+    const auto there = ask_status_at(values, address, goose_query_timeout, name);
+    if (!there || !there->status.on_duck_failure) continue;
+    return refuse(exit_code::no,
+                  "{0} is disabled, but did not stop cleanly on {1} ({2}) and might still be "
+                  "running there; run `duckduckgoose status --name {0}` for details",
+                  name, address, *there->status.on_duck_failure);
+  }
+  return {};
+}
+
+/// Polls until the goose reports that the service has stopped. Repeating the request instead could
+/// undo another operator's `enable`.
+Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_point end,
+                          std::set<std::string>& suspects) {
+  bool was_disabled = false;
+  Duration extra{0};
+  for (; Clock::now() < end + extra; std::this_thread::sleep_for(stop_poll_interval)) {
+    const auto service = look_up(it);
+    if (service && !service->disabled && was_disabled) {
+      return refuse(exit_code::no, "{} was enabled again before it had stopped", it.name);
+    }
+    if (!service || !service->disabled) continue;
+    if (service->disabled->stopped) return {};
+    extra = std::max(extra, extra_wait(values, std::span{&*service, 1}));
+    const bool is_silent = values.has_flag(Opt::quiet) || values.has_flag(Opt::json);
+    if (!std::exchange(was_disabled, true) && !is_silent) {
+      print_line("Waiting up to " + time_until(end + extra) + " for " + it.name + " to stop.");
+    }
+    add_suspects(service, suspects);
+    if (!service->stopping || service->free_in_ms) continue;
+    if (auto clean = check_stops(values, it.name, {place_of(*service->stopping)}); !clean)
+      return clean;
+  }
+  return refuse(exit_code::try_again,
+                "timed out: {0} {1}; run `duckduckgoose disable {0}` again to keep waiting",
+                it.name,
+                was_disabled ? "is disabled, but might still be running" : "might not be disabled");
+}
+
+}  // namespace
+
+Expected<int> run_disable(const ParsedCommand& call) {
+  wire::DisableRequest request;
+  if (const auto because = call.values.find(Opt::because)) request.because = because->text;
+  if (const auto flaw = wire::flaw_in(request)) return refuse(exit_code::usage, "--{}", *flaw);
+  const auto it = switch_in(call);
+  if (!it) return std::unexpected(it.error());
+  const Clock::time_point end = Clock::now() + it->asked.timeout;
+  std::set<std::string> suspects;
+  add_suspects(look_up(*it), suspects);
+  auto answer = post(*it, "/disable", wire::to_json(request));
+  if (answer && answer->status == http_accepted) {
+    const auto stopped = await_stop(call.values, *it, end, suspects);
+    if (!stopped) return std::unexpected(stopped.error());
+    answer->status = 200;
+    answer->body = wire::to_json(wire::Done{.detail = it->name + " is disabled and has stopped."});
+  }
+  if (answer && answer->status == 200) {
+    add_suspects(look_up(*it), suspects);
+    const auto clean = check_stops(call.values, it->name, suspects);
+    if (!clean) return std::unexpected(clean.error());
+  }
+  return show_change(call, it->asked, answer);
+}
+
+Expected<int> run_enable(const ParsedCommand& call) {
+  const auto it = switch_in(call);
+  if (!it) return std::unexpected(it.error());
+  return show_change(call, it->asked, post(*it, "/enable", {}));
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,143 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "node/admin/name_requests.hpp"
+#include "wire/duration.hpp"
+#include "wire/runner_status.hpp"
+
+/// Disabling and enabling a service (docs/protocol.md, rule N13).
+namespace duckduckgoose::node {
+
+namespace {
+
+/// The name in the request's path. Empty: the path is a bare /disable or /enable.
+std::string name_in_path(const AdminRequest& request) {
+  const auto path = wire::parse_name_path(net::path_of(request.target));
+  return path ? std::string{path->name} : std::string{};
+}
+
+Result name_is_missing() {
+  return bad_request("The path must name a service, as in /names/mail/disable.");
+}
+
+/// Adds `entry` to the list. If the service is disabled already, only a new reason takes effect.
+SetDisabled with_disabled(std::vector<DisabledName> names, const DisabledName& entry) {
+  const auto at = std::ranges::lower_bound(names, entry.name, {}, &DisabledName::name);
+  if (at == names.end() || at->name != entry.name) {
+    names.insert(at, entry);
+  } else if (!entry.because.empty()) {
+    at->because = entry.because;
+  }
+  return {std::move(names)};
+}
+
+Result too_many_disabled() {
+  return conflict("too_many_disabled",
+                  fmt::format("At most {} services can be disabled at a time. Enable one first.",
+                              Configuration::disabled_max));
+}
+
+}  // namespace
+
+void NameRequests::disable(const AdminRequest& request, OnResult on_result) {
+  when_names_are_known(std::bind_front(&NameRequests::begin_disable, this, request),
+                       std::move(on_result));
+}
+
+void NameRequests::enable(const AdminRequest& request, OnResult on_result) {
+  when_names_are_known(std::bind_front(&NameRequests::begin_enable, this, request),
+                       std::move(on_result));
+}
+
+/// The longest takeover delay that any machine has reported for `name`, including cordoned ones,
+/// which the allocator does not hear from. None: this goose knows no such service.
+std::optional<Duration> NameRequests::delay_of_known(const std::string& name) const {
+  std::optional<Duration> longest;
+  const auto note = [&longest](Duration it) { longest = std::max(longest.value_or(it), it); };
+  if (const auto* const known = node_.engine.config().find_disabled(name)) note(known->delay);
+  if (const auto views = facts_.name_exchange.view(net::Loop::now())) {
+    const auto view = std::ranges::find(*views, name, &names::NameAllocator::View::name);
+    if (view != views->end()) note(view->delay);
+  }
+  const auto& services = facts_.name_exchange.sync().services();
+  const auto service = services.find(name);
+  if (service == services.end()) return longest;
+  for (const auto& [id, runner] : service->second) {
+    const auto marks = wire::values_in(runner.status.job, "delay");
+    const auto delay = wire::parse_duration(marks.empty() ? "0s" : marks.front());
+    note(std::min(delay.value_or(Duration{0}), names::delay_max));
+  }
+  return longest;
+}
+
+/// A voter that has been down since before this node started might be too old as well. That is
+/// still safe, because it never receives the list and so cannot win an election.
+std::optional<Result> NameRequests::why_not_disable(const std::string& name) const {
+  const Configuration& config = node_.engine.config();
+  if (config.find_disabled(name) != nullptr) return std::nullopt;
+  std::vector<NodeId> too_old;
+  for (const Member& voter : config.members) {
+    const membership::Profile* const profile = node_.engine.profile_of(voter.id);
+    const bool is_known = profile != nullptr && profile->protocol != 0;
+    if (is_known && profile->protocol < wire::disabled_since) too_old.push_back(voter.id);
+  }
+  if (too_old.empty()) return std::nullopt;
+  return conflict("older_voter",
+                  fmt::format("Cannot disable {} until all voters support it. Upgrade {} first.",
+                              name, node_.names.names_of(too_old)));
+}
+
+void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result) {
+  const std::string name = name_in_path(request);
+  if (name.empty()) return on_result(name_is_missing());
+  const auto wanted = wire::parse_request<wire::DisableRequest>(request.body);
+  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
+  const auto delay = delay_of_known(name);
+  if (!delay) return on_result(unknown_name(name));
+  if (auto refusal = why_not_disable(name)) return on_result(*std::move(refusal));
+  const DisabledName entry{name, net::Loop::unix_ms(), wanted->because.value_or(""), *delay};
+  const Instant until = net::Loop::now() + 4 * change_time / 5;
+  node_.edit([this, entry] { return with_disabled(node_.engine.config().disabled, entry); },
+             [this, name, until, on_result = std::move(on_result)](const Answer& answer) mutable {
+               if (answer.outcome == Outcome::out_of_range) return on_result(too_many_disabled());
+               if (answer.outcome != Outcome::in_force)
+                 return on_result(node_.edit_refusal(answer, "Cannot disable " + name + ": "));
+               await_stop(name, until, std::move(on_result));
+             });
+}
+
+void NameRequests::await_stop(const std::string& name, Instant until, OnResult on_result) {
+  const Instant now = net::Loop::now();
+  if (facts_.name_exchange.has_stopped(name, now))
+    return on_result(in_force(name + " is disabled and has stopped."));
+  // The next goose must not repeat the request, because it could undo a later `enable`.
+  if (now >= until || !node_.engine.leads(now))
+    return on_result(accepted(name + " is disabled, but might not have stopped yet."));
+  if (node_.engine.config().find_disabled(name) == nullptr)
+    return on_result(conflict("enabled", name + " was enabled again before it had stopped."));
+  node_.pending.run_at(now + retry_interval, [=, this, on_result = std::move(on_result)]() mutable {
+    await_stop(name, until, std::move(on_result));
+  });
+}
+
+void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result) {
+  const std::string name = name_in_path(request);
+  if (name.empty()) return on_result(name_is_missing());
+  if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
+  if (!delay_of_known(name)) return on_result(unknown_name(name));
+  const auto without_name = [this, name] {
+    SetDisabled edit{node_.engine.config().disabled};
+    std::erase_if(edit.names, [&name](const DisabledName& it) { return it.name == name; });
+    return edit;
+  };
+  node_.edit(without_name,
+             [this, name, on_result = std::move(on_result)](const Answer& answer) mutable {
+               on_result(answer.outcome == Outcome::in_force
+                             ? in_force(name + " is enabled.")
+                             : node_.edit_refusal(answer, "Cannot enable " + name + ": "));
+             });
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,36 @@
+"""`disable` in a cluster with nodes that speak only protocol version 1.
+
+    disable_test.py PROGRAM NEXT_RELEASE
+"""
+
+from tests.support import harness
+from tests.support.release_fixture import NOW, PREVIOUS, ReleasesTest
+from tests.support.runner_fixture import RunnersTest
+
+
+class OlderNodes(ReleasesTest, RunnersTest):
+    def test_an_older_voter_prevents_disable_even_while_it_is_down(self):
+        first, _, older = self.cluster_of(NOW, NOW, PREVIOUS)
+        self.run_at(first.port)
+        self.started()
+        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
+        older.kill()
+        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
+
+    def test_an_older_node_neither_joins_nor_gets_the_list_while_a_service_is_disabled(self):
+        first, observer = self.machine(NOW), self.machine(PREVIOUS)
+        first.start()
+        self.run_at(first.port)
+        self.started()
+        observer.start(DUCK_JOIN=first.address)
+        harness.until("the observer has joined", lambda: (observer.status() or {}).get("goose"))
+        self.assertEqual(first.command("disable", self.name)[0], 0)
+        newcomer = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
+        self.assert_says(newcomer, "too old to join")
+        self.assertLess(observer.status()["config"]["version"], first.status()["config"]["version"])
+        self.assertEqual(first.command("enable", self.name)[0], 0)
+        self.until_voters([first, observer, newcomer], 3)
+
+
+if __name__ == "__main__":
+    harness.main()

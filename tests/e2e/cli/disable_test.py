@@ -1,0 +1,150 @@
+"""`disable` stops a service on all machines, and it stays stopped until `enable`."""
+
+import json
+import signal
+import urllib.request
+
+from tests.support import harness
+from tests.support.processes import alive
+from tests.support.runner_fixture import ServiceTest
+
+REASON = 'restoring "db" \\ à la carte'
+
+
+class DisableTest(ServiceTest):
+    def start_service(self, *options, cmd=None):
+        """Starts runners on b and c, and returns them once b runs the service."""
+        runners = [self.run_at(self.b.port, *options, cmd=cmd)]
+        self.until_state("running")
+        runners.append(self.run_at(self.c.port, *options, cmd=cmd))
+        self.until_machines("running", "waiting")
+        return runners
+
+    def succeeds(self, node, *words):
+        code, out, err = node.command(*words)
+        self.assertEqual(code, 0, out + err)
+        return out
+
+    def starts(self):
+        return sum(it.startswith("start ") for it in self.lines())
+
+    def until_stopped(self):
+        """Waits until the goose knows that the service has stopped, when it could grant it."""
+        def has_stopped():
+            code, out, _ = self.c.command("status", "--name", self.name, "--json")
+            return code == harness.TRY_AGAIN and out and json.loads(out).get(
+                "disabled", {}).get("stopped")
+        harness.until("the disabled service has stopped", has_stopped)
+
+
+class Disable(DisableTest):
+    def test_stops_the_service_and_shows_why_until_it_is_enabled(self):
+        self.start_service()
+        pids = self.started()
+        self.succeeds(self.c, "disable", self.name, "--because", REASON)
+        self.assertFalse(any(map(alive, pids)))
+        self.assertEqual(self.entry()["disabled"]["because"], REASON)
+        self.assertRegex(self.succeeds(self.b, "status"), rf"{self.name} +- +disabled .*restoring")
+        survey = json.loads(self.until_findings())
+        self.assertIn("name_disabled", [it["code"] for it in survey["notes"]])
+        with urllib.request.urlopen(f"http://{self.a.address}/metrics") as answer:
+            self.assertIn(f'name_disabled{{name="{self.name}"}} 1', answer.read().decode())
+        self.assert_refused(self.a.command("handover", "--name", self.name), 1, "is disabled")
+        self.succeeds(self.a, "disable", self.name)
+        self.assertEqual(self.entry()["disabled"]["because"], REASON)
+        self.assertEqual(self.starts(), 1)
+
+        self.succeeds(self.b, "enable", self.name)
+        self.succeeds(self.a, "wait", "--name", self.name, "--running")
+        self.started(2)
+        history = json.loads(self.succeeds(self.a, "history", "--name", self.name, "--json"))
+        self.assertEqual(history["tenures"][0]["cause_code"], "enabled")
+        (period,) = history["disabled"]
+        self.assertEqual(period["because"], REASON)
+        self.assertGreater(period["until"], period["from"])
+        self.assertIn(REASON, self.succeeds(self.a, "history"))
+
+    def test_survives_a_restart_of_all_nodes_even_if_one_missed_the_command(self):
+        self.start_service()
+        self.c.kill()
+        self.succeeds(self.a, "disable", self.name, "--because", REASON)
+        self.a.kill()
+        self.b.kill()
+        self.c.start(DUCK_PROMISE="2s")
+        self.b.start(DUCK_PROMISE="2s")
+        self.until_stopped()
+        self.until_machines("waiting", "waiting")
+        self.assertEqual(self.entry()["disabled"]["because"], REASON)
+        self.assertEqual(self.starts(), 1)
+
+        # a misses `enable`, and must not bring the old list back.
+        self.succeeds(self.b, "enable", self.name)
+        self.started(2)
+        self.b.kill()
+        self.a.start(DUCK_PROMISE="2s")
+        self.succeeds(self.a, "wait", "--name", self.name, "--running")
+        self.assertNotIn("disabled", self.entry())
+
+    def test_waits_for_a_slow_stop(self):
+        self.start_service("--stop-timeout", "60s", "--kill-mode", "mixed", cmd=self.stays(
+            f"trap 'until [ -e {self.switch} ]; do sleep 0.1; done; exit' TERM"))
+        command, _ = self.started()
+        code, _, err = self.a.command("disable", self.name, "--timeout", "8s")
+        self.assertEqual(code, harness.TRY_AGAIN, err)
+        self.assertIn("might still be running", err)
+        self.assertTrue(alive(command))
+        self.assertFalse(self.entry()["disabled"]["stopped"])
+        self.switch.touch()
+        self.succeeds(self.a, "disable", self.name)
+        self.assertFalse(alive(command))
+
+    def test_waits_for_the_lease_of_a_silent_holder(self):
+        self.start_service()
+        pids = self.started()
+        self.b.kill()
+        self.succeeds(self.a, "disable", self.name)
+        self.assertFalse(any(map(alive, pids)))
+
+    def test_reports_a_failed_stop_and_keeps_the_service_disabled(self):
+        self.start_service("--on-duck", f"[ ! -e {self.switch} ]")
+        self.switch.touch()
+        for _ in range(2):
+            self.assert_refused(self.a.command("disable", self.name), 1, "did not stop cleanly",
+                                self.b.address)
+        self.assertIn("disabled", self.entry())
+        self.until_findings("name_unhealthy")
+
+    def test_enable_accepts_a_name_whose_runners_are_gone(self):
+        runners = self.start_service()
+        self.succeeds(self.a, "disable", self.name)
+        for runner in runners:
+            runner.signal(signal.SIGTERM)
+            runner.wait()
+        self.hand_over_to(self.b, self.a)
+        self.until_stopped()
+        self.succeeds(self.c, "enable", self.name)
+        self.assertEqual(self.entry(), {})
+
+    def test_refuses_an_unknown_name_and_a_bad_reason(self):
+        for command in ("disable", "enable"):
+            self.assert_refused(self.b.command(command, "nothing"), 1, "nothing")
+        self.assert_refused(self.b.command("disable", "x", "--because", "a\nb"), 2, "--because")
+        self.assertEqual(harness.code_of(self.b, "POST", "/disable", "{}",
+                                         Content_Type="application/json"), 400)
+        self.assertEqual(self.ask(self.a, "/names")["names"], [])
+
+
+class WaitRunning(DisableTest):
+    def test_returns_only_after_the_health_check_has_passed(self):
+        self.run_at(self.b.port, "--health", f"test -e {self.switch}", "--start-timeout", "300s")
+        self.succeeds(self.a, "wait", "--name", self.name)
+        self.assert_refused(
+            self.a.command("wait", "--name", self.name, "--running", "--timeout", "1s"),
+            harness.TRY_AGAIN, "starting")
+        self.switch.touch()
+        self.succeeds(self.a, "wait", "--name", self.name, "--running")
+        self.assert_refused(self.a.command("wait", "--running"), 2, "--name")
+
+
+if __name__ == "__main__":
+    harness.main()
