@@ -150,9 +150,13 @@ void AddressGuard::open() const {
   World::the().addresses.open(this_machine(), address_.text, opens_for_);
 }
 
-void announce_address(const VirtualAddress& /*address*/) {}
+void announce_address(const VirtualAddress& /*address*/) {
+  if (const auto& tell = World::the().addresses.on_announcement) tell(this_machine());
+}
 
-bool is_link_down(const VirtualAddress& /*address*/) { return false; }
+bool is_link_down(const VirtualAddress& /*address*/) {
+  return World::the().addresses.links_down.contains(this_machine());
+}
 
 Reach reach_of(const VirtualAddress& /*address*/) { return Reach::network; }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -42,6 +43,10 @@ class Addresses {
 
   /// Called when a machine has got an address, and when it has lost it.
   std::function<void(std::size_t machine, bool is_here)> on_change;
+  /// Called when a machine announces an address to its neighbours.
+  std::function<void(std::size_t machine)> on_announcement;
+  /// The machines whose link for the addresses is down. Their other traffic is not affected.
+  std::set<std::size_t> links_down;
 
  private:
   using Place = std::pair<std::size_t, std::string>;  ///< Machine and address.

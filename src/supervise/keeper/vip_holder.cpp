@@ -12,9 +12,13 @@ namespace {
 
 /// How long after its arrival an address is announced to the neighbours. It takes several times,
 /// because a packet may be lost, and a switch may learn late that its port leads here.
-constexpr std::array<Duration, 4> announce_after{
-    std::chrono::milliseconds{0}, std::chrono::milliseconds{100}, std::chrono::milliseconds{1100},
-    std::chrono::milliseconds{3000}};
+constexpr std::array<Duration, 6> announce_after{
+    std::chrono::milliseconds{0},    std::chrono::milliseconds{100},
+    std::chrono::milliseconds{1100}, std::chrono::milliseconds{3000},
+    std::chrono::seconds{5},         std::chrono::seconds{10}};
+/// After that the announcement is repeated at this interval, because a router that has missed all
+/// of them might keep the previous machine's hardware address for hours.
+constexpr Duration announce_interval = std::chrono::minutes{1};
 
 /// How long after the arrival the neighbours are first asked who else has the address. Until then a
 /// message of the last goose's machine may still be on its way, and means nothing.
@@ -47,7 +51,7 @@ std::expected<void, std::string> VipHolder::maintain(const Beat& beat) {
   const Instant now = host_.now();
   if (!here_since_ && !are_free(now)) return {};
   if (auto renewed = renew(beat, now); !renewed) return renewed;
-  announce(now);
+  announce(beat, now);
   if (here_since_ && now >= probe_at_) {
     send_probes(now, probe_timeout);
     probe_at_ = now + probe_interval;
@@ -131,14 +135,19 @@ std::expected<void, std::string> VipHolder::renew_lifetime(Duration left) {
   return {};
 }
 
-void VipHolder::announce(Instant now) {
+/// If this process was frozen past its lease, an announcement would draw the traffic away from the
+/// machine that has the addresses now.
+void VipHolder::announce(const Beat& beat, Instant now) {
   if (const auto at = announce_at(); !at || now < *at) return;
   ++announced_;
+  announced_at_ = now;
+  if (!beat.lease_end || now >= *beat.lease_end || is_forbidden()) return;
   for (const os::VirtualAddress& it : addresses_) os::announce_address(it);
 }
 
 std::optional<Instant> VipHolder::announce_at() const {
-  if (!here_since_ || announced_ == announce_after.size()) return std::nullopt;
+  if (!here_since_) return std::nullopt;
+  if (announced_ >= announce_after.size()) return announced_at_ + announce_interval;
   return *here_since_ + announce_after.at(announced_);
 }
 

@@ -59,7 +59,7 @@ class VipHolder {
   [[nodiscard]] bool are_free(Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
   [[nodiscard]] std::expected<void, std::string> renew_lifetime(Duration left);
-  void announce(Instant now);
+  void announce(const Beat& beat, Instant now);
   void send_probes(Instant now, Duration time);
   [[nodiscard]] std::optional<Instant> announce_at() const;
   [[nodiscard]] std::optional<AddressElsewhere> read_probes();
@@ -92,6 +92,7 @@ class VipHolder {
   Instant last_renewal_at_ = Instant::max();
   /// The number of ARP or NDP announcements of the addresses since `here_since_`.
   std::size_t announced_ = 0;
+  Instant announced_at_;                 ///< When the last announcement was due and handled.
   Instant probe_at_;                     ///< When the next regular probe is sent.
   Instant probe_deadline_;               ///< When the answers to the present probe are read.
   std::vector<os::ArpNdpProbe> probes_;  ///< One for each address, while answers are awaited.

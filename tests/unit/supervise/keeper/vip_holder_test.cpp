@@ -184,6 +184,26 @@ TEST_F(AddressesOfKeeper, are_announced_each_time_that_they_come) {
   }
 }
 
+TEST_F(AddressesOfKeeper, are_announced_again_after_5_and_10_s_and_then_once_a_minute) {
+  std::vector<Duration> times;
+  world.addresses.on_announcement = [&](std::size_t) { times.push_back(clock.time - began); };
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  for (Duration at{0}; at < 140s; at += 100ms) maintain(addresses, at);
+  EXPECT_THAT(times, ElementsAre(0s, 100ms, 1100ms, 3s, 5s, 10s, 70s, 130s));
+}
+
+// Another machine might have taken them while this one was frozen.
+TEST_F(AddressesOfKeeper, are_not_announced_after_the_lease_has_expired) {
+  int announcements = 0;
+  world.addresses.on_announcement = [&](std::size_t) { ++announcements; };
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  maintain(addresses, 0s);
+  maintain(addresses, 5s, -4s);
+  EXPECT_EQ(announcements, 1);
+}
+
 /// The kernel of another machine keeps the address for longer than it should.
 TEST_F(AddressesOfKeeper, wait_as_long_as_a_neighbour_answers) {
   world.addresses.keep(1, "10.0.0.5", 1min);
