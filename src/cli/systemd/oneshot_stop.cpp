@@ -125,7 +125,11 @@ std::string OneshotStop::complete(const Unit& unit, Instant kill_at, Instant giv
       unit.name, shell_word(unit.name));
   for (Duration backoff = unit_backoff_min;; backoff = std::min(2 * backoff, oneshot_backoff_max)) {
     const auto state = ask_systemd(unit.id());  // an alias no longer resolves once it is masked
-    if (!state) return pending;
+    if (!state) {
+      // A caller with a time limit does not try again, so the unit would otherwise keep running.
+      if (give_up_at != Instant::max()) queue_job(oneshot_stop_job, unit.id());
+      return pending;
+    }
     observe(unit, *state);
     const Instant now = os::now();
     if (!has_ended(*state)) {

@@ -188,6 +188,16 @@ class End(WithGroup):
         self.stack_is("failed")
         self.assertEqual(self.start("end").wait(), 0)
 
+    def test_after_a_killed_runner_stops_a_oneshot_unit_whose_state_is_unknown(self) -> None:
+        (RUN / "group").write_text(f"oneshot:{self.stack}")
+        (RUN / "unit.json").write_text('{"invocation":"1","enabled":true,"exit_status":""}')
+        self.on("show", "exit 1")
+        ended = self.node().start_as([harness.PROGRAM, "unit", "ended", "web"], INVOCATION_ID="1",
+                                     SERVICE_RESULT="signal", **self.variables)
+        self.assertEqual(ended.wait(), 0)
+        self.assertEqual(self.jobs(), [STOP_ONESHOT])
+        self.assertIn("stack.service has not stopped yet", (RUN / "failed-stop").read_text())
+
     def until_stack_is_killed(self, end: harness.Node) -> None:
         harness.until("it kills", lambda: (self.stack / "cgroup.kill").read_text() == "1")
         self.goes_on(end)
