@@ -54,7 +54,9 @@ class Service:
 
 
 class Hosts:
-    """Each public method is one fault."""
+    """Each public method is one fault, except for the HELPERS."""
+
+    HELPERS = ("all", "services", "is_settled", "words", "stop")
 
     def __init__(self, folder: str, options: argparse.Namespace, chance: random.Random) -> None:
         self._chance = chance
@@ -204,7 +206,8 @@ def play(options: argparse.Namespace, folder: str) -> int:
     """Plays all rounds. Returns how many things were wrong that the docs rule out."""
     chance = random.Random(options.seed)
     hosts = Hosts(folder, options, chance)
-    deck = faults.deck(chance, options.faults.split(",") if options.faults else faults.names(Hosts))
+    all_faults = [it for it in faults.names(Hosts) if it not in Hosts.HELPERS]
+    deck = faults.deck(chance, options.faults.split(",") if options.faults else all_faults)
     wrong = 0
     try:
         harness.until("each name has a command", hosts.is_settled, faults.PATIENCE_S)
