@@ -194,7 +194,7 @@ void ClusterChaos::clone_voter(std::size_t goose) {
 void ClusterChaos::lose_holder(std::size_t goose, Duration promise) {
   const std::string& name = NameChecker::all().at(prng_.below(NameChecker::all().size()));
   const auto holder = names_->holder_of(name);
-  if (!holder || voters().size() < 3 || !removed_.empty() || !names_->has_spare(name)) return;
+  if (!holder || voters().size() < 3 || !removed_.empty()) return;
   const bool was_goose = *holder == goose;
   std::map<std::string, Token> others = names_->tokens();
   std::erase_if(others, [&](const auto& it) { return names_->holder_of(it.first) == holder; });

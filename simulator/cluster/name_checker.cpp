@@ -8,8 +8,6 @@
 #include <ranges>
 #include <string_view>
 
-#include "supervise/supervisor/stand_aside.hpp"
-
 namespace duckduckgoose::sim {
 
 namespace {
@@ -155,7 +153,6 @@ void NameChecker::see(const fake::Program& program) {
     on_line_(what + " ends: " + std::to_string(*program.exit_code));
     if (!is_up && (word == name || *program.exit_code == 0)) std::erase_if(commands, is_here);
     if (word == warm_name) standbys_.erase(program.machine);
-    if (is_up && *program.exit_code != 0) failed_at_[{program.machine, name}] = now;
     return;
   }
   if (word == warm_name) standbys_.insert(program.machine);
@@ -183,16 +180,6 @@ std::optional<fake::MachineIndex> NameChecker::holder_of(const std::string& name
   const auto found = commands_.find(name);
   if (found == commands_.end() || found->second.empty()) return std::nullopt;
   return found->second.begin()->second.machine;
-}
-
-bool NameChecker::has_spare(const std::string& name) const {
-  // The minute begins when the on-duck hook has ended, too.
-  const Duration aside_time = supervise::StandAside::aside_time + 2 * slow_hook;
-  return std::ranges::any_of(cluster_.ducks(), [&](const SimCluster::Duck& duck) {
-    const auto failed = failed_at_.find({duck.machine, name});
-    return duck.machine != holder_of(name) &&
-           (failed == failed_at_.end() || cluster_.world.now() > failed->second + aside_time);
-  });
 }
 
 std::map<std::string, Token> NameChecker::tokens() const {

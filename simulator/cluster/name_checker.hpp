@@ -40,9 +40,6 @@ class NameChecker {
   [[nodiscard]] std::string who_is_missing() const;
   /// The machine on which the command of this name runs. None: no machine.
   [[nodiscard]] std::optional<fake::MachineIndex> holder_of(const std::string& name) const;
-  /// True if a machine other than the holder would take the name now. A machine on which the
-  /// on-goose hook has failed refuses the name for a minute, also if no other machine is left.
-  [[nodiscard]] bool has_spare(const std::string& name) const;
   /// The tokens of all commands that run, by their names.
   [[nodiscard]] std::map<std::string, Token> tokens() const;
 
@@ -78,8 +75,6 @@ class NameChecker {
   std::map<std::string, std::map<pid_t, Command>> commands_;
   std::set<std::size_t> standbys_;    ///< The machines where the command of --warm runs.
   std::map<std::string, Turn> last_;  ///< The last turn of each name.
-  /// When an on-goose hook has failed last, by machine and name.
-  std::map<std::pair<fake::MachineIndex, std::string>, Instant> failed_at_;
   bool are_everywhere_;
   bool is_calm_ = false;
   Instant stopping_until_;

@@ -101,7 +101,13 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
       if (!machine.is_linked.at(name)) continue;
     }
     if (world_.stops_silently && runner.until() && now >= *runner.until()) continue;
-    runner.read(machine.agent->ask(now, line_of(machine, name), runner.ask(now)));
+    names::RunnerRequest request = runner.ask(now);
+    if (world_.has_last_resorts) {
+      request.link = names::LinkState::down;
+      request.last_resort =
+          request.is == names::ClaimState::waits && (machine.place == 0 || runner.token());
+    }
+    runner.read(machine.agent->ask(now, line_of(machine, name), request));
     runner.set_owes_stop(world_.delay > 0 && runner.until());
   }
   // Its calls are for runners that have just asked.

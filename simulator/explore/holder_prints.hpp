@@ -22,7 +22,8 @@ namespace duckduckgoose::sim {
 inline auto parts(const Incarnation& it) { return std::tie(it.id, it.starts); }
 inline auto parts(const Tenure& it) { return std::tie(it.term, it.token); }
 inline auto parts(const names::Claim& it) {
-  return std::tie(it.name, it.is, it.token, it.priority, it.delay, it.stopped, it.blocks);
+  return std::tie(it.name, it.is, it.token, it.priority, it.delay, it.stopped, it.blocks, it.link,
+                  it.last_resort);
 }
 inline auto parts(const names::RenewRequest& it) {
   return std::tie(it.number, it.term, it.as, it.list);
@@ -45,7 +46,7 @@ inline auto parts(const names::NameAgent::Entry::AttachedRunner& it) {
 inline auto parts(const names::NameAgent::Entry& it) {
   return std::tie(it.runners, it.is, it.heard, it.turn, it.token, it.until, it.offered, it.late,
                   it.must_end, it.is_over, it.ended, it.held_until, it.end_waits, it.delay,
-                  it.blocks, it.is_stopped, it.is_inherited);
+                  it.blocks, it.is_stopped, it.is_inherited, it.link, it.last_resort);
 }
 inline auto parts(const names::NameAgent::SentRequest& it) { return std::tie(it.number, it.at); }
 inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.content); }

@@ -38,6 +38,9 @@ struct HolderWorld {
   std::uint8_t delay = 0;
   /// A runner says nothing while its command outlives the lease, so no block covers up a fault.
   bool stops_silently = false;
+  /// No machine is a good choice: the first one is always a last resort, the others become one when
+  /// their command has ended, and all links are down (docs/protocol.md, rule N9).
+  bool has_last_resorts = false;
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
 

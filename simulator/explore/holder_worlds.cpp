@@ -66,6 +66,13 @@ const std::vector<HolderWorld>& holder_worlds() {
        .limits = {.time = 7, .questions = 1, .elections = 1, .handovers = 1, .switches = 1},
        .delay = 2,
        .stops_silently = true},
+      {.name = "names_last_resort",
+       .limits = {.time = 5, .questions = 2, .elections = 1, .crashes = 1, .ends = 1},
+       .has_last_resorts = true},
+      {.name = "names_delay_last_resort",
+       .limits = {.time = 7, .questions = 2, .ends = 1},
+       .delay = 2,
+       .has_last_resorts = true},
   };
   return worlds;
 }

@@ -104,6 +104,26 @@ enum class ClaimState {
   return is == ClaimState::runs || is == ClaimState::leaves;
 }
 
+/// How long a link must stay up or down before its state can move a service (docs/protocol.md, rule
+/// N9). Ports of a rebooting switch go down and come back at slightly different times.
+inline constexpr Duration link_settle_time = std::chrono::seconds{6};
+
+/// The state of the network links that carry a service's virtual IPs on one machine, from best to
+/// worst. It is down if any of the links is down.
+enum class LinkState : std::uint8_t {
+  up,         ///< Up for at least `link_settle_time`, unknown, or the service has no virtual IP.
+  just_up,    ///< Up for less than `link_settle_time`.
+  just_down,  ///< Down for less than `link_settle_time`.
+  down
+};
+
+[[nodiscard]] constexpr bool is_down(LinkState link) { return link >= LinkState::just_down; }
+
+/// The worst link to which a planned move can take a service from a machine with the link `from`.
+[[nodiscard]] constexpr LinkState worst_target(LinkState from) {
+  return is_down(from) ? LinkState::down : LinkState::just_up;
+}
+
 /// One name in a RenewRequest, with its state on the node that asks.
 struct Claim {
   std::string name{};
@@ -130,6 +150,12 @@ struct Claim {
   /// True: the service may still run on this machine without the name, so no machine may get the
   /// name (docs/protocol.md, rule N12). Set only with `over`.
   bool blocks = false;
+  LinkState link = LinkState::up;
+  /// True: the node offers the name only because it is cordoned. Set only with `leaves`.
+  bool cordoned = false;
+  /// True: the machine stands aside after a failure, and takes the name only if it is free and no
+  /// other node waits for it (docs/protocol.md, rule N9). Set only with `waits`.
+  bool last_resort = false;
   bool operator==(const Claim&) const = default;
 };
 

@@ -62,6 +62,8 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   entry->failed = request.failed;
   entry->delay = entry->runners.front().delay;
   entry->blocks = request.blocks;
+  entry->link = request.link;
+  entry->last_resort = request.last_resort;
   if (request.blocks) {
     if (entry->turn == TurnState::runs) end_turn(now, *entry);
     return response;
@@ -203,6 +205,8 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
     claim.frees_vip = entry.frees_vip;
     claim.stop = entry.stop;
     claim.failed = entry.failed && has_name(entry.is);  // An earlier failure does not count now.
+    claim.link = entry.link;
+    claim.cordoned = is_cordoned_ && entry.is != ClaimState::leaves && !claim.failed;
     return claim;
   }
   const bool is_held = now < entry.held_until;
@@ -213,6 +217,8 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
   }
   if (entry.turn == TurnState::offered || (entry.is == ClaimState::waits && !is_cordoned_)) {
     claim.failed = entry.failed;
+    claim.link = entry.link;
+    claim.last_resort = entry.last_resort;
     return claim;
   }
   if (!claim.token) return {};
@@ -285,7 +291,9 @@ void NameAgent::read(Instant now, const RenewResponse& answer) {
                .is = entry.is,
                .heard = entry.heard,
                .delay = entry.delay,
-               .blocks = entry.blocks};
+               .blocks = entry.blocks,
+               .link = entry.link,
+               .last_resort = entry.last_resort};
       entry.turn = TurnState::offered;
       entry.token = grant.token;
       entry.offered = now;

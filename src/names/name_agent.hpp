@@ -117,6 +117,8 @@ class NameAgent {
     bool must_end = false;   ///< The goose wants the name for another node.
     Duration delay{0};       ///< Claim::delay, of the last runner that has asked.
     bool blocks = false;     ///< Claim::blocks, from the runner's last request.
+    LinkState link = LinkState::up;  ///< Claim::link, from the runner's last request.
+    bool last_resort = false;        ///< Claim::last_resort, from the runner's last request.
     /// True: the turn `token` is over, and the node may tell that to the goose (docs/protocol.md,
     /// rule N5).
     bool is_over = false;

@@ -290,32 +290,41 @@ bool NameAllocator::is_awake(Instant now, const Node& node) const {
   return now - node.heard <= silence_max;
 }
 
-/// The claim of a node that waits for this name, or null.
-const Claim* NameAllocator::waiting_claim(Instant now, const Node& node,
-                                          const std::string& name) const {
+/// The claim of a node that waits for this name, or null. A last resort is not a spare: if a held
+/// name could move there, a service that is broken everywhere would bounce between its machines.
+const Claim* NameAllocator::waiting_claim(Instant now, const Node& node, const std::string& name,
+                                          bool or_last_resort) const {
   const Claim* const claim = claim_in(node, name);
-  const bool waits = claim != nullptr && claim->is == ClaimState::waits;
+  const bool waits =
+      claim != nullptr && claim->is == ClaimState::waits && (or_last_resort || !claim->last_resort);
   return waits && is_awake(now, node) ? claim : nullptr;
 }
 
-bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but) const {
+bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but,
+                                  LinkState worst) const {
   return std::ranges::any_of(nodes_, [&](const auto& it) {
-    return it.first != but && waiting_claim(now, it.second, name);
+    const Claim* const claim = waiting_claim(now, it.second, name);
+    return it.first != but && claim != nullptr && claim->link <= worst;
   });
 }
 
 /// True if the holder has to give its name to a node that waits: because the holder offers the
-/// name, or because the service fails on the holder and has not failed on the other node. A name
-/// that is blocked stays, because no other node could get it.
+/// name, because its link is down and the other node's is up, or because the service fails on the
+/// holder and has not failed on the other node. A name that is blocked stays, because no other node
+/// could get it. A new holder gets time to bring its link up, for example in its on-goose hook.
 bool NameAllocator::gives_way(Instant now, const Claim& claim, NodeId holder) const {
   const bool offers = claim.is == ClaimState::leaves;
   const bool fails = claim.is == ClaimState::runs && claim.failed;
-  if ((!offers && !fails) || now < blocked_until(claim.name)) return false;
-  if (offers) return another_waits(now, claim.name, holder);
-  return std::ranges::any_of(nodes_, [&](const auto& it) {
-    const Claim* const other = waiting_claim(now, it.second, claim.name);
-    return other != nullptr && !other->failed;
-  });
+  const bool is_unplugged = has_name(claim.is) && claim.link == LinkState::down &&
+                            now >= entries_.at(claim.name).since + link_settle_time;
+  if ((!offers && !fails && !is_unplugged) || now < blocked_until(claim.name)) return false;
+  const LinkState worst = claim.cordoned ? worst_target(claim.link) : LinkState::down;
+  if (offers) return another_waits(now, claim.name, holder, worst);
+  if (is_unplugged && another_waits(now, claim.name, holder, LinkState::up)) return true;
+  return fails && std::ranges::any_of(nodes_, [&](const auto& it) {
+           const Claim* const other = waiting_claim(now, it.second, claim.name);
+           return other != nullptr && !other->failed;
+         });
 }
 
 std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
@@ -324,19 +333,19 @@ std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
 }
 
 /// The node that gets a free name: the one that an operator wants, or else the highest priority,
-/// then the fewest names, then a lot. A node that has just given the name up comes last, and
-/// before it those on which the service has failed.
+/// then the fewest names, then a lot. A last resort comes last. Before it come the nodes whose link
+/// is down, then the one that has just given the name up, then those where the service has failed.
 NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name) {
   const auto known = entries_.find(name);
   const Entry entry = known == entries_.end() ? Entry{} : known->second;
-  using Place = std::tuple<bool, bool, bool, int, std::ptrdiff_t, std::uint64_t>;
+  using Place = std::tuple<bool, bool, bool, bool, bool, int, std::ptrdiff_t, std::uint64_t>;
   Node* best = nullptr;
   Place first;
   for (auto& [id, node] : nodes_) {
-    const Claim* const claim = waiting_claim(now, node, name);
+    const Claim* const claim = waiting_claim(now, node, name, true);
     if (claim == nullptr) continue;
-    const Place place{entry.heir != id, entry.left == id, claim->failed,
-                      -claim->priority, names_of(id),     lot(name, id)};
+    const Place place{claim->last_resort, entry.heir != id, is_down(claim->link), entry.left == id,
+                      claim->failed,      -claim->priority, names_of(id),         lot(name, id)};
     if (best != nullptr && place >= first) continue;
     best = &node;
     first = place;
@@ -395,9 +404,13 @@ NameAllocator::Moved NameAllocator::move(Instant now, const std::string& name,
   }
   if (!another_waits(now, name, holder)) return Moved::no_other_waits;
   if (now < blocked_until(name)) return Moved::blocked;
+  const auto at = nodes_.find(holder);
+  const Claim* const held = at == nodes_.end() ? nullptr : claim_in(at->second, name);
+  const LinkState worst = heir || held == nullptr ? LinkState::down : worst_target(held->link);
+  if (!another_waits(now, name, holder, worst)) return Moved::links_down;
   entry.moves = true;
   entry.heir = heir;
-  if (const auto at = nodes_.find(holder); at != nodes_.end()) at->second.hurries = true;
+  if (at != nodes_.end()) at->second.hurries = true;
   return Moved::begun;
 }
 
@@ -432,9 +445,13 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
       if (has_name(claim.is) && held != views.end() && held->second.holder == id) {
         held->second.leaves = held->second.leaves || gives_way(now, claim, id);
         held->second.stop = claim.stop;
+        if (is_down(claim.link)) held->second.links_down.push_back(id);
       }
       if (claim.blocks && is_awake(now, node)) views[claim.name].blocker = id;
-      if (waiting_claim(now, node, claim.name) != nullptr) views[claim.name].waiting.push_back(id);
+      if (waiting_claim(now, node, claim.name, true) == nullptr) continue;
+      View& view = views[claim.name];
+      (claim.last_resort ? view.last_resorts : view.waiting).push_back(id);
+      if (is_down(claim.link)) view.links_down.push_back(id);
     }
   }
   std::vector<View> all;
@@ -443,6 +460,7 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
     view.name = name;
     view.delay = delay_of(now, name);
     if (!view.holder) view.free_at = free_at(now, name);
+    if (!view.holder && view.waiting.empty()) view.waiting = view.last_resorts;
     view.leaves = view.leaves && !view.waiting.empty();
     all.push_back(std::move(view));
   }

@@ -64,7 +64,8 @@ class NameAllocator {
     not_held,
     no_other_waits,
     heir_does_not_wait,
-    blocked  ///< Another machine blocks the name (docs/protocol.md, rule N12).
+    links_down,  ///< The holder's link works, and the links of all waiting nodes are down.
+    blocked      ///< Another machine blocks the name (docs/protocol.md, rule N12).
   };
   /// Begins to move a name to the node `heir`. Without `heir` the goose chooses among the other
   /// nodes that wait for the name, by priority (docs/protocol.md, rule N9).
@@ -109,6 +110,9 @@ class NameAllocator {
     std::optional<NodeId> stopping{};
     /// A node that blocks the name now, because the service may still run on its machine.
     std::optional<NodeId> blocker{};
+    /// The nodes that have the name or wait for it, and whose link is down, ascending by id.
+    std::vector<NodeId> links_down{};
+    std::vector<NodeId> last_resorts{};  ///< The nodes with Claim::last_resort, ascending by id.
   };
   /// All names that a node has or wants, ascending.
   [[nodiscard]] std::vector<View> view(Instant now) const;
@@ -190,9 +194,10 @@ class NameAllocator {
   [[nodiscard]] RenewResponse answer(Instant now, Node& node);
   [[nodiscard]] Duration grant() const;
   [[nodiscard]] bool is_awake(Instant now, const Node& node) const;
-  [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node,
-                                           const std::string& name) const;
-  [[nodiscard]] bool another_waits(Instant now, const std::string& name, NodeId but) const;
+  [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node, const std::string& name,
+                                           bool or_last_resort = false) const;
+  [[nodiscard]] bool another_waits(Instant now, const std::string& name, NodeId but,
+                                   LinkState worst = LinkState::down) const;
   [[nodiscard]] bool gives_way(Instant now, const Claim& claim, NodeId holder) const;
   [[nodiscard]] Node* choose(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t names_of(NodeId id) const;

@@ -79,10 +79,12 @@ struct RunnerRequest {
   std::optional<ClusterId> cluster_id{};
   /// The time for which the runner still has the name. Set only with `runs` and `leaves`.
   Duration left{0};
-  bool frees_vip = false;  ///< The node passes this on as Claim::frees_vip.
-  Duration stop{0};        ///< The node passes this on as Claim::stop.
-  bool failed = false;     ///< The node passes this on as Claim::failed.
-  bool blocks = false;     ///< The node passes this on as Claim::blocks.
+  bool frees_vip = false;          ///< The node passes this on as Claim::frees_vip.
+  Duration stop{0};                ///< The node passes this on as Claim::stop.
+  bool failed = false;             ///< The node passes this on as Claim::failed.
+  bool blocks = false;             ///< The node passes this on as Claim::blocks.
+  LinkState link = LinkState::up;  ///< The node passes this on as Claim::link.
+  bool last_resort = false;        ///< The node passes this on as Claim::last_resort.
   bool operator==(const RunnerRequest&) const = default;
 };
 

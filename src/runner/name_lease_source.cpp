@@ -96,6 +96,9 @@ void NameLeaseSource::ask() {
     names::RunnerRequest request = runner_.ask(now);
     request.frees_vip = has_lease() && os::frees_addresses(settings_.job->programs);
     request.failed = has_lease() ? is_failing_ : now < failed_until_;
+    request.link = link_;
+    is_last_resort_ = request.is == names::ClaimState::waits && now < aside_until();
+    request.last_resort = is_last_resort_;
     if (hello_.delay > Duration{0} && has_lease())
       request.stop = settings_.job->stop_time(promise());
     last_request_ = request.number;
@@ -106,10 +109,11 @@ void NameLeaseSource::ask() {
 }
 
 /// Tells the node whether this machine wants the name. This machine has no turn, and all processes
-/// of the last turn are dead.
+/// of the last turn are dead. Only the backoff after a failure has an end time, and during that
+/// backoff the machine still asks as a last resort.
 void NameLeaseSource::request_or_decline() {
-  const bool is_aside = is_stopping_ || net::Loop::now() < aside_until();
-  runner_.is(is_aside ? names::ClaimState::over : names::ClaimState::waits);
+  const bool declines = is_stopping_ || aside_until() == Instant::max();
+  runner_.is(declines ? names::ClaimState::over : names::ClaimState::waits);
   ask();
 }
 
@@ -229,7 +233,7 @@ void NameLeaseSource::arm() {
     const bool may_ask = node_.is_here() && now < *until && !stop_has_failed_;
     if (may_ask && ask_at) at = std::min(*ask_at, *until);
     if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
-  } else if (!is_stopping_ && now < aside_until() && aside_until() != Instant::max()) {
+  } else if (is_last_resort_) {
     at = aside_until();
   } else if (now < failed_until_) {
     at = failed_until_;
@@ -266,6 +270,10 @@ void NameLeaseSource::report(const names::Report& report) {
 void NameLeaseSource::set_failures(bool is_failing, Instant failed_until) {
   is_failing_ = is_failing;
   failed_until_ = failed_until;
+}
+
+void NameLeaseSource::set_link(names::LinkState link) {
+  if (std::exchange(link_, link) != link && node_.is_here()) ask();
 }
 
 /// The token is that of the name, not of the goose.

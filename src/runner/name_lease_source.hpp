@@ -47,6 +47,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::string waits_for() const override { return "waits for " + settings_.name; }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
+  void set_link(names::LinkState link) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
   // LeaseSource
@@ -80,6 +81,8 @@ class NameLeaseSource final : public RunnerLeaseSource {
   bool is_answered_ = false;          ///< The node has answered the last request.
   Instant failed_until_;  ///< Until this time a request without a lease has `failed` set.
   Instant restart_at_;    ///< The command does not start again before this time.
+  names::LinkState link_ = names::LinkState::up;
+  bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
   /// The timeout of give_back(): it expires if no other machine takes the name.
   net::Timer offer_timer_;
   net::Timer timer_;  ///< Calls wake().

@@ -69,6 +69,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// and no other machine has taken it. Then the lease goes to the next machine that appears.
   /// Until `failed_until` other machines should get a free lease first.
   virtual void set_failures(bool is_failing, Instant failed_until) = 0;
+  /// Passes the state of the links of --vip on to the goose. An external store has no use for it.
+  virtual void set_link(names::LinkState /*link*/) {}
   /// Tells this source the result of --ready. A machine that is not ready wants no lease.
   void set_ready(bool is_ready);
   /// The variables that tell the command about this lease: "DUCK_TOKEN=7".

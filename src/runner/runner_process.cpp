@@ -145,6 +145,7 @@ void RunnerProcess::begin() {
   driver_->start();
   if (settings_.job->takeover_delay > Duration{0} && directory_->owes_stop()) inherit_owed_stop();
   keeper_.beat();
+  lease_source_->set_link(driver_->link_state());
   lease_source_->start(last_run);
   if (settings_.unit_problems) poll_unit();
 }
@@ -268,6 +269,7 @@ void RunnerProcess::report_state() {
   const names::Report report = report_of(facts());
   const supervise::StandAside& aside = driver_->supervisor().aside();
   lease_source_->set_failures(aside.kept(net::Loop::now()) != nullptr, aside.distrust().until);
+  lease_source_->set_link(driver_->link_state());
   lease_source_->report(report);
   const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
   show(sentence_of(facts(), report.trouble), needs_detail ? "; " + report.why : "");

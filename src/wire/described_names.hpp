@@ -13,8 +13,10 @@
 namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
+BOOST_DESCRIBE_ENUM(LinkState, up, just_up, just_down, down)
 BOOST_DESCRIBE_STRUCT(Claim, (),
-                      (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks))
+                      (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks,
+                       link, cordoned, last_resort))
 BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
                     stopped, failed)
 BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late))
@@ -40,6 +42,17 @@ static_assert(json::arity<names::RenewRequest>() == 4);
   return "has either as or list";
 }
 
+/// A last resort is sent as `over`, because an older node ignores the key `last_resort`, and would
+/// take a machine that says `waits` for an ordinary spare.
+[[nodiscard]] constexpr names::ClaimState state_to_send(names::ClaimState is, bool last_resort) {
+  return last_resort && is == names::ClaimState::waits ? names::ClaimState::over : is;
+}
+/// Reverses state_to_send() in a Claim or a RunnerRequest that was received.
+constexpr void read_last_resort(auto& it) {
+  it.last_resort = it.last_resort && it.is == names::ClaimState::over && !it.blocks;
+  if (it.last_resort) it.is = names::ClaimState::waits;
+}
+
 namespace json {
 
 template <>
@@ -57,6 +70,15 @@ inline constexpr bool mostly_usual<&names::Claim::stopped> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Claim::blocks> = true;
 template <>
+inline constexpr bool mostly_usual<&names::Claim::link> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Claim::cordoned> = true;
+template <>
+inline constexpr bool mostly_usual<&names::Claim::last_resort> = true;
+template <>
+inline constexpr std::optional<names::LinkState> unknown_word<names::LinkState>{
+    names::LinkState::up};
+template <>
 inline constexpr std::optional<names::ServiceState> unknown_word<names::ServiceState>{
     names::ServiceState::unknown};
 template <>
@@ -69,11 +91,21 @@ template <>
 struct Mirror<names::RenewRequest> {
   using Text = RenewRequestText;
   static Text text_of(const names::RenewRequest& it) {
-    return {it.number, it.term, it.as, it.as ? std::nullopt : std::optional{it.list}};
+    Text text{it.number, it.term, it.as, std::nullopt};
+    if (it.as) return text;
+    for (names::Claim& claim : text.list.emplace(it.list)) {
+      claim.is = state_to_send(claim.is, claim.last_resort);
+      if (claim.last_resort && !claim.token) claim.token = Token{0};  // `over` must have a token
+    }
+    return text;
   }
   static names::RenewRequest value_of(Text text) {
-    return {text.number, text.term, text.as,
-            std::move(text.list).value_or(decltype(names::RenewRequest::list){})};
+    std::vector<names::Claim> list = std::move(text.list).value_or(std::vector<names::Claim>{});
+    for (names::Claim& claim : list) {
+      read_last_resort(claim);
+      if (claim.last_resort && claim.token == Token{0}) claim.token.reset();
+    }
+    return {text.number, text.term, text.as, std::move(list)};
   }
 };
 

@@ -13,13 +13,13 @@
 
 namespace duckduckgoose::wire {
 
-BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address))
+BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address, link_down))
 BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
 BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped))
 BOOST_DESCRIBE_STRUCT(SharedName, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, machines, delay_ms, stopping,
-                       disabled))
+                       disabled, link_down))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
@@ -39,6 +39,10 @@ template <>
 inline constexpr bool json::mostly_usual<&SharedName::differs> = true;
 template <>
 inline constexpr bool json::mostly_usual<&SharedName::machines> = true;
+template <>
+inline constexpr bool json::mostly_usual<&SharedName::link_down> = true;
+template <>
+inline constexpr bool json::mostly_usual<&WaitingNode::link_down> = true;
 template <>
 inline constexpr bool json::mostly_usual<&NameStatus::vips> = true;
 /// It has not all members of its Status, but all of its own.

@@ -35,6 +35,7 @@ struct NamePath {
 struct WaitingNode {
   NodeId id{};
   std::optional<std::string> address{};  ///< The node's address. None: the goose does not know it.
+  bool link_down = false;  ///< The link of one of the service's virtual IPs is down there.
   bool operator==(const WaitingNode&) const = default;
 };
 
@@ -99,6 +100,7 @@ struct SharedName {
   /// machine has the name by now, the name cannot move.
   std::optional<WaitingNode> stopping{};
   std::optional<Disabled> disabled{};  ///< None: the service is enabled.
+  bool link_down = false;  ///< The link of one of the virtual IPs is down on the holder.
   bool operator==(const SharedName&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;
@@ -109,6 +111,11 @@ struct SharedName {
 /// A sentence that says why no machine is known to run the service: "its machine c:4001 is silent;
 /// free in 1.1 s". Empty: a machine has the name, or gets it in a moment.
 [[nodiscard]] std::string trouble_with(const SharedName& name);
+/// True if a planned move to the machine `to` would take the service from a working link to one
+/// that is down.
+[[nodiscard]] inline bool would_lose_link(const SharedName& name, const WaitingNode& to) {
+  return to.link_down && name.goose && !name.link_down;
+}
 
 /// The answer to GET /names, ascending by name. A duck reads it from the goose in pages, because a
 /// frame has a limit.

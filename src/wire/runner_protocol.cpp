@@ -32,10 +32,13 @@ struct RunnerRequestText {
   Duration stop{0};
   bool failed = false;
   bool blocks = false;
+  names::LinkState link = names::LinkState::up;
+  bool last_resort = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerRequestText, (),
-                      (number, is, token, cluster_id, left_us, frees_vip, stop, failed, blocks))
-static_assert(json::arity<names::RunnerRequest>() == 9);
+                      (number, is, token, cluster_id, left_us, frees_vip, stop, failed, blocks,
+                       link, last_resort))
+static_assert(json::arity<names::RunnerRequest>() == 11);
 
 std::optional<std::string> flaw_in(const RunnerRequestText& text) {
   if (!has_name(text.is) || (text.token && text.cluster_id && text.left_us)) return {};
@@ -106,6 +109,10 @@ inline constexpr bool mostly_usual<&RunnerRequestText::failed> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::blocks> = true;
 template <>
+inline constexpr bool mostly_usual<&RunnerRequestText::link> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerRequestText::last_resort> = true;
+template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::frees_vip> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::stop> = true;
@@ -123,19 +130,24 @@ struct Mirror<names::RunnerRequest> {
   using Text = RunnerRequestText;
   static Text text_of(const names::RunnerRequest& it) {
     return {it.number,
-            it.is,
+            state_to_send(it.is, it.last_resort),
             it.token,
             it.cluster_id,
             has_name(it.is) ? std::optional{it.left} : std::nullopt,
             it.frees_vip,
             it.stop,
             it.failed,
-            it.blocks};
+            it.blocks,
+            it.link,
+            it.last_resort};
   }
   static names::RunnerRequest value_of(const Text& text) {
     const Duration left = has_name(text.is) ? *text.left_us : Duration{0};
-    return {text.number,    text.is,   text.token,  text.cluster_id, left,
-            text.frees_vip, text.stop, text.failed, text.blocks};
+    names::RunnerRequest request{text.number, text.is,        text.token,      text.cluster_id,
+                                 left,        text.frees_vip, text.stop,       text.failed,
+                                 text.blocks, text.link,      text.last_resort};
+    read_last_resort(request);
+    return request;
   }
 };
 

@@ -16,6 +16,8 @@ if(NOT DDG_SANITIZE)
     ARGS ${program} --rounds 16 --late 10)
   ddg_add_process_test(faults.store_addresses store_addresses.py LABEL slow ARGS ${program})
   set_tests_properties(faults.store_addresses PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
+  ddg_add_process_test(faults.link_state link_state.py LABEL slow ARGS ${program})
+  set_tests_properties(faults.link_state PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.flood flood.py LABEL slow ARGS ${program})
   set_tests_properties(faults.addresses faults.guard faults.address_rounds faults.hosts
     PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")

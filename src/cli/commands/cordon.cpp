@@ -26,6 +26,13 @@ constexpr Duration names_poll_interval = std::chrono::milliseconds{100};
 /// A user who reads nothing for longer begins to wonder.
 constexpr Duration silence_max = std::chrono::seconds{1};
 
+/// True if the service stays where it is because the links of all its spares are down.
+bool lacks_spare_with_link(const wire::SharedName& name) {
+  return !name.waiting.empty() && !name.leaves.value_or(false) && !name.free_in_ms &&
+         std::ranges::all_of(name.waiting,
+                             [&name](const auto& it) { return wire::would_lose_link(name, it); });
+}
+
 /// The names that may still be on the machine of `node`, and go to another one. Just after a change
 /// of the goose nobody knows yet which machine has a name.
 NameList leaving(NameList names, NodeId node) {
@@ -33,7 +40,7 @@ NameList leaving(NameList names, NodeId node) {
     const bool may_be_there = it.goose      ? it.goose->id == node
                               : it.stopping ? it.stopping->id == node
                                             : it.free_in_ms.has_value();
-    return !may_be_there || it.waiting.empty();
+    return !may_be_there || it.waiting.empty() || lacks_spare_with_link(it);
   });
   return names;
 }
@@ -252,7 +259,10 @@ Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const Tar
     const auto names = await_names(call, asked, node, end);
     if (!names) return std::unexpected(names.error());
     auto obstacles = find_obstacles(call.values, asked, node, stranded(*names, held, node));
-    const bool might_pass = !obstacles || std::ranges::any_of(*obstacles, &Obstacle::is_transient);
+    const bool might_pass = !obstacles || std::ranges::any_of(*obstacles, [&](const Obstacle& it) {
+      const auto service = std::ranges::find(*names, it.what, &wire::SharedName::name);
+      return it.is_transient && (service == names->end() || !lacks_spare_with_link(*service));
+    });
     if (might_pass && Clock::now() < end) continue;
     if (!obstacles || !obstacles->empty() || call.values.has_flag(Opt::quiet)) return obstacles;
     for (const std::string& line : staying_lines(*names, node)) {

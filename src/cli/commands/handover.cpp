@@ -43,6 +43,20 @@ std::vector<wire::SharedName> with_delay(const TargetNode& asked, const std::str
   return names;
 }
 
+/// The move goes ahead anyway, because the service's on-goose hook might bring the link up.
+void warn_if_link_is_down(TargetNode asked, const std::string& name, const std::string& to) {
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  const auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
+  const auto service = std::ranges::find(names, name, &wire::SharedName::name);
+  if (service == names.end()) return;
+  const auto target = std::ranges::find_if(
+      service->waiting, [&to](const auto& it) { return wire::to_text(it.id) == to; });
+  if (target == service->waiting.end() || !target->link_down) return;
+  print_error("warning: the link of a virtual IP of " + name + " is down on " + place_of(*target) +
+              "; unless it comes up within " + wire::format_duration(names::link_settle_time) +
+              ", the service moves on to a spare whose link works");
+}
+
 /// Sends the request. If the node only accepts it, polls until the token has grown.
 Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode asked,
                                                const wire::NameStatus& before,
@@ -146,6 +160,7 @@ Expected<int> run_handover(const ParsedCommand& call) {
     return show_change(call, *by_operator, answer);
   };
   if (!before) return show(std::unexpected(before.error()));
+  if (*name && request.to) warn_if_link_is_down(*by_operator, **name, *request.to);
   return hand_over(call.values, *by_operator, before->status, request, show);
 }
 

@@ -85,6 +85,7 @@ std::optional<Move> next_move(const NameList& names, const BarredMoves& barred) 
     for (const wire::WaitingNode& to : it.waiting) {
       const int difference = shares.at(from->id).names - shares.at(to.id).names;
       if (difference <= most || barred.preferred.contains({it.name, to.id})) continue;
+      if (wire::would_lose_link(it, to)) continue;
       most = difference;
       best = Move{it.name, *from, to};
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "supervise/supervisor/stand_aside.hpp"
 #include "wire/limits.hpp"
 
 namespace duckduckgoose::node {
@@ -19,15 +20,30 @@ const names::NameAllocator::View* find_view(const Views& views, std::string_view
   return found == views.end() ? nullptr : &*found;
 }
 
-/// A sentence about a machine that would wait for the service, but is not ready, with a blank
-/// before it. With `only`, other machines do not count. Empty: there is no such machine.
-std::string unready_text(const wire::SharedName& name, std::optional<NodeId> only) {
-  for (const wire::MachineState& it : name.machines) {
-    if (!it.unready || only.value_or(it.id) != it.id) continue;
-    return " On " + it.address.value_or("one machine") + " " + it.why.value_or("it is not ready") +
-           ".";
-  }
-  return {};
+/// Explains why a machine that has a runner for the service is not a spare, in sentences with a
+/// leading space. With `only`, other machines are ignored. Empty: there is no such machine.
+std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::View& view,
+                         std::optional<NodeId> only) {
+  const Instant now = net::Loop::now();
+  const wire::SharedName name = shown_name(facts, view, now);
+  const auto is_aside = [only](const wire::MachineState& it) {
+    return only.value_or(it.id) == it.id && it.state == names::ServiceState::aside;
+  };
+  auto machine = std::ranges::find_if(name.machines,
+                                      [&](const auto& it) { return is_aside(it) && it.unready; });
+  if (machine == name.machines.end()) machine = std::ranges::find_if(name.machines, is_aside);
+  if (machine == name.machines.end()) return {};
+  std::string text = " On " + machine->address.value_or("one machine") + " " +
+                     machine->why.value_or("it is not ready") + ".";
+  if (!std::ranges::binary_search(view.last_resorts, machine->id)) return text;
+  // The backoff began no later than the state `aside`, so this is an upper bound.
+  const Instant since = facts.name_exchange.sync().services().at(name.name).at(machine->id).since;
+  const Duration left =
+      std::max<Duration>(since + supervise::StandAside::aside_time - now, std::chrono::seconds{1});
+  return text + " It becomes a spare again within " +
+         wire::format_duration(std::chrono::ceil<std::chrono::seconds>(left)) +
+         ", or immediately if you restart its runner (`systemctl restart duckduckgoose@" +
+         name.name + "`).";
 }
 
 }  // namespace
@@ -114,7 +130,7 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   using Moved = names::NameAllocator::Moved;
   const auto moved = facts_.name_exchange.move(name, to);
   if (!moved) return on_result(not_goose());
-  const std::string unready = unready_text(shown_name(facts_, *view, net::Loop::now()), to);
+  const std::string unready = why_no_spare(facts_, *view, to);
   switch (*moved) {
     case Moved::begun:
       break;
@@ -127,6 +143,11 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
       return on_result(conflict("no_successor", "Another machine has not confirmed that " + name +
                                                     " has stopped there, so no machine could take "
                                                     "it now. See `duckduckgoose status --all`."));
+    case Moved::links_down:
+      return on_result(conflict(
+          "no_successor", "The link of a virtual IP of " + name +
+                              " is down on every spare, so it stays on " + from +
+                              ". Repair the link, or name a machine with --to to move it anyway."));
     case Moved::heir_does_not_wait:
       return on_result(conflict(
           "no_successor", node_.names.name_of(*to) + " does not wait for " + name + "." + unready));

@@ -28,6 +28,7 @@ bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, 
     if (token == last.token) {
       if (it.goose) last.heard = now - milliseconds{it.goose->heard_ms.value_or(0)};
       if (token) note_silence(it.name, last, it.free_in_ms.has_value());
+      last.is_link_down = it.link_down;
       note_outage(it, last, now);
       continue;
     }
@@ -120,6 +121,7 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
   last.token = name.token;
   last.machine = name.goose->address.value_or(wire::short_text(name.goose->id));
   last.is_silent = last.is_moving = false;
+  last.is_link_down = name.link_down;
   if (!turns.empty() && turns.front().token == name.token) {
     // This node was the goose before, or was told of the turn.
     turns.front().until.reset();
@@ -174,6 +176,7 @@ void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& t
 
 void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
   last.why = {"ended", "its command on " + last.machine + " had ended"};
+  if (last.is_link_down) last.why.second = "the link of its virtual IP was down on " + last.machine;
   if (last.is_silent) last.why = {"silent", last.machine + " fell silent"};
   if (last.is_moving) last.why = {"moved", "an operator moved it away from " + last.machine};
   // A machine that fell silent is dead since then, or has ended the command soon.

@@ -85,9 +85,10 @@ class NameHistory {
     std::optional<Token> token{};  ///< The token of the turn. None: no machine has the name.
     std::string machine{};      ///< The address of the machine, or else the short id of its node.
     bool is_silent = false;     ///< The machine has stopped renewing the name.
+    bool was_disabled = false;  ///< The name has been disabled since the last turn began.
+    bool is_link_down = false;  ///< The link of a virtual IP is down on the machine.
     wire::WallTime heard{};     ///< When the machine said last that it has the name.
     bool is_moving = false;     ///< An operator has asked to move the name.
-    bool was_disabled = false;  ///< The name has been disabled since the last turn began.
     std::optional<std::string> because{};   ///< The reason that the operator has given, if any.
     std::optional<wire::WallTime> ended{};  ///< When the last turn ended. None: that is not known.
     bool is_guess = false;                  ///< True if the turn may have ended later than `ended`.

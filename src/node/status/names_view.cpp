@@ -157,7 +157,9 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   wire::SharedName shown{.name = view.name, .runners = view.waiting.size()};
   for (const NodeId id : view.waiting) {
     if (shown.waiting.size() == wire::SharedName::waiting_shown_max) break;
-    shown.waiting.push_back({.id = id, .address = shown_address_of(facts, id)});
+    shown.waiting.push_back({.id = id,
+                             .address = shown_address_of(facts, id),
+                             .link_down = std::ranges::binary_search(view.links_down, id)});
   }
   if (promise > names::promise_max_with_names) {
     const std::string most = wire::to_text(names::promise_max_with_names);
@@ -191,6 +193,7 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   const bool longer = leader != nullptr && view.since < leader->since + names::grant_of(promise);
   if (longer) shown.longer = true;
   if (view.leaves) shown.leaves = true;
+  shown.link_down = std::ranges::binary_search(view.links_down, *view.holder);
   add_machines(facts, shown, view.waiting, now);
   show_disabled(facts, shown, now);
   return shown;

@@ -41,7 +41,7 @@ class SupervisorDriver {
     std::function<std::vector<std::string>()> environment;
     /// The process is to stop, and to exit with this code.
     std::function<void(int exit_code, ReleaseReason why)> on_done;
-    /// The state of supervisor(), or address_trouble(), has changed.
+    /// The state of supervisor(), address_trouble() or link_state() has changed.
     std::function<void()> on_change;
   };
   SupervisorDriver(DriverContext context, LeaseSource& lease_source, Listener listener);
@@ -81,6 +81,9 @@ class SupervisorDriver {
   /// Why clients may not reach this machine at an address of --vip, or through the Service of
   /// --kubernetes-service, in a sentence. Empty: no such reason is known.
   [[nodiscard]] std::string address_trouble() const;
+  [[nodiscard]] names::LinkState link_state() const {
+    return addresses_ ? addresses_->link_state() : names::LinkState::up;
+  }
   /// True if the job runs under a lease, and its health check has succeeded.
   [[nodiscard]] bool is_up() const;
   /// The reason why this machine may not take a lease yet, such as an on-duck hook that is due. The

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <atomic>
 #include <utility>
 #include <vector>
@@ -64,7 +65,15 @@ struct VipMonitor::KernelReport {
 };
 
 VipMonitor::VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listener listener)
-    : loop_{loop}, log_{log}, settings_{job}, listener_{std::move(listener)} {}
+    : loop_{loop},
+      log_{log},
+      settings_{job},
+      listener_{std::move(listener)},
+      link_since_{net::Loop::now()} {
+  // A runner asks for its service before the first poll has finished.
+  if (std::ranges::any_of(job.programs.addresses, os::is_link_down))
+    link_state_ = names::LinkState::just_down;
+}
 
 /// Another program may set an address of --vip on this machine at any time.
 void VipMonitor::poll() {
@@ -102,7 +111,9 @@ void VipMonitor::apply(const KernelReport& answer) {
   if (is_here && !std::exchange(is_reach_logged_, true)) {
     for (const std::string& why : answer.unreachable) log_.warn("address", why);
   }
-  if (std::exchange(link_down_, answer.link_down) != answer.link_down) listener_.on_change();
+  const bool is_new_state = update_link_state(!answer.link_down.empty());
+  if (std::exchange(link_down_, answer.link_down) != answer.link_down || is_new_state)
+    listener_.on_change();
   if (set_by_others_ == before) return;
   if (set_by_others_.empty()) {
     log_.info("address",
@@ -112,6 +123,16 @@ void VipMonitor::apply(const KernelReport& answer) {
     log_.warn("address", set_by_others_);
   }
   listener_.on_change();
+}
+
+/// Returns true if the state has changed. It settles only here, on a fresh answer from the kernel.
+bool VipMonitor::update_link_state(bool is_link_down) {
+  using enum names::LinkState;
+  const Instant now = net::Loop::now();
+  if (is_link_down != is_down(link_state_)) link_since_ = now;
+  names::LinkState state = is_link_down ? just_down : just_up;
+  if (now - link_since_ >= names::link_settle_time) state = is_link_down ? down : up;
+  return std::exchange(link_state_, state) != state;
 }
 
 /// If another machine has an address too, both answer there. So each client reaches one or the

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "log/log.hpp"
+#include "names/messages.hpp"
 #include "net/loop.hpp"
 #include "supervise/keeper_core/messages.hpp"
 #include "supervise/supervisor/job_settings.hpp"
@@ -18,7 +19,7 @@ class VipMonitor {
   struct Listener {
     std::function<bool()> has_addresses;  ///< Returns whether this machine has the addresses now.
     std::function<void()> on_free;        ///< No other program has set an address here any more.
-    std::function<void()> on_change;      ///< trouble() has changed.
+    std::function<void()> on_change;      ///< trouble() or link_state() has changed.
   };
   /// `job` outlives this object.
   VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listener listener);
@@ -39,6 +40,8 @@ class VipMonitor {
   /// Why clients may not reach this machine at an address, in a sentence. Empty: no such reason is
   /// known.
   [[nodiscard]] const std::string& trouble() const;
+  /// The state of the links that carry the addresses, as of the last poll.
+  [[nodiscard]] names::LinkState link_state() const { return link_state_; }
 
   static constexpr Duration poll_interval = std::chrono::seconds{2};
   /// How often poll() checks whether the thread has the answer of the kernel.
@@ -47,6 +50,7 @@ class VipMonitor {
  private:
   struct KernelReport;
   void apply(const KernelReport& answer);
+  [[nodiscard]] bool update_link_state(bool is_link_down);
 
   net::Loop& loop_;
   Log& log_;
@@ -61,6 +65,8 @@ class VipMonitor {
   /// The report that the thread fills. Null: no request is under way.
   std::shared_ptr<KernelReport> answer_;
   net::Timer timer_;
+  names::LinkState link_state_ = names::LinkState::just_up;
+  Instant link_since_;  ///< When the links were first seen up, or down, without a change since.
 };
 
 }  // namespace duckduckgoose::supervise

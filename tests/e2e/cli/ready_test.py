@@ -90,6 +90,31 @@ class Ready(ServiceTest):
         self.assertEqual(self.entry()["waiting"], [])
         self.until_aside("its health command fails")
 
+    def test_a_machine_that_stands_aside_is_a_last_resort_only_while_it_is_ready(self):
+        self.switch.touch()
+        self.file_of(self.a).touch()
+        self.run_at(self.a.port, "--ready", f"test -e {self.file_of(self.a)}",
+                    "--health", f"test -e {self.switch}")
+        self.until_state("running")
+        spare = self.run_at(self.b.port)
+        self.until_machines("running", "waiting")
+        self.switch.unlink()
+        self.started(2)
+        self.switch.touch()
+        back = "handover", "--name", self.name, "--to", self.a.address
+        harness.until("the refusal says for how long",
+                      lambda: "a spare again within" in self.a.command(*back)[2])
+        self.assert_refused(self.a.command(*back), 1, "its health command fails")
+        self.file_of(self.a).unlink()
+        harness.until("it is not ready", lambda: any(
+            it.get("unready") for it in self.entry()["machines"]))
+        spare.signal(signal.SIGTERM)
+        spare.wait()
+        self.until_findings("name_nowhere")
+        self.assertEqual(self.entry()["waiting"], [])
+        self.file_of(self.a).touch()
+        self.started(3)
+
     def test_a_success_from_before_the_service_ran_here_is_ignored_after_a_handover(self):
         self.switch.touch()
         self.run_at(self.a.port, "--ready", f"test -e {self.switch} || sleep 1000",

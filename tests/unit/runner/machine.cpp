@@ -18,7 +18,8 @@ std::string words_of(const names::RunnerRequest& ask) {
                          : ask.is == names::ClaimState::leaves ? "leaves"
                          : ask.is == names::ClaimState::waits  ? "waits"
                                                                : "over";
-  return is + (ask.token ? " " + std::to_string(ask.token->value) : "");
+  return (ask.last_resort ? "last resort" : is) +
+         (ask.token ? " " + std::to_string(ask.token->value) : "");
 }
 
 }  // namespace

@@ -79,12 +79,27 @@ TEST(Turn, ends_if_another_machine_takes_the_name_of_a_command_that_fails) {
   it.until_said("leaves 7");
   it.told.end = true;
   it.call();
-  EXPECT_LT(it.until_said("over 7"), 100ms);
+  EXPECT_LT(it.until_said("last resort 7"), 100ms);
   it.until([&] {
     return it.trouble ==
            "this machine does not take mail for 1 min, because its command fails again and again";
   });
   EXPECT_GT(it.until_said("waits 7"), 59s);
+}
+
+TEST(Turn, is_not_wanted_even_as_a_last_resort_while_the_on_duck_hook_fails) {
+  Machine it{with_hook};
+  it.behaviours["command"] = badly;
+  it.give(7);
+  it.until_said("leaves 7");
+  it.behaviours["on-duck"] = badly;
+  it.told.end = true;
+  it.call();
+  it.run_for(20s);
+  EXPECT_EQ(it.said.back(), "over 7");
+  EXPECT_EQ(std::ranges::count(it.said, "last resort 7"), 0);
+  it.behaviours["on-duck"] = ok;
+  it.until_said("last resort 7");
 }
 
 // The last machine has fallen silent. If no process was left there to remove the address, its
@@ -172,7 +187,7 @@ TEST(Turn, of_an_unhealthy_command_ends_as_soon_as_another_machine_has_waited) {
   it.run_for(100ms);
   it.told.end = false;
   const std::size_t known = it.said.size();
-  EXPECT_GT(it.until_said("over 7"), 2500ms);
+  EXPECT_GT(it.until_said("last resort 7"), 2500ms);
   EXPECT_EQ(it.said.size(), known + 1) << "it has said that it runs";
 }
 

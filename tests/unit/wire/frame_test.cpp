@@ -138,6 +138,15 @@ TEST(Frame, has_the_usual_values_of_names_left_out) {
             R"({"name":"web","token":1795478400127005,"late":true}],"end":["mail"]})");
 }
 
+// An older goose ignores the key, and refuses the whole frame if `over` has no token.
+TEST(Frame, says_over_with_a_token_for_a_last_resort) {
+  const names::RenewRequest request{
+      .number = 1, .term = Term{7}, .list = {{.name = "web", .last_resort = true}}};
+  const std::string text = encode(request);
+  EXPECT_TRUE(text.contains(R"({"name":"web","is":"over","token":0,"last_resort":true})")) << text;
+  EXPECT_EQ(decoded<names::RenewRequest>(text), request);
+}
+
 TEST(Frame, the_longest_list_of_names_fits_into_a_frame) {
   names::RenewRequest question{.number = integer_max, .term = Term{integer_max}};
   for (std::size_t i = 0; i < names::names_max; ++i) {

@@ -40,6 +40,22 @@ TEST(Line, of_a_report_leaves_out_the_notes_that_do_not_fit) {
   EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = {2, note}}));
 }
 
+// An older node ignores the key, and must not give the service to this machine.
+TEST(Line, says_over_for_a_last_resort) {
+  const names::RunnerRequest request{
+      .number = 1, .link = names::LinkState::down, .last_resort = true};
+  const std::string text =
+      R"({"type":"ask","number":1,"is":"over","link":"down","last_resort":true})";
+  EXPECT_EQ(encode_line(request), text + "\n");
+  EXPECT_EQ(decode_runner_message(text), RunnerMessage{request});
+}
+
+TEST(Line, treats_an_unknown_link_state_as_up) {
+  const auto line =
+      decode_runner_message(R"({"type":"ask","number":1,"is":"waits","link":"slow"})");
+  EXPECT_EQ(line, RunnerMessage{names::RunnerRequest{.number = 1}});
+}
+
 TEST(Line, may_be_of_a_type_that_is_not_known) {
   EXPECT_EQ(decode_runner_message(R"({"type":"sing"})"), RunnerMessage{UnknownMessage{"sing"}});
   EXPECT_EQ(decode_node_message(R"({"type":"ask"})"), NodeMessage{UnknownMessage{"ask"}});

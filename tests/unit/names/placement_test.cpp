@@ -1,0 +1,135 @@
+#include "parties.hpp"
+
+/// Rule N9: how link states and last resorts decide which machine gets a name.
+namespace duckduckgoose::names {
+namespace {
+
+using enum LinkState;
+
+Claim with_link(LinkState link, Claim claim) {
+  claim.link = link;
+  return claim;
+}
+
+Claim last_resort(Claim claim) {
+  claim.last_resort = true;
+  return claim;
+}
+
+/// A goose that gave `mail` to n3 at 2 s, and has renewed it until `until`.
+Goose held_by_n3(Duration until = 2s) {
+  Goose goose;
+  goose.ask(2s, node(3), {waits("mail")});
+  for (Duration now = 2s; now <= until; now += 1s) goose.ask(now, node(3), {runs("mail", first)});
+  return goose;
+}
+
+/// True if n3 is told to hand `mail` over to n2.
+bool must_hand_over(Goose goose, Duration now, const Claim& holder, const Claim& spare) {
+  goose.take(now, node(2), {spare});
+  return goose.ask(now, node(3), {holder}).ends_with("end mail");
+}
+
+/// The node that gets the free name, if n2 and n3 ask for it.
+std::uint64_t chosen(const Claim& of_n2, const Claim& of_n3) {
+  Goose goose;
+  goose.take(2s, node(2), {of_n2});
+  goose.ask(2s, node(3), {of_n3});
+  return goose.allocator.view(at(2s)).front().holder.value_or(NodeId{}).value;
+}
+
+TEST(Links, that_are_down_are_chosen_after_all_other_spares) {
+  Claim poor = waits("mail", {}, 1);
+  poor.failed = true;
+  for (const LinkState link : {just_down, down}) {
+    EXPECT_EQ(chosen(with_link(link, waits("mail", {}, 200)), poor), 3U);
+    EXPECT_EQ(chosen(with_link(link, waits("mail", {}, 200)), with_link(down, poor)), 2U);
+  }
+  EXPECT_EQ(chosen(with_link(just_up, waits("mail", {}, 200)), waits("mail")), 2U);
+}
+
+TEST(Links, move_a_name_only_when_both_have_settled) {
+  for (const LinkState holder : {up, just_up, just_down, down}) {
+    for (const LinkState spare : {up, just_up, just_down, down}) {
+      EXPECT_EQ(must_hand_over(held_by_n3(8s), 8s, with_link(holder, runs("mail", first)),
+                               with_link(spare, waits("mail"))),
+                holder == down && spare == up);
+    }
+  }
+}
+
+TEST(Links, get_time_to_come_up_on_a_new_holder) {
+  EXPECT_FALSE(
+      must_hand_over(held_by_n3(7s), 7999ms, with_link(down, runs("mail", first)), waits("mail")));
+}
+
+TEST(Links, keep_a_name_on_a_cordoned_node_unless_its_own_link_is_down) {
+  Claim cordoned = leaves("mail", first);
+  cordoned.cordoned = true;
+  const Claim unplugged = with_link(just_down, waits("mail"));
+  EXPECT_FALSE(must_hand_over(held_by_n3(), 2s, cordoned, unplugged));
+  EXPECT_TRUE(must_hand_over(held_by_n3(), 2s, cordoned, with_link(just_up, waits("mail"))));
+  EXPECT_TRUE(must_hand_over(held_by_n3(), 2s, with_link(down, cordoned), unplugged));
+}
+
+// The spare's on-goose hook might bring its link up.
+TEST(Links, do_not_prevent_a_failover) {
+  EXPECT_TRUE(
+      must_hand_over(held_by_n3(), 2s, leaves("mail", first), with_link(down, waits("mail"))));
+  Node cordoned;
+  cordoned.hold(0s);
+  cordoned.agent.cordon(true);
+  cordoned.ask(10ms);
+  EXPECT_TRUE(cordoned.question->list.front().cordoned);
+  static_cast<void>(cordoned.agent.ask(at(20ms), r1, {.is = ClaimState::leaves, .token = first}));
+  cordoned.ask(20ms);
+  EXPECT_FALSE(cordoned.question->list.front().cordoned) << "its runner offers the name, too";
+}
+
+TEST(Links, that_are_down_get_a_name_from_an_operator_only_if_the_node_is_named) {
+  using enum NameAllocator::Moved;
+  Goose goose = held_by_n3();
+  goose.take(2s, node(2), {with_link(down, waits("mail"))});
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), links_down);
+  EXPECT_EQ(goose.allocator.view(at(2s)).front().links_down, std::vector{NodeId{2}});
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{2}), begun);
+  goose.take(2s, node(3), {waits("mail", first)});
+  EXPECT_EQ(Goose::told(node(2), goose.effects(2s)), "mail 1011002");
+  goose.take(2s, node(2), {with_link(down, runs("mail", second))});
+  goose.take(2s, node(3), {with_link(down, waits("mail"))});
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), begun) << "all links are down";
+}
+
+TEST(LastResort, gets_a_free_name_only_if_no_spare_waits) {
+  const Claim aside = last_resort(waits("mail", {}, 200));
+  EXPECT_EQ(chosen(aside, with_link(down, waits("mail"))), 3U);
+  EXPECT_EQ(chosen(aside, over("mail", earlier)), 2U);
+}
+
+TEST(LastResort, is_not_a_spare) {
+  const Claim aside = last_resort(waits("mail"));
+  Claim failing = runs("mail", first);
+  failing.failed = true;
+  for (const Claim& holder :
+       {leaves("mail", first), failing, with_link(down, runs("mail", first))}) {
+    EXPECT_FALSE(must_hand_over(held_by_n3(8s), 8s, holder, aside));
+  }
+  Goose goose = held_by_n3();
+  goose.take(2s, node(2), {aside});
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{2}),
+            NameAllocator::Moved::heir_does_not_wait);
+  EXPECT_TRUE(goose.allocator.view(at(2s)).front().waiting.empty());
+}
+
+TEST(LastResort, is_not_claimed_by_a_cordoned_node) {
+  Node it;
+  it.come(0s, r1);
+  static_cast<void>(it.agent.ask(at(0s), r1, {.last_resort = true}));
+  ASSERT_EQ(it.ask(0s), "mail waits");
+  EXPECT_TRUE(it.question->list.front().last_resort);
+  it.agent.cordon(true);
+  EXPECT_EQ(it.ask(10ms), "");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::names
