@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fake/loop_impl.hpp"
+#include "net/read_watch.hpp"
 
 namespace duckduckgoose::net {
 
@@ -49,5 +50,9 @@ bool Packets::send(std::string_view packet) {
   });
   return true;
 }
+
+// Simulated programs have no output, so there is nothing to watch.
+ReadWatch::ReadWatch(Loop& /*loop*/, int /*fd*/, std::function<void()> /*on_readable*/) {}
+ReadWatch::~ReadWatch() = default;
 
 }  // namespace duckduckgoose::net

@@ -127,6 +127,8 @@ struct Report {
   /// Set only with --warm: all processes of the earlier run are dead. A warm command that is dead
   /// needs no on-duck hook (docs/protocol.md, rule N11).
   bool reaped = false;
+  /// The token of the last turn that this runner gave up because its health check had failed.
+  std::optional<Token> unhealthy_token{};
   bool operator==(const Report&) const = default;
 };
 

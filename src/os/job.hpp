@@ -1,11 +1,13 @@
 #pragma once
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "os/process/containment.hpp"
+#include "os/process/output_pipe.hpp"
 #include "os/process/program.hpp"
 #include "os/vip/virtual_address.hpp"
 #include "raft/text.hpp"
@@ -13,14 +15,14 @@
 namespace duckduckgoose::os {
 
 /// The programs that a node runs while it is the goose, or a runner while it holds its service. The
-/// command runs without a shell. The hooks and the health check are shell commands.
+/// command runs without a shell. The hooks are shell commands.
 struct Job {
   std::vector<std::string> command;  ///< The command and its arguments. Empty: there is no command.
   /// The shell command that runs when the machine becomes the goose. Empty: none.
   std::string on_goose;
   /// The shell command that runs when the machine stops being the goose. Empty: none.
   std::string on_duck;
-  std::string health;  ///< The shell command of the health check. Empty: none.
+  std::string health;  ///< The health check: a shell command or a URL. Empty: none.
   /// The virtual addresses (--vip) that this machine has only while its node is the goose.
   std::vector<VirtualAddress> addresses{};
   Containment containment;
@@ -31,6 +33,9 @@ struct Job {
   /// Selects which processes of the command get SIGTERM. For a hook, the whole process group always
   /// gets SIGTERM.
   KillMode kill_mode = KillMode::group;
+  /// The pipe to which the health check writes. The keeper only passes it on, and its node or
+  /// runner reads it. Null: the output is not captured.
+  std::shared_ptr<OutputPipe> health_output{};
 };
 
 /// True if the job has virtual addresses, and an AddressGuard works for each of them. The kernel

@@ -63,6 +63,7 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   gauge(wire::name_healthy, !it.has_trouble);
   gauge(wire::name_running, it.is_running);
   gauge(wire::name_spare, !it.has_lease && it.why_unready.empty());
+  gauge(wire::name_expects_spare, it.expects_spare);
   out.gauge(wire::name_state).add(1, {{"name", name_}, {"state", wire::word_of(it.state)}});
   out.counter("duckduckgoose_name_failures_total", "How often the command has failed here.")
       .add(it.failures, {{"name", name_}});

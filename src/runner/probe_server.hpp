@@ -23,6 +23,7 @@ struct ProbeState {
   bool has_trouble = false;    ///< This machine may not do the work: names::Report::trouble.
   bool store_works = false;    ///< The store answers this runner, and takes its writes.
   bool store_refuses = false;  ///< The store has refused the last request.
+  bool expects_spare = true;   ///< The value of --expect-spare.
   std::uint64_t failures = 0;  ///< How often the command has ended with an error.
 };
 

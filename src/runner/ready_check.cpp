@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "os/process/side_process.hpp"
-#include "supervise/supervisor/health_check.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -17,7 +16,7 @@ constexpr Duration report_timeout = std::chrono::seconds{2};
 
 ReadyCheck::ReadyCheck(net::Loop& loop, const ReadySettings& settings, Listener listener)
     : loop_{loop},
-      timeout_{settings.timeout},
+      settings_{settings},
       listener_{std::move(listener)},
       channel_{loop,
                settings.channel,
@@ -25,21 +24,24 @@ ReadyCheck::ReadyCheck(net::Loop& loop, const ReadySettings& settings, Listener 
                 .on_end = [this] { listener_.on_dead(); }}} {}
 
 void ReadyCheck::start() {
-  if (!std::exchange(is_started_, true)) run();
+  if (std::exchange(is_started_, true)) return;
+  schedule_.reset(net::Loop::now(), settings_.interval);
+  run();
 }
 
 void ReadyCheck::stop() {
   is_started_ = false;
   ++number_;
   verdict_.reset();
+  last_line_.clear();
   timer_.cancel();
 }
 
 void ReadyCheck::run() {
   const Instant now = net::Loop::now();
-  next_at_ = now + supervise::HealthCheck::interval;
+  schedule_.attempt_starts(now);
   static_cast<void>(channel_.send(os::request_of(std::to_string(++number_), {})));
-  timer_ = loop_.timer_at(now + timeout_ + report_timeout, [this] {
+  timer_ = loop_.timer_at(now + settings_.timeout + report_timeout, [this] {
     run();
     set_verdict("its process does not answer");
   });
@@ -48,14 +50,19 @@ void ReadyCheck::run() {
 void ReadyCheck::on_report(std::string_view packet) {
   const os::ProgramReport report = os::parse_report(packet);
   if (report.number != std::to_string(number_)) return;
-  timer_ = loop_.timer_at(next_at_, [this] { run(); });
-  if (report.exit_code == "late") return set_verdict(supervise::too_slow_text(timeout_));
-  set_verdict(report.exit_code == "0" ? "" : os::how_ended(std::stoi(report.exit_code)));
+  const bool ok = report.exit_code == "0";
+  timer_ = loop_.timer_at(schedule_.attempt_ended(net::Loop::now(), ok), [this] { run(); });
+  if (ok) return set_verdict("");
+  set_verdict(report.exit_code == "late"
+                  ? supervise::too_slow_text(settings_.timeout)
+                  : supervise::how_check_failed(settings_.command, std::stoi(report.exit_code)),
+              supervise::last_line_of(report.output.empty() ? report.error : report.output));
 }
 
-void ReadyCheck::set_verdict(const std::string& verdict) {
+void ReadyCheck::set_verdict(const std::string& verdict, const std::string& line) {
   const auto before = std::exchange(verdict_, verdict);
-  if (before != verdict) listener_.on_change(before && !before->empty());
+  const bool is_new_line = std::exchange(last_line_, line) != line;
+  if (before != verdict || is_new_line) listener_.on_change(before && !before->empty());
 }
 
 }  // namespace duckduckgoose::runner

@@ -8,6 +8,7 @@
 #include "net/loop.hpp"
 #include "net/packets.hpp"
 #include "runner/settings.hpp"
+#include "supervise/supervisor/check.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -16,7 +17,7 @@ namespace duckduckgoose::runner {
 class ReadyCheck {
  public:
   struct Listener {
-    /// The result of verdict() has changed. `had_failed`: the check before has failed.
+    /// verdict() or last_line() has changed. `had_failed`: the check before has failed.
     std::function<void(bool had_failed)> on_change;
     std::function<void()> on_dead;  ///< The process that runs the checks has ended.
   };
@@ -32,20 +33,23 @@ class ReadyCheck {
   /// The result of the last check since start(). Empty: the check has succeeded. Otherwise how it
   /// has failed: "exit code 1". None: no check has ended yet.
   [[nodiscard]] const std::optional<std::string>& verdict() const { return verdict_; }
+  /// The last line of output of the last check, if that check failed.
+  [[nodiscard]] const std::string& last_line() const { return last_line_; }
 
  private:
   void run();
   void on_report(std::string_view packet);
-  void set_verdict(const std::string& verdict);
+  void set_verdict(const std::string& verdict, const std::string& line = {});
 
   net::Loop& loop_;
-  Duration timeout_;  ///< The side process kills a check that takes longer.
+  ReadySettings settings_;
   Listener listener_;
   net::Packets channel_;
   bool is_started_ = false;
   std::uint64_t number_ = 0;  ///< The number of the only check whose report counts.
-  Instant next_at_;           ///< The next check starts no earlier than this.
+  supervise::CheckSchedule schedule_;
   std::optional<std::string> verdict_;
+  std::string last_line_;
   net::Timer timer_;  ///< Starts the next check, or gives up waiting for a report.
 };
 

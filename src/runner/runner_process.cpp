@@ -203,6 +203,11 @@ void RunnerProcess::on_ready_changed(bool had_failed) {
   const bool proves_repair =
       had_failed || settings_.ready->command == settings_.job->programs.health;
   if (ready_check_->is_ready() && proves_repair) driver_->forgive_health();
+  if (const std::string& line = ready_check_->last_line(); !line.empty()) {
+    log_.repeat(settings_.expects_spare ? LogLevel::warn : LogLevel::info, "health", "ready check",
+                "the readiness check failed: " + ready_check_->verdict().value_or("") +
+                    supervise::output_suffix(line));
+  }
   on_lease_changed();
 }
 
@@ -272,7 +277,13 @@ void RunnerProcess::report_state() {
   lease_source_->set_link(driver_->link_state());
   lease_source_->report(report);
   const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
-  show(sentence_of(facts(), report.trouble), needs_detail ? "; " + report.why : "");
+  const std::string& line = lease_source_->has_lease() || !ready_check_
+                                ? driver_->supervisor().service().health().last_line()
+                                : ready_check_->last_line();
+  std::string detail = needs_detail ? "; " + report.why : "";
+  const std::string hint = supervise::output_hint(line);
+  if (detail.ends_with(hint)) detail.resize(detail.size() - hint.size());
+  show(sentence_of(facts(), report.trouble), detail + supervise::output_suffix(line));
 }
 
 RunnerFacts RunnerProcess::facts() const {

@@ -63,7 +63,9 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
   if (!supervisor.is_clean()) return {aside, "its runner " + facts.driver.cleanup_text()};
   if (is_aside) return {aside, "the keeper of its runner does not answer"};
-  if (!not_ready.empty()) return {aside, not_ready};
+  if (!not_ready.empty()) {
+    return {aside, not_ready + supervise::output_hint(facts.ready_check->last_line())};
+  }
   const supervise::RecentFailure failure = supervisor.aside().distrust();
   if (now >= failure.until) return {waiting};
   return {waiting, "it has failed here within the last 10 min: " + failure.why()};
@@ -106,7 +108,8 @@ names::Report report_of(const RunnerFacts& facts) {
   const Instant now = net::Loop::now();
   names::Report report{.trouble = trouble_of(facts, now),
                        .notes = facts.settings.job->warnings,
-                       .job = facts.settings.marks};
+                       .job = facts.settings.marks,
+                       .unhealthy_token = facts.driver.supervisor().unhealthy_token()};
   if (!facts.settings.uses_library) {
     report.on_duck_failure = facts.driver.supervisor().last_hook().any_failure();
   }
@@ -154,6 +157,7 @@ ProbeState probe_state_of(const RunnerFacts& facts) {
           .has_trouble = !report.trouble.empty(),
           .store_works = facts.lease_source.trouble().empty(),
           .store_refuses = facts.lease_source.refused_since().has_value(),
+          .expects_spare = facts.settings.expects_spare,
           .failures = facts.driver.supervisor().service().counts().exits.at("failure")};
 }
 

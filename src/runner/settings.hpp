@@ -37,9 +37,10 @@ struct StoreSettings {
 
 /// The check of --ready, which says whether this machine is fit to take the service.
 struct ReadySettings {
-  std::string command;  ///< The shell command of the check.
+  std::string command;  ///< The shell command or the URL of the check.
   int channel = -1;     ///< The socket to the os::SideProcess that runs the command.
   Duration timeout{};   ///< The side process kills a check that takes longer.
+  Duration interval{};  ///< The time between the starts of two checks.
 };
 
 /// The problems of a unit of systemd that may come and go while its runner runs.
@@ -74,6 +75,7 @@ struct Settings {
   std::function<UnitProblems()> unit_problems{};
   /// What messages call the job's on-duck hook, which might be ours instead of the user's.
   std::string last_hook = "the on-duck hook";
+  bool expects_spare = true;  ///< False if --expect-spare says that no spare needs to be ready.
   std::vector<std::string> marks{};  ///< The settings as names::Report::job has them.
   /// True if the command of --warm uses the library. The command then learns when it may work
   /// through the socket that the variable DUCK_LINE names.

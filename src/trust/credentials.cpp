@@ -130,4 +130,16 @@ std::optional<Credentials> Credentials::of_stranger(const std::string& authoriti
   return Credentials{std::move(made)};
 }
 
+Credentials Credentials::unverified(const std::string& server_name) {
+  begin_openssl();
+  auto made = std::make_shared<Impl>();
+  made->context.reset(SSL_CTX_new(TLS_client_method()));
+  SSL_CTX* it = made->context.get();
+  ensure(it != nullptr && SSL_CTX_set_min_proto_version(it, TLS1_2_VERSION) == 1);
+  SSL_CTX_set_mode(it, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_CTX_set_verify(it, SSL_VERIFY_NONE, nullptr);
+  made->server_name = server_name;
+  return Credentials{std::move(made)};
+}
+
 }  // namespace duckduckgoose::trust

@@ -114,7 +114,10 @@ std::string why_certificate_is_refused(Tls::Impl& it) {
 
 std::string why_tls_failed(Tls::Impl& it) {
   const unsigned long error = ERR_peek_error();
-  switch (ERR_GET_REASON(error)) {
+  // The explanations below are about the cluster's secret, which a built-in check does not use.
+  const bool is_check = SSL_get_verify_mode(it.ssl.get()) == SSL_VERIFY_NONE;
+  const int code = ERR_GET_REASON(error);
+  switch (is_check && code != SSL_R_WRONG_VERSION_NUMBER ? 0 : code) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
       return why_certificate_is_refused(it);
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:

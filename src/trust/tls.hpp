@@ -40,6 +40,9 @@ class Credentials {
   /// `authorities`. None: that file has no certificate.
   [[nodiscard]] static std::optional<Credentials> of_stranger(const std::string& authorities,
                                                               const std::string& host);
+  /// The credentials of a built-in https:// check, which accepts TLS 1.2 and any certificate.
+  /// `server_name` is sent as SNI unless it is empty.
+  [[nodiscard]] static Credentials unverified(const std::string& server_name);
 
   struct Impl;
   [[nodiscard]] std::shared_ptr<Impl> share() const { return impl_; }

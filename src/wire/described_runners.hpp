@@ -6,7 +6,8 @@
 /// How the state of a runner looks as JSON.
 namespace duckduckgoose::wire {
 
-BOOST_DESCRIBE_STRUCT(RunnerStatus, (), (name, state, why, state_ms, job, cordoned, unready))
+BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
+                      (name, state, why, state_ms, job, cordoned, unready, unhealthy_token))
 
 namespace json {
 

@@ -71,6 +71,8 @@ inline constexpr Metric name_running{"duckduckgoose_name_running",
                                      "1: the service runs here, and its check has succeeded."};
 inline constexpr Metric name_spare{"duckduckgoose_name_spare",
                                    "1: this machine would take the service."};
+inline constexpr Metric name_expects_spare{"duckduckgoose_name_expects_spare",
+                                           "0: the service does not need a ready spare."};
 inline constexpr Metric name_state{"duckduckgoose_name_state",
                                    "The state of the service on this machine; always 1."};
 

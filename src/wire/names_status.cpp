@@ -18,8 +18,8 @@ BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
 BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped))
 BOOST_DESCRIBE_STRUCT(SharedName, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
-                       waiting, state, why, state_ms, vips, differs, machines, delay_ms, stopping,
-                       disabled, link_down))
+                       waiting, state, why, state_ms, vips, differs, spare_optional, machines,
+                       delay_ms, stopping, disabled, link_down))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
@@ -37,6 +37,8 @@ template <>
 inline constexpr bool json::mostly_usual<&SharedName::vips> = true;
 template <>
 inline constexpr bool json::mostly_usual<&SharedName::differs> = true;
+template <>
+inline constexpr bool json::mostly_usual<&SharedName::spare_optional> = true;
 template <>
 inline constexpr bool json::mostly_usual<&SharedName::machines> = true;
 template <>

@@ -92,6 +92,8 @@ struct SharedName {
   /// True: the machines have different addresses or delays for the service, or different kinds of
   /// service.
   bool differs = false;
+  /// True if a machine has DUCK_EXPECT_SPARE=no for the service.
+  bool spare_optional = false;
   /// The machines that have a runner for the service, ascending by id, at most `waiting_shown_max`.
   std::vector<MachineState> machines{};
   /// The takeover delay of the name, which `free_in_ms` includes. None: the name has none.

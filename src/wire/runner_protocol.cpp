@@ -13,7 +13,8 @@ BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay))
 BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused, delays))
 BOOST_DESCRIBE_STRUCT(Report, (),
-                      (trouble, on_duck_failure, notes, state, why, job, unready, reaped))
+                      (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
+                       unhealthy_token))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 
 }  // namespace names

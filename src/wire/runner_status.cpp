@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "wire/described_runners.hpp"
 #include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
@@ -52,6 +54,10 @@ std::vector<std::string> identity_in(const std::vector<std::string>& job) {
     if (counts) marks.push_back(mark);
   }
   return marks;
+}
+
+bool expects_spare(const RunnerStatus& runner) {
+  return std::ranges::count(runner.job, no_spare_mark) == 0;
 }
 
 std::string to_json(const RunnerNews& news) { return json::to_text_of(news); }

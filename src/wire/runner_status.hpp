@@ -25,6 +25,7 @@ struct RunnerStatus {
   std::vector<std::string> job{};  ///< The marks of names::Report::job. Empty: they are unknown.
   bool cordoned = false;           ///< The state is `aside` only because the node is cordoned.
   bool unready = false;            ///< The machine's check of --ready has not succeeded.
+  std::optional<Token> unhealthy_token{};  ///< See names::Report::unhealthy_token.
   bool operator==(const RunnerStatus&) const = default;
 };
 
@@ -45,6 +46,10 @@ struct RunnerStatus {
 /// The marks that must be equal on all machines of a service: its kind, its addresses, and its
 /// takeover delay.
 [[nodiscard]] std::vector<std::string> identity_in(const std::vector<std::string>& job);
+/// The mark of a service with DUCK_EXPECT_SPARE=no.
+inline constexpr std::string_view no_spare_mark = "expect_spare=no";
+/// False if the runner has `no_spare_mark`.
+[[nodiscard]] bool expects_spare(const RunnerStatus& runner);
 
 /// The body of the call by which a node tells the goose what has changed about its runners.
 struct RunnerNews {

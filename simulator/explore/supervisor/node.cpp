@@ -29,6 +29,8 @@ supervise::JobSettings job_of(const SupervisorWorld& setup) {
   return {.programs = std::move(job),
           .stop_timeout = 1500ms,
           .start_timeout = 0s,
+          // Leaves room for one extra attempt between two checks. More would only add states.
+          .health_interval = 100ms,
           .takeover_delay = setup.delay};
 }
 

@@ -73,11 +73,18 @@ constexpr auto table = std::to_array<OptionSpec>({
     {Opt::on_duck, "--on-duck", "DUCK_ON_DUCK", "CMD",
      "Hook to run when this node stops being the goose",
      "This shell command also runs when the node starts, and is retried until it succeeds."},
-    {Opt::health, "--health", "DUCK_HEALTH", "CMD", "Health check to run on the goose",
-     "This shell command runs every 2 seconds. After three failures, the goose hands over."},
+    {Opt::health, "--health", "DUCK_HEALTH", "CHECK", "Health check to run on the goose",
+     "CHECK is a shell command, or an http://, https:// or tcp:// URL. If it keeps failing, the "
+     "goose hands over."},
+    {Opt::health_interval, "--health-interval", "DUCK_HEALTH_INTERVAL", "TIME",
+     "Time between checks, from 100ms to 1h",
+     "Applies to --health and --ready. Until a check first succeeds, it runs more often.", "2s"},
+    {Opt::health_retries, "--health-retries", "DUCK_HEALTH_RETRIES", "N",
+     "Failed checks before a handover, from 1 to 100",
+     "The failures must be consecutive. Does not apply to --ready.", "3"},
     {Opt::health_timeout, "--health-timeout", "DUCK_HEALTH_TIMEOUT", "TIME",
      "Time limit for each health or readiness check",
-     "A --health or --ready command that takes longer is killed and counts as failed.", "2s"},
+     "A --health or --ready check that takes longer is killed and counts as failed.", "2s"},
     {Opt::on_change, "--on-change", "DUCK_ON_CHANGE", "CMD",
      "Hook to run on every node when the goose changes",
      "This shell command also runs when there has been no goose for a while. DUCK_GOOSE "
@@ -138,9 +145,12 @@ constexpr auto table = std::to_array<OptionSpec>({
      "The service gets this much longer to stop when its machine is isolated, and the next "
      "machine waits for the same time. The maximum is 5m; use the same value on all machines.",
      "0s"},
-    {Opt::ready, "--ready", "DUCK_READY", "CMD", "Readiness check to run on each spare",
-     "This shell command runs every 2 seconds. A machine can get the service only while the "
-     "check is passing."},
+    {Opt::ready, "--ready", "DUCK_READY", "CHECK", "Readiness check to run on each spare",
+     "CHECK is a shell command or a URL, as for --health. A machine can get the service only while "
+     "the check is passing."},
+    {Opt::expect_spare, "--expect-spare", "DUCK_EXPECT_SPARE", "ANSWER",
+     "Whether the service needs a ready spare: yes or no",
+     "With no, `status --all` and the alerts do not report a missing spare.", "yes", "yes no"},
     {Opt::exit_code, "--exit-code", "", "N", "Exit code to return on a duck, from 0 to 255", "",
      "0", "", "-E"},
     {Opt::node, "--node", "DUCK_NODE", "HOST:PORT", "Address of the node to contact", "",
@@ -174,13 +184,15 @@ constexpr auto of_the_node = std::to_array<Opt>(
      Opt::cluster,   Opt::advertise,  Opt::data,      Opt::promise,       Opt::witness,
      Opt::host,      Opt::priority,   Opt::observer,  Opt::allowed_hosts, Opt::leave_on_stop,
      Opt::log_level, Opt::log_format, Opt::no_keeper, Opt::secret_file,   Opt::insecure});
-constexpr auto of_work = std::to_array<Opt>(
-    {Opt::vip, Opt::on_goose, Opt::on_duck, Opt::health, Opt::health_timeout, Opt::on_change,
-     Opt::grace, Opt::stop_timeout, Opt::start_timeout, Opt::kill_mode, Opt::contain});
+constexpr auto of_work =
+    std::to_array<Opt>({Opt::vip, Opt::on_goose, Opt::on_duck, Opt::health, Opt::health_interval,
+                        Opt::health_retries, Opt::health_timeout, Opt::on_change, Opt::grace,
+                        Opt::stop_timeout, Opt::start_timeout, Opt::kill_mode, Opt::contain});
 constexpr auto of_run = std::to_array<Opt>({Opt::on_exit, Opt::once, Opt::warm, Opt::elector,
                                             Opt::lease, Opt::probe_port, Opt::kubernetes_service,
                                             Opt::kubernetes_node, Opt::kubernetes_pod});
-constexpr auto of_service = std::to_array<Opt>({Opt::unit, Opt::takeover_delay, Opt::ready});
+constexpr auto of_service =
+    std::to_array<Opt>({Opt::unit, Opt::takeover_delay, Opt::ready, Opt::expect_spare});
 constexpr auto hooks =
     std::to_array<Opt>({Opt::on_goose, Opt::on_duck, Opt::on_change, Opt::health, Opt::ready});
 constexpr auto verbatim = std::to_array<Opt>(

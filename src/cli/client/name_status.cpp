@@ -55,8 +55,8 @@ std::string remark_on(const wire::SharedName& name) {
   if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
   if (name.why) return *name.why;
   if (name.differs) return differs_text;
-  const auto absent = std::ranges::find_if(name.machines, [](const wire::MachineState& it) {
-    return it.state == names::ServiceState::failed || it.unready;
+  const auto absent = std::ranges::find_if(name.machines, [&](const wire::MachineState& it) {
+    return it.state == names::ServiceState::failed || (it.unready && !name.spare_optional);
   });
   return absent == name.machines.end() ? "" : text_of_absent(*absent);
 }

@@ -26,6 +26,7 @@ namespace duckduckgoose::cli {
 /// - `unit follow UNIT GROUP` and `unit end UNIT GROUP`, for a name with UNIT=. Further units
 ///   follow as more pairs of words;
 /// - `turn begin` and `turn end`, for a name with --warm. An older runner calls `turn SOCKET WHAT`;
+/// - `probe URL`, for a built-in health or readiness check;
 /// - the call as a systemd generator, with three folders;
 /// - the ExecCondition= that the generator has written.
 /// Returns the exit code. None: `words` are not a hidden command.

@@ -1,6 +1,8 @@
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/commands/commands.hpp"
@@ -8,11 +10,35 @@
 #include "cli/systemd/unit_guard.hpp"
 #include "cli/systemd/unit_record.hpp"
 #include "names/messages.hpp"
+#include "net/url_probe.hpp"
+#include "os/process/program.hpp"
 #include "runner/library_channel.hpp"
 
 namespace duckduckgoose::cli {
+namespace {
+
+/// The process that has started a built-in check kills it at DUCK_HEALTH_TIMEOUT. This limit is
+/// only a backstop.
+constexpr Duration probe_time_max = std::chrono::hours{1};
+
+int run_probe(const std::string& text) {
+  const auto url = wire::parse_check_url(text);
+  if (!url) {
+    print_line(url.error().reason);
+    return exit_code::usage;
+  }
+  const auto passed = net::probe_url(*url, probe_time_max);
+  if (passed) return exit_code::success;
+  print_line(passed.error().message);
+  return std::to_underlying(passed.error().kind);
+}
+
+}  // namespace
 
 std::optional<int> run_hidden_command(const std::vector<std::string>& words) {
+  if (words.size() == 2 && words[0] == "probe" && os::is_url_check(words[1])) {
+    return run_probe(words[1]);
+  }
   if (words.size() == 3 && words[1].ends_with("/generator.early")) {
     return generate_drop_ins(words[0]);
   }

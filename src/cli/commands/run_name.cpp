@@ -16,6 +16,7 @@
 #include "cli/args/error_output.hpp"
 #include "cli/args/terminal.hpp"
 #include "cli/client/installed_node.hpp"
+#include "cli/config/check_options.hpp"
 #include "cli/config/elector_store.hpp"
 #include "cli/config/ignored_settings.hpp"
 #include "cli/config/job.hpp"
@@ -142,6 +143,8 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   if (!priority) return std::unexpected(priority.error());
   auto log = log_settings_in(call.values);
   if (!log) return std::unexpected(log.error());
+  const auto checks = check_options_in(call.values);
+  if (!checks) return std::unexpected(checks.error());
   auto job = job_in(call);
   if (!job) return std::unexpected(job.error());
   if (!*job) {
@@ -151,7 +154,14 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
                                                      .on_goose = {},
                                                      .on_duck = {},
                                                      .health = {},
-                                                     .containment = *containment}});
+                                                     .containment = *containment},
+                                        .health_interval = checks->interval,
+                                        .warnings = checks->warnings});
+  }
+  if (!(*job)->has_command() && !checks->ready.empty() && checks->health.empty()) {
+    (*job)->warnings.emplace_back(
+        "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
+        "too, for example to the same check");
   }
   const auto data = call.values.data_directory();
   const std::string folder = data ? data->text : std::string{};
@@ -173,6 +183,7 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
       .marker_directories = marker_directories_for(call.values, name, key, folder),
       .take_lock = {},
       .ready = *ready,
+      .expects_spare = checks->expects_spare,
       .uses_library = (*job)->programs.warm && !call.values.find(Opt::on_goose),
       .job = *std::move(job),
       .make_publisher = *std::move(make_publisher),

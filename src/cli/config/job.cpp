@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <system_error>
 #include <utility>
 
 #include "cli/args/terminal.hpp"
+#include "cli/config/check_options.hpp"
 #include "names/messages.hpp"
 #include "os/vip/address_guard.hpp"
 #include "store/fresh.hpp"
@@ -157,7 +159,8 @@ bool wants_job(const ParsedCommand& call) {
 Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call) {
   const Values& values = call.values;
   std::optional<std::string> on_exit, contain, kill_mode;
-  std::optional<Duration> grace, stop_timeout, start_timeout, health_timeout;
+  std::optional<Duration> grace, stop_timeout, start_timeout;
+  CheckOptions checks;
   bool once = false;
   bool is_warm = false;
   for (const auto& done :
@@ -165,12 +168,9 @@ Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call
         put(values.is_on(Opt::warm), is_warm), put(values.duration(Opt::grace), grace),
         put(values.duration(Opt::stop_timeout), stop_timeout),
         put(values.duration(Opt::start_timeout), start_timeout),
-        put(values.duration(Opt::health_timeout), health_timeout),
-        put(values.word(Opt::kill_mode), kill_mode), put(values.word(Opt::contain), contain)}) {
+        put(check_options_in(values), checks), put(values.word(Opt::kill_mode), kill_mode),
+        put(values.word(Opt::contain), contain)}) {
     if (!done) return std::unexpected(done.error());
-  }
-  if (health_timeout == Duration{0}) {
-    return refuse_value(*values.find(Opt::health_timeout), "is no time in which a check can end");
   }
   const auto delay = takeover_delay_in(values);
   if (!delay) return std::unexpected(delay.error());
@@ -185,16 +185,25 @@ Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call
   supervise::JobSettings settings{.programs = {.command = call.program,
                                                .on_goose = text_of(values, Opt::on_goose),
                                                .on_duck = text_of(values, Opt::on_duck),
-                                               .health = text_of(values, Opt::health),
+                                               .health = checks.health,
                                                .addresses = *addresses,
                                                .containment = *containment},
                                   .on_exit = on_exit_of(on_exit.value_or("")),
                                   .once = once && !call.program.empty(),
                                   .grace = grace,
-                                  .takeover_delay = *delay};
+                                  .health_timeout = checks.timeout,
+                                  .health_interval = checks.interval,
+                                  .health_retries = checks.retries,
+                                  .takeover_delay = *delay,
+                                  .warnings = checks.warnings};
   if (stop_timeout) settings.stop_timeout = *stop_timeout;
   if (start_timeout) settings.start_timeout = *start_timeout;
-  if (health_timeout) settings.health_timeout = *health_timeout;
+  if (!checks.health.empty()) {
+    settings.programs.health_output = std::make_shared<os::OutputPipe>();
+    if (!settings.programs.health_output->open()) {
+      return refuse(exit_code::system, os::last_error("pipe"));
+    }
+  }
   if (kill_mode == "mixed") signal_only_first_process(settings);
   if (const auto can = is_warm ? make_warm(settings, values) : Expected<void>{}; !can) {
     return std::unexpected(can.error());

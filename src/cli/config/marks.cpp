@@ -58,6 +58,14 @@ std::vector<std::string> marks_of(const runner::Settings& runner, const std::str
   add_number("stop_timeout", settings.stop_timeout.count());
   add_number("start_timeout", settings.start_timeout.count());
   add_number("health_timeout", settings.health_timeout.count());
+  // Defaults get no mark, so that runners of older releases do not seem to differ.
+  if (settings.health_interval != supervise::JobSettings::health_interval_default) {
+    add_number("health_interval", settings.health_interval.count());
+  }
+  if (settings.health_retries != supervise::JobSettings::health_retries_default) {
+    add_number("health_retries", settings.health_retries);
+  }
+  if (!runner.expects_spare) marks.emplace_back(wire::no_spare_mark);
   if (settings.grace) add_number("grace", settings.grace->count());
   if (settings.takeover_delay > Duration{0}) {
     marks.push_back("delay=" + duckduckgoose::to_text(settings.takeover_delay));

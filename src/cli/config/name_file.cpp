@@ -14,6 +14,7 @@
 #include "cli/args/option.hpp"
 #include "cli/args/terminal.hpp"
 #include "cli/args/values.hpp"
+#include "cli/config/check_options.hpp"
 #include "os/text_file.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
@@ -136,6 +137,13 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
            ". A variable of the command belongs into its unit";
   }
   return Environment::UnknownVariable{key, meant}.warning();
+}
+
+/// The warning about an invalid value that does not stop the runner. Empty: there is none.
+std::string why_value_is_ignored(const std::string& key, const std::string& value) {
+  const auto checks =
+      check_options_in(Values{{}, Environment{Environment::Variables{{key, value}}}});
+  return checks && !checks->warnings.empty() ? checks->warnings.front() : "";
 }
 
 std::string why_repeated(const std::string& key) {
@@ -301,7 +309,9 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
       }
       only_holds = *holds;
     } else if (is_for_names(key)) {
-      file.settings[key] = value;
+      const std::string why = why_value_is_ignored(key, value);
+      file.settings[key] = why.empty() ? value : "";
+      if (!why.empty() && may_warn) file.warnings.push_back(fmt::format("{}: {}", place, why));
     } else if (may_warn && (!is_for_script || looks_like_setting(key))) {
       file.warnings.push_back(place + ": " + why_ignored_here(key, value));
     }

@@ -11,7 +11,7 @@ std::vector<OptionGroup> candidate_groups(const Command& command) {
   const bool starts_a_node = command.takes(Opt::join);
   if (starts_a_node) {
     return {
-        {"Service options", {Opt::name, Opt::unit, Opt::takeover_delay}},
+        {"Service options", {Opt::name, Opt::unit, Opt::takeover_delay, Opt::expect_spare}},
         {"Cluster options",
          {Opt::join, Opt::expect, Opt::cluster, Opt::data, Opt::alone, Opt::leave_on_stop}},
         {"Network and security options",
@@ -21,7 +21,8 @@ std::vector<OptionGroup> candidate_groups(const Command& command) {
          {Opt::promise, Opt::priority, Opt::host, Opt::witness, Opt::observer, Opt::no_keeper}},
         {"Virtual IP and hook options", {Opt::vip, Opt::on_goose, Opt::on_duck, Opt::on_change}},
         {"Health check options",
-         {Opt::health, Opt::ready, Opt::health_timeout, Opt::start_timeout}},
+         {Opt::health, Opt::ready, Opt::health_interval, Opt::health_retries, Opt::health_timeout,
+          Opt::start_timeout}},
         {"Process options",
          {Opt::on_exit, Opt::once, Opt::warm, Opt::stop_timeout, Opt::grace, Opt::kill_mode,
           Opt::contain}},

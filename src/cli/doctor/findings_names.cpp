@@ -51,6 +51,14 @@ bool is_stopped_somewhere(const Evidence& it, const std::string& name) {
   });
 }
 
+/// True if a machine has DUCK_EXPECT_SPARE=no. The goose might be too old to say so itself.
+bool is_spare_optional(const Evidence& it, const std::string& name) {
+  return std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+    const auto* const runner = runner_on(*member, name);
+    return runner != nullptr && !wire::expects_spare(*runner);
+  });
+}
+
 /// Adds a finding for each machine whose check of --ready keeps it from the service. False: there
 /// is no such machine.
 bool find_unready_spares(const Evidence& it, const std::string& name, Findings& found) {
@@ -139,7 +147,7 @@ void find_names_without_failover(const Evidence& it, Findings& found) {
   for (const wire::SharedName& name : it.answers.names) {
     const auto cordoned = cordoned_runners(it, name);
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
-    if (name.disabled) continue;
+    if (name.disabled || is_spare_optional(it, name.name)) continue;
     if (is_refused_somewhere(it, name.name) || find_unready_spares(it, name.name, found)) continue;
     const std::string machine = place_of(*name.goose);
     names[{machine, cordoned}].push_back(name.name);

@@ -203,8 +203,8 @@ void note_services(const Members& members, Findings& found) {
     });
     for (const auto& [node, runner] : runners) {
       const bool is_ill = std::ranges::count(node->figures.ill_names, name) > 0;
-      const bool is_spare =
-          runner->state == names::ServiceState::waiting || (runner->unready && has_spare);
+      const bool is_spare = runner->state == names::ServiceState::waiting ||
+                            (runner->unready && has_spare && wire::expects_spare(*runner));
       if (is_spare && !runner->why.empty() && !is_ill) {
         found.add("settings", node->address, fmt::format("says about {}: {}", name, runner->why),
                   {});

@@ -1,6 +1,7 @@
 #include "node/history/name_history.hpp"
 
 #include <chrono>
+#include <iterator>
 
 #include "wire/ids.hpp"
 
@@ -9,6 +10,9 @@ namespace duckduckgoose::node {
 namespace {
 
 using std::chrono::milliseconds;
+
+/// How long the previous machine of a service gets to report that its health check had failed.
+constexpr milliseconds report_time{500};
 
 }  // namespace
 
@@ -30,6 +34,7 @@ bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, 
       if (token) note_silence(it.name, last, it.free_in_ms.has_value());
       last.is_link_down = it.link_down;
       note_outage(it, last, now);
+      if (milliseconds{it.since_ms.value_or(0)} >= report_time) count_change(it.name, last);
       continue;
     }
     if (last.token) end(it.name, last, now);
@@ -114,6 +119,27 @@ void NameHistory::moves(const std::string& name, std::optional<std::string> beca
   last.because = std::move(because);
 }
 
+void NameHistory::check_failed(const std::string& name, Token token) {
+  const auto found = turns_.find(name);
+  if (found == turns_.end()) return;
+  std::vector<wire::PastTenure>& turns = found->second;
+  const auto failed = std::ranges::find(turns, token, &wire::PastTenure::token);
+  if (failed == turns.end() || failed == turns.begin()) return;
+  wire::PastTenure& next = *std::prev(failed);
+  if (next.cause_code != "ended") return;
+  next.cause_code = "unhealthy";
+  next.cause = "its health check failed on " +
+               failed->goose.address.value_or(wire::short_text(failed->goose.id));
+  news_.insert(name);
+}
+
+void NameHistory::count_change(const std::string& name, Last& last) {
+  if (!std::exchange(last.is_uncounted, false)) return;
+  if (const wire::PastTenure* const turn = noted(name, last)) {
+    ++changes_[name][turn->cause_code == "unhealthy" ? "unhealthy" : "ended"];
+  }
+}
+
 void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wire::WallTime now) {
   std::vector<wire::PastTenure>& turns = turns_of(name.name);
   news_.insert(name.name);
@@ -145,7 +171,8 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
     const bool has_gap = last.ended && turn.from - *last.ended >= poll_interval;
     if (has_gap) turn.gap_ms = ms_of(turn.from - *last.ended);
     turn.mark_guess("gap_ms", has_gap && last.is_guess);
-    ++changes_[name.name][last.why.first];
+    last.is_uncounted = last.why.first == "ended";
+    if (!last.is_uncounted) ++changes_[name.name][last.why.first];
   }
   turns.insert(turns.begin(), std::move(turn));
   trim(turns);
@@ -175,6 +202,7 @@ void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& t
 }
 
 void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
+  count_change(name, last);
   last.why = {"ended", "its command on " + last.machine + " had ended"};
   if (last.is_link_down) last.why.second = "the link of its virtual IP was down on " + last.machine;
   if (last.is_silent) last.why = {"silent", last.machine + " fell silent"};

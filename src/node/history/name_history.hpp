@@ -46,6 +46,10 @@ class NameHistory {
                             wire::WallTime now, const std::optional<LastGoose>& last_goose = {});
   /// Notes that an operator moves a name away from its machine, as the cause of the next turn.
   void moves(const std::string& name, std::optional<std::string> because);
+  /// Notes that the turn `token` ended because its health check failed, as the cause of the next
+  /// turn. The report of the old machine usually arrives just after that turn has begun, so call
+  /// this before each update().
+  void check_failed(const std::string& name, Token token);
   /// Forgets which machines have names now, because this node is not the goose. The past turns
   /// stay.
   void forget_present() {
@@ -89,6 +93,8 @@ class NameHistory {
     bool is_link_down = false;  ///< The link of a virtual IP is down on the machine.
     wire::WallTime heard{};     ///< When the machine said last that it has the name.
     bool is_moving = false;     ///< An operator has asked to move the name.
+    /// True while changes() omits this turn, because check_failed() might correct its cause.
+    bool is_uncounted = false;
     std::optional<std::string> because{};   ///< The reason that the operator has given, if any.
     std::optional<wire::WallTime> ended{};  ///< When the last turn ended. None: that is not known.
     bool is_guess = false;                  ///< True if the turn may have ended later than `ended`.
@@ -100,6 +106,7 @@ class NameHistory {
   void recall(const wire::SharedName& name, const wire::PastTenure& turn, Last& last) const;
   void note_silence(const std::string& name, Last& last, bool is_silent);
   void note_outage(const wire::SharedName& name, const Last& last, wire::WallTime now);
+  void count_change(const std::string& name, Last& last);
   static void trim(std::vector<wire::PastTenure>& turns);
   void end(const std::string& name, Last& last, wire::WallTime now);
   [[nodiscard]] wire::PastTenure* noted(const std::string& name, const Last& last);

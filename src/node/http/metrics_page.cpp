@@ -152,6 +152,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   each(wire::name_spare, [](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == waiting};
   });
+  each(wire::name_expects_spare, wire::expects_spare);
   each({"duckduckgoose_name_settings", "A hash of the kind and the addresses of the service."},
        [](const auto& it) {
          return it.job.empty() ? std::nullopt

@@ -104,7 +104,8 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
                       .state = report.state,
                       .why = report.why.empty() ? report.trouble : report.why,
                       .job = std::move(report.job),
-                      .unready = report.unready},
+                      .unready = report.unready,
+                      .unhealthy_token = report.unhealthy_token},
                      runners_.state_since(id)};
   if (report.state == waiting && context_.directory.is_cordoned()) {
     runner.status.state = aside;

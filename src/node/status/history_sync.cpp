@@ -86,6 +86,11 @@ void HistorySync::update_names() {
   // shown_name() says that a machine with a name is silent if nothing was heard for so long.
   if (last_goose) last_goose->unnoticed = facts_.engine.config().promise * 5 / 4;
   NameHistory& turns = history_.names();
+  for (const auto& [name, runners] : facts_.name_exchange.sync().services()) {
+    for (const auto& [id, runner] : runners) {
+      if (const auto token = runner.status.unhealthy_token) turns.check_failed(name, *token);
+    }
+  }
   if (!turns.update(names, term, wall_now(), last_goose)) return;
   history_.names_changed();
   send_turns(turns.news(), facts_.engine.config().members);

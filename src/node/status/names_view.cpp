@@ -86,6 +86,7 @@ void add_machines(const StatusInputs& facts, wire::SharedName& shown,
       if (shown.vips.empty() && !is_held) shown.vips = wire::values_in(own, "vip");
       shown.differs = shown.differs || own != identity;
     }
+    if (!wire::expects_spare(status)) shown.spare_optional = true;
     const bool is_gone =
         status.state == ServiceState::failed || status.state == ServiceState::stopped;
     if (is_held && id == shown.goose->id) {

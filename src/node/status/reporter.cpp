@@ -67,6 +67,13 @@ void Reporter::learn_cause(const wire::PastTenure& tenure) {
   context_.log.info("goose", "why the last goose is gone: " + tenure.cause);
 }
 
+void Reporter::report() const {
+  const std::string& line = facts_.work.supervisor().service().health().last_line();
+  const std::string check = line.empty() ? "" : "; the health check is failing";
+  context_.keeper.report(why_of(facts_, net::Loop::now()).message + check +
+                         supervise::output_suffix(line));
+}
+
 void Reporter::config_changed(const Configuration& before) {
   const Configuration& config = engine_.config();
   std::erase_if(observed_.heard, [&](const auto& it) { return !config.has(it.first); });

@@ -18,7 +18,7 @@ class Reporter {
 
   /// Sends a status sentence to the service manager, by way of the keeper. The sentence says what
   /// role this node has, or what it waits for.
-  void report() const { context_.keeper.report(why_of(facts_, net::Loop::now()).message); }
+  void report() const;
 
   /// To be called after each step of the core, before all other functions.
   void stepped(const Effects& effects);

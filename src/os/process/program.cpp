@@ -176,6 +176,18 @@ std::string how_ended(int exit_code) {
 
 std::vector<std::string> by_shell(const std::string& text) { return {"/bin/sh", "-c", text}; }
 
+bool is_url_check(std::string_view check) {
+  return check.starts_with("http://") || check.starts_with("https://") ||
+         check.starts_with("tcp://");
+}
+
+/// A URL is probed in a child process, so that no server can delay the caller. /proc/self/exe still
+/// leads to this version of the binary after a package upgrade or downgrade has replaced the file.
+std::vector<std::string> check_command(const std::string& check) {
+  if (!is_url_check(check)) return by_shell(check);
+  return {"/proc/self/exe", "probe", check};
+}
+
 namespace {
 
 /// People are used to a shell, and here is none. Empty: this is no common mistake.
@@ -316,10 +328,14 @@ void become(const Program& program, const sigset_t& mask) {
     dup2(nothing, STDIN_FILENO);
     close(nothing);
   }
-  if (!program.keeps_descriptors) close_range(STDERR_FILENO + 1, ~0U, 0);
   if (program.words.size() == by_shell("").size() && program.words[1] == by_shell("")[1]) {
     explain(program.words.back());
   }
+  if (program.output >= 0) {
+    dup2(program.output, STDOUT_FILENO);
+    dup2(program.output, STDERR_FILENO);
+  }
+  if (!program.keeps_descriptors) close_range(STDERR_FILENO + 1, ~0U, 0);
   skip_shell(program);
   const std::vector<char*> words = pointers_to(program.words);
   const std::vector<char*> variables = pointers_to(program.environment);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <expected>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "os/exit_code.hpp"
@@ -30,6 +31,8 @@ struct Program {
   /// The program shares the standard input of this process. False: its input is empty.
   bool keeps_input = false;
   KillMode kill_mode = KillMode::group;
+  /// The descriptor that receives standard output and standard error. -1: both are inherited.
+  int output = -1;
 };
 
 /// The exit code that a shell would report for this status of waitpid(2).
@@ -46,6 +49,12 @@ inline constexpr std::array for_services{SIGHUP, SIGUSR1};
 
 /// Returns the argument vector that runs `text` in a shell.
 [[nodiscard]] std::vector<std::string> by_shell(const std::string& text);
+
+/// True if a health or readiness check is a URL for the built-in probe, not a shell command.
+[[nodiscard]] bool is_url_check(std::string_view check);
+
+/// Returns the argument vector that runs a health or readiness check.
+[[nodiscard]] std::vector<std::string> check_command(const std::string& check);
 
 /// True if `words` come from by_shell(), and the shell would remain the main process instead of
 /// replacing itself with the program. The shell remains if its command is more than one program

@@ -1,6 +1,5 @@
 #include "os/process/side_process.hpp"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -15,6 +14,7 @@
 #include "os/clock.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/containment.hpp"
+#include "os/process/output_pipe.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -39,36 +39,6 @@ std::string last_lines(std::string text) {
   const std::size_t word = text.find(' ', cut);
   return "..." + text.substr(word == std::string::npos ? cut : word);
 }
-
-/// Takes the place of standard output or standard error, and reads what a program writes there.
-class OutputCapture {
- public:
-  void replace(int replaced) {
-    std::array<int, 2> ends{};
-    if (pipe2(ends.data(), O_CLOEXEC) != 0) return;
-    read_ = Descriptor{ends[0]};
-    const Descriptor write{ends[1]};
-    fcntl(read_.get(), F_SETFL, O_NONBLOCK);
-    dup2(write.get(), replaced);
-  }
-  /// Reads what is there, and keeps at most so many bytes: the first or the last ones.
-  void read(std::size_t kept, bool keeps_last) {
-    std::array<char, 4096> bytes{};
-    constexpr int reads_max = 16;  // a program that never stops writing must not hold up the loop
-    for (int i = 0; i < reads_max; ++i) {
-      const ssize_t got = ::read(read_.get(), bytes.data(), bytes.size());
-      if (got <= 0) return;
-      text_.append(bytes.data(), static_cast<std::size_t>(got));
-      if (text_.size() > kept) text_.erase(keeps_last ? 0 : kept, text_.size() - kept);
-    }
-  }
-  [[nodiscard]] std::string take() { return std::exchange(text_, {}); }
-  [[nodiscard]] int descriptor() const { return read_.get(); }
-
- private:
-  Descriptor read_;
-  std::string text_;
-};
 
 /// The loop of the process.
 class RequestLoop {
@@ -119,6 +89,7 @@ class RequestLoop {
     request.erase(request.begin());
     Program program = side_.program(request);
     program.keeps_descriptors = false;
+    if (side_.merges_output) program.output = STDOUT_FILENO;
     const auto started = containment_->start(program);
     if (!started) return report(std::to_string(exit_code::not_executable), started.error());
     running_ = *started;
@@ -127,7 +98,9 @@ class RequestLoop {
   }
 
   void read_output() {
-    output_.read(ProgramReport::output_bytes_max + 1, false);
+    const bool keeps_last = side_.merges_output;
+    output_.read(keeps_last ? OutputPipe::tail_bytes : ProgramReport::output_bytes_max + 1,
+                 keeps_last);
     errors_.read(packet_bytes_max / 2, true);
     if (running_ != 0 && !side_.limit && !output_.take().empty()) report("", "");
   }
@@ -157,8 +130,8 @@ class RequestLoop {
     using std::chrono::milliseconds;
     std::array<pollfd, 4> events{{{.fd = channel_.get(), .events = POLLIN, .revents = 0},
                                   {.fd = ended_.get(), .events = POLLIN, .revents = 0},
-                                  {.fd = output_.descriptor(), .events = POLLIN, .revents = 0},
-                                  {.fd = errors_.descriptor(), .events = POLLIN, .revents = 0}}};
+                                  {.fd = output_.read_end(), .events = POLLIN, .revents = 0},
+                                  {.fd = errors_.read_end(), .events = POLLIN, .revents = 0}}};
     const bool has_limit = running_ != 0 && side_.limit;
     const auto left = has_limit ? std::max(until_ - now(), Duration{0}) / milliseconds{1} + 1 : -1;
     poll(events.data(), events.size(), static_cast<int>(left));
@@ -167,8 +140,8 @@ class RequestLoop {
   const SideProcess& side_;
   Descriptor channel_;
   Containment* containment_ = nullptr;
-  OutputCapture output_;
-  OutputCapture errors_;
+  OutputPipe output_;
+  OutputPipe errors_;
   std::optional<std::vector<std::string>> due_;  ///< The newest request that was not begun.
   std::string number_;                           ///< The number of the last request that was begun.
   pid_t running_ = 0;                            ///< 0: no program runs.

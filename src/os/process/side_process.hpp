@@ -46,6 +46,8 @@ struct SideProcess {
   /// empty, the helper sends the reports to its parent over the socket, with the output of the
   /// programs.
   std::function<void(const ProgramReport& report)> on_report{};
+  /// If true, ProgramReport::output is the end of both standard output and standard error.
+  bool merges_output = false;
 };
 
 /// Starts the helper process, and returns the socket for requests to it. When all copies of the

@@ -27,6 +27,10 @@ SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_sou
   if (!context_.job) return;
   fallback_.emplace(context_.loop, context_.log, *context_.job, context_.words.owner,
                     [this](const Supervisor::Event& event) { post(event); });
+  if (os::OutputPipe* const pipe = context_.job->programs.health_output.get()) {
+    check_watch_.emplace(context_.loop, pipe->read_end(),
+                         [pipe] { pipe->read(os::OutputPipe::tail_bytes, true); });
+  }
   if (context_.make_publisher) {
     publisher_ = context_.make_publisher(context_.loop, context_.log, listener_.on_change);
   }
@@ -114,7 +118,8 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
                       .promise = lease_source_.promise(),
                       .keeper_answers = keeper.guards(),
                       .keeper_is_silent = keeper.is_silent(),
-                      .watchdog_has_killed = fallback_ && fallback_->has_killed()};
+                      .watchdog_has_killed = fallback_ && fallback_->has_killed(),
+                      .check_output = check_output_};
   const Effects effects = supervisor_.step(inputs, event);
   for (std::size_t i = 0; i < timers; ++i) {
     const auto& at = effects.wake_at.at(i);
@@ -212,6 +217,7 @@ bool SupervisorDriver::send(Request request, const Effects& effects) {
     case Request::start_command:
       return keeper.tell(keeper::StartProgram{keeper::ProgramKind::command});
     case Request::start_check:
+      static_cast<void>(take_check_output());  // left by a check whose exit was not reported
       return keeper.tell(keeper::StartProgram{keeper::ProgramKind::health});
     case Request::start_warm_command:
       context_.job->programs.containment.permit_all();
@@ -255,7 +261,16 @@ bool SupervisorDriver::take_addresses() {
   return true;
 }
 
+std::string SupervisorDriver::take_check_output() const {
+  if (!check_watch_) return {};
+  os::OutputPipe& pipe = *context_.job->programs.health_output;
+  pipe.read(os::OutputPipe::tail_bytes, true);
+  return pipe.take();
+}
+
 void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
+  const auto* const exit = std::get_if<keeper::ProgramExited>(&message);
+  if (exit && exit->part == keeper::ProgramKind::health) check_output_ = take_check_output();
   if (const auto* const result = std::get_if<keeper::AddressResult>(&message)) {
     if (!result->ok) addresses_->poll_now();  // the cause depends on it
     post(Supervisor::AddressResult{result->ok, addresses_->are_set_by_others()});

@@ -9,6 +9,7 @@
 
 #include "log/log.hpp"
 #include "net/loop.hpp"
+#include "net/read_watch.hpp"
 #include "os/process/orphan_reaper.hpp"
 #include "store/directory.hpp"
 #include "supervise/driver/endpoint_publisher.hpp"
@@ -98,6 +99,7 @@ class SupervisorDriver {
   [[nodiscard]] bool acquire(Request request);
   [[nodiscard]] bool take_addresses();
   [[nodiscard]] std::vector<std::string> environment_without_lease() const;
+  [[nodiscard]] std::string take_check_output() const;
   void mark_this_run();
   void publish_endpoint();
   void poll_orphans();
@@ -114,6 +116,8 @@ class SupervisorDriver {
   std::optional<os::OrphanReaper> orphans_;  ///< Set while programs of an earlier run may live.
   std::vector<std::string> environment_;     ///< The variables of the present work, or of the last.
   std::string why_it_ends_;                  ///< The reason in the last keeper::BeginWork.
+  std::optional<net::ReadWatch> check_watch_;  ///< Drains the output of a running health check.
+  std::string check_output_;                   ///< See Inputs::check_output.
   std::array<net::Timer, timers> timers_;
   net::Timer orphans_timer_;
 };

@@ -19,17 +19,19 @@ std::vector<std::string> JobProcesses::argv_of(ProgramKind part) const {
     case ProgramKind::on_duck:
       return os::by_shell(job_.on_duck);
     case ProgramKind::health:
-      return os::by_shell(job_.health);
+      return os::check_command(job_.health);
   }
   std::unreachable();
 }
 
 std::expected<void, std::string> JobProcesses::start(ProgramKind part) {
   if (process(part) != 0) return {};
+  const bool is_captured = part == ProgramKind::health && job_.health_output;
   const auto started = job_.containment.start(
       {.words = argv_of(part),
        .environment = os::environment_with(environment_),
-       .kill_mode = part == ProgramKind::command ? job_.kill_mode : os::KillMode::group});
+       .kill_mode = part == ProgramKind::command ? job_.kill_mode : os::KillMode::group,
+       .output = is_captured ? job_.health_output->write_end() : -1});
   if (!started) return std::unexpected{started.error()};
   process(part) = *started;
   if (part == ProgramKind::command) last_command_ = *started;

@@ -1,26 +1,29 @@
 #include "supervise/supervisor/health_check.hpp"
 
+#include <chrono>
 #include <utility>
-
-#include "wire/duration.hpp"
 
 namespace duckduckgoose::supervise {
 
-std::string too_slow_text(Duration timeout) {
-  return "it was too slow, and was killed after " + wire::format_duration(timeout) +
-         " (DUCK_HEALTH_TIMEOUT)";
-}
+namespace {
+
+/// How long a check gets to exit after SIGKILL, before the signal is repeated.
+constexpr Duration kill_interval = std::chrono::seconds{2};
+
+}  // namespace
 
 void HealthCheck::start(Step& step) {
   if (step.job->programs.health.empty()) return;
   step.set(state_, State::waiting);
   verdict_.reset();
+  schedule_.reset(step.in.now, step.job->health_interval);
   on_timer(step);
 }
 
 void HealthCheck::stop(Step& step) {
   step.set(state_, State::off);
   step.cancel(Timer::health);
+  last_line_.clear();
 }
 
 /// A check that waits for a dead disk cannot be killed. No other machine could take the work then,
@@ -28,17 +31,17 @@ void HealthCheck::stop(Step& step) {
 void HealthCheck::on_timer(Step& step) {
   if (state_.is(State::waiting)) {
     step.out.request = Request::start_check;
-    next_at_ = step.in.now + interval;
+    schedule_.attempt_starts(step.in.now);
     return step.wake_after(Timer::health, step.job->health_timeout);
   }
   if (state_.is(State::killed)) {
     failed_at_ = step.in.now;
-    set_verdict(step, "it cannot be killed");
+    set_verdict(step, "it cannot be killed", "");
     step.warn("health", "the health command failed: it cannot be killed", "health command");
   }
   step.set(state_, State::killed);
   step.out.kill = keeper::ProgramKind::health;
-  step.wake_after(Timer::health, interval);
+  step.wake_after(Timer::health, kill_interval);
 }
 
 void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
@@ -46,22 +49,29 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
   const Instant now = step.in.now;
   const bool was_too_slow = state_.is(State::killed);
   step.set(state_, State::waiting);
-  step.wake_at(Timer::health, next_at_);
-  failed_at_ = exit_code == 0 ? std::nullopt : std::optional{now};
-  if (policy.check_ended(now, exit_code == 0)) step.out.offer = GiveUpCause::unhealthy;
-  if (exit_code == 0) {
+  const bool ok = exit_code == 0;
+  step.wake_at(Timer::health, schedule_.attempt_ended(now, ok));
+  failed_at_ = ok ? std::nullopt : std::optional{now};
+  const bool counts = ok || !schedule_.is_extra();
+  if (counts && policy.check_ended(now, ok)) step.out.offer = GiveUpCause::unhealthy;
+  if (ok) {
     step.recovered = GiveUpCause::unhealthy;
-    return set_verdict(step, "");
+    return set_verdict(step, "", "");
   }
-  const std::string how =
-      was_too_slow ? too_slow_text(step.job->health_timeout) : os::how_ended(exit_code);
-  step.warn("health", "the health command failed: " + how + ", " + policy.failed_checks_text(now),
+  const std::string how = was_too_slow ? too_slow_text(step.job->health_timeout)
+                                       : how_check_failed(step.job->programs.health, exit_code);
+  set_verdict(step, how, last_line_of(step.in.check_output));
+  if (!counts) return;
+  step.warn("health",
+            "the health command failed: " + how + ", " + policy.failed_checks_text(now) +
+                output_suffix(last_line_),
             "health command");
-  set_verdict(step, how);
 }
 
-void HealthCheck::set_verdict(Step& step, const std::string& verdict) {
-  if (std::exchange(verdict_, verdict) != verdict) step.out.status_changed = true;
+void HealthCheck::set_verdict(Step& step, const std::string& verdict, const std::string& line) {
+  if (verdict_ != verdict || last_line_ != line) step.out.status_changed = true;
+  verdict_ = verdict;
+  last_line_ = line;
 }
 
 }  // namespace duckduckgoose::supervise

@@ -1,16 +1,13 @@
 #pragma once
 
-#include <chrono>
 #include <optional>
 #include <string>
 
+#include "supervise/supervisor/check.hpp"
 #include "supervise/supervisor/restart_policy.hpp"
 #include "supervise/supervisor/step.hpp"
 
 namespace duckduckgoose::supervise {
-
-/// Says how a check has failed that was killed at its `timeout`.
-[[nodiscard]] std::string too_slow_text(Duration timeout);
 
 /// The states of a HealthCheck. stop() leads from each of them to `off`.
 struct HealthCheckStates {
@@ -32,9 +29,6 @@ struct HealthCheckStates {
 /// Runs the health command repeatedly while the command is running.
 class HealthCheck {
  public:
-  /// The time between the starts of two checks. A check that takes longer delays the next one.
-  static constexpr Duration interval = std::chrono::seconds{2};
-
   /// Does nothing if the job has no health command.
   void start(Step& step);
   void stop(Step& step);
@@ -48,16 +42,19 @@ class HealthCheck {
   /// The result of the last check since start(). Empty: the check has succeeded. Otherwise how it
   /// has failed: "exit code 7". None: no check has ended yet.
   [[nodiscard]] const std::optional<std::string>& verdict() const { return verdict_; }
+  /// The last line of output of the last check, if that check failed and checks are still running.
+  [[nodiscard]] const std::string& last_line() const { return last_line_; }
 
  private:
   using State = HealthCheckStates::State;
 
-  void set_verdict(Step& step, const std::string& verdict);
+  void set_verdict(Step& step, const std::string& verdict, const std::string& line);
 
   StateMachine<HealthCheckStates> state_;
-  Instant next_at_;  ///< The next check starts no earlier than this.
+  CheckSchedule schedule_;
   std::optional<Instant> failed_at_;
   std::optional<std::string> verdict_;
+  std::string last_line_;
 };
 
 }  // namespace duckduckgoose::supervise

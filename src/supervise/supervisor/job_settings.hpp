@@ -31,6 +31,12 @@ struct JobSettings {
   Duration start_timeout = std::chrono::seconds{10};
   static constexpr Duration health_timeout_default = std::chrono::seconds{2};
   Duration health_timeout = health_timeout_default;  ///< A check that takes longer is killed.
+  static constexpr Duration health_interval_default = std::chrono::seconds{2};
+  /// The time between the starts of two checks. A check that takes longer delays the next one.
+  Duration health_interval = health_interval_default;
+  static constexpr int health_retries_default = 3;
+  /// The number of consecutive failed health checks after which another machine should try.
+  int health_retries = health_retries_default;
   /// The time for which the next machine waits after the end of a lease whose holder has not
   /// confirmed its stop (docs/protocol.md, rule N10). The programs have so much longer to end.
   Duration takeover_delay{0};

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/types.hpp"
+#include "supervise/supervisor/job_settings.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::supervise {
@@ -23,8 +24,6 @@ namespace duckduckgoose::supervise {
 /// failure that comes soon, up to 30 s.
 class RestartPolicy {
  public:
-  /// Another machine should try when this number of checks in a row have failed.
-  static constexpr int checks_max = 3;
   /// Another machine should try when the command has failed within `soon` this many times in a row.
   static constexpr int failures_max = 3;
   /// The shortest run that counts as stable. An exit with an error before this time counts towards
@@ -36,9 +35,11 @@ class RestartPolicy {
   static constexpr Duration start_time_max = std::chrono::seconds{90};
 
   /// `has_checks`: the job has a health command. `start_timeout` is --start-timeout, or 0 if the
-  /// job starts no program for which a check has to wait.
-  RestartPolicy(bool has_checks, Duration start_timeout)
+  /// job starts no program for which a check has to wait. `checks_max` is --health-retries.
+  RestartPolicy(bool has_checks, Duration start_timeout,
+                int checks_max = JobSettings::health_retries_default)
       : has_checks_{has_checks},
+        checks_max_{checks_max},
         shortest_{start_timeout},
         longest_{shortest_ == Duration{0} ? shortest_ : std::max(shortest_, start_time_max)},
         start_time_{shortest_} {}
@@ -84,21 +85,21 @@ class RestartPolicy {
   [[nodiscard]] Duration backoff() const { return backoff_; }
 
   /// Records the result of a health check. Returns true if this check is failure number
-  /// `checks_max` in a row, so that another machine should try.
+  /// `checks_max_` in a row, so that another machine should try.
   [[nodiscard]] bool check_ended(Instant now, bool ok) {
     if (ok) {
       failed_checks_ = 0;
       succeeded(now);
       return false;
     }
-    const int most = is_starting(now) ? checks_max - 1 : checks_max + 1;
+    const int most = is_starting(now) ? checks_max_ - 1 : checks_max_ + 1;
     failed_checks_ = std::min(failed_checks_ + 1, most);
-    return failed_checks_ == checks_max;
+    return failed_checks_ == checks_max_;
   }
   /// The failed checks in words: "1 of 3 times". During a start the text adds how long checks may
   /// fail.
   [[nodiscard]] std::string failed_checks_text(Instant now) const {
-    return std::to_string(failed_checks_) + " of " + std::to_string(checks_max) + " times" +
+    return std::to_string(failed_checks_) + " of " + std::to_string(checks_max_) + " times" +
            (is_starting(now) ? "; it may fail for " + wire::format_duration(start_time_) +
                                    " after the start (--start-timeout)"
                              : "");
@@ -151,6 +152,7 @@ class RestartPolicy {
   }
 
   bool has_checks_;    ///< The job has a health command.
+  int checks_max_;     ///< Another machine should try after this many consecutive failed checks.
   Duration shortest_;  ///< The lower limit of `start_time_`: --start-timeout.
   Duration longest_;   ///< The upper limit of `start_time_`.
   Duration start_time_;

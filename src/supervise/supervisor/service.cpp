@@ -16,7 +16,8 @@ constexpr Duration long_run = std::chrono::minutes{2};
 RestartPolicy restart_policy_of(const JobSettings* job) {
   if (job == nullptr) return {false, Duration{0}};
   const bool starts = job->has_command() || !job->programs.on_goose.empty();
-  return {!job->programs.health.empty(), starts ? job->start_timeout : Duration{0}};
+  return {!job->programs.health.empty(), starts ? job->start_timeout : Duration{0},
+          job->health_retries};
 }
 
 }  // namespace
@@ -202,8 +203,10 @@ Condition Service::condition(Instant now, const JobSettings& job) const {
   if (!state_.is(State::running)) return {starting};
   const auto& verdict = health_.verdict();
   if (job.programs.health.empty() || verdict == "") return {running};
-  if (!verdict || policy_.is_starting(now)) return {starting, "its check has not succeeded yet"};
-  return {failing, "its check fails: " + *verdict};
+  const std::string hint = output_hint(health_.last_line());
+  if (!verdict || policy_.is_starting(now))
+    return {starting, "its check has not succeeded yet" + hint};
+  return {failing, "its check fails: " + *verdict + hint};
 }
 
 /// The command starts again as a standby, when this machine has given its lease back.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,7 @@ struct Inputs {
   bool keeper_answers = false;
   bool keeper_is_silent = false;     ///< There is a keeper, and it does not answer.
   bool watchdog_has_killed = false;  ///< The watchdog thread has begun to kill all programs.
+  std::string_view check_output{};  ///< The end of the output of the last health check that exited.
 
   /// This machine has a lease that is neither over nor revoked.
   [[nodiscard]] bool may_run() const { return lease && !lease->end && now < lease->until; }

@@ -240,6 +240,8 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
 
 void Supervisor::on(Step& step, const OfferAnswered& answer) {
   if (answer.is_taken) {
+    const bool is_unhealthy = answer.cause == GiveUpCause::unhealthy;
+    if (is_unhealthy && step.in.lease) unhealthy_token_ = step.in.lease->token;
     service_.restart_policy().moved();
     aside_.on_moved(step, answer.cause);
   } else if (state_.is(State::active)) {

@@ -126,6 +126,8 @@ class Supervisor {
   [[nodiscard]] const Service& service() const { return service_; }
   [[nodiscard]] const LastHook& last_hook() const { return last_hook_; }
   [[nodiscard]] const StandAside& aside() const { return aside_; }
+  /// The token of the last lease that this machine gave up because its health check had failed.
+  [[nodiscard]] std::optional<Token> unhealthy_token() const { return unhealthy_token_; }
 
   /// The supervisor repeats its order to stop the work at this interval, until the keeper confirms.
   static constexpr Duration resend_interval = std::chrono::milliseconds{20};
@@ -187,6 +189,7 @@ class Supervisor {
   LastHook last_hook_;
   Fallback fallback_;
   StandAside aside_;
+  std::optional<Token> unhealthy_token_;
 
   /// True from the moment the lease source knows that a program may run here, until the last hook
   /// has ended. While it is true, no release is sent.

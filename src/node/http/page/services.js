@@ -67,6 +67,7 @@ function judged(service) {
     && members.some((it) => it.id === goose.id && it.voter);
   const [waiting, failed] = ["waiting", "failed"].map((role) => machinesIn(others, role));
   const spares = cause || isNeeded ? [] : waiting;
+  const needsSpare = members.length > 1 && (waiting.length > 0 || !service.spare_optional);
   const isSlow = ["starting", "stopping"].includes(phase) && Date.now() - service.began > startMost;
   const words = phase === "nowhere" ? "is on no machine" : phase === "unknown" ? `is on ${machine}`
     : `${phase === "running" ? "runs" : `is ${phase}`} on ${machine}`;
@@ -77,7 +78,7 @@ function judged(service) {
     failed.length > 0 && ["bad", `has a failed runner on ${listed(failed)}`,
                           others.find((it) => it.role === "failed").why],
     service.differs && ["bad", "has another address or kind of service on some machines"],
-    phase !== "nowhere" && spares.length === 0 && members.length > 1 && ["warn", "has no spare",
+    phase !== "nowhere" && spares.length === 0 && needsSpare && ["warn", "has no spare",
       waiting.length > 0 ? "one more failure ends the majority"
         : "no other machine waits for it"],
   ].filter(Boolean);

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <expected>
+#include <string>
+
+#include "base/types.hpp"
+#include "wire/check_url.hpp"
+
+namespace duckduckgoose::net {
+
+/// Why a built-in check has failed.
+struct ProbeError {
+  wire::ProbeFailure kind{};
+  std::string message;  ///< One line for the log: "localhost:8080 responded with HTTP status 503".
+};
+
+/// Probes a URL, and blocks for at most `limit`. A tcp:// URL passes if the connection is accepted.
+/// The others pass if the status of a GET request is 200 to 399, whatever follows the status line.
+[[nodiscard]] std::expected<void, ProbeError> probe_url(const wire::CheckUrl& url, Duration limit);
+
+}  // namespace duckduckgoose::net

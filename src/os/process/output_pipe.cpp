@@ -1,0 +1,36 @@
+#include "os/process/output_pipe.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+
+namespace duckduckgoose::os {
+
+bool OutputPipe::open() {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return false;
+  read_ = Descriptor{ends[0]};
+  write_ = Descriptor{ends[1]};
+  fcntl(read_.get(), F_SETFL, O_NONBLOCK);
+  return true;
+}
+
+void OutputPipe::replace(int replaced) {
+  if (!open()) return;
+  dup2(write_.get(), replaced);
+  write_.close();
+}
+
+void OutputPipe::read(std::size_t kept, bool keeps_last) {
+  std::array<char, 4096> bytes{};
+  constexpr int reads_max = 16;  // a program that never stops writing must not hold up the loop
+  for (int i = 0; i < reads_max; ++i) {
+    const ssize_t got = ::read(read_.get(), bytes.data(), bytes.size());
+    if (got <= 0) return;
+    text_.append(bytes.data(), static_cast<std::size_t>(got));
+    if (text_.size() > kept) text_.erase(keeps_last ? 0 : kept, text_.size() - kept);
+  }
+}
+
+}  // namespace duckduckgoose::os

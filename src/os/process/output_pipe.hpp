@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "os/descriptor.hpp"
+
+namespace duckduckgoose::os {
+
+/// A pipe that captures the output of programs. Reading never blocks. Both ends are close-on-exec,
+/// and processes that are forked after open() share them.
+class OutputPipe {
+ public:
+  /// Creates the pipe. False: pipe(2) failed.
+  [[nodiscard]] bool open();
+  /// Creates the pipe, and redirects this process's descriptor `replaced` into it.
+  void replace(int replaced);
+
+  /// Reads the available output, and keeps at most `kept` bytes: the first or the last ones.
+  void read(std::size_t kept, bool keeps_last);
+  /// Returns the output that was kept, and forgets it.
+  [[nodiscard]] std::string take() { return std::exchange(text_, {}); }
+
+  [[nodiscard]] int read_end() const { return read_.get(); }
+  [[nodiscard]] int write_end() const { return write_.get(); }
+
+  /// How much of the end of a check's output is kept, in bytes.
+  static constexpr std::size_t tail_bytes = 4096;
+
+ private:
+  Descriptor read_;
+  Descriptor write_;
+  std::string text_;
+};
+
+}  // namespace duckduckgoose::os

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <string_view>
+
+#include "base/types.hpp"
+
+/// The parts that health checks and readiness checks share.
+namespace duckduckgoose::supervise {
+
+/// Decides when a check runs. Regular attempts start one interval apart. Until the first success,
+/// extra attempts run between them, so that clients do not wait a whole interval for a service that
+/// is already up.
+class CheckSchedule {
+ public:
+  /// Begins a series of attempts, the first of which is due at `now`.
+  void reset(Instant now, Duration interval) {
+    interval_ = interval;
+    began_ = regular_at_ = now;
+    has_passed_ = false;
+  }
+  void attempt_starts(Instant now) {
+    is_extra_ = now < regular_at_;
+    if (!is_extra_) regular_at_ = now + interval_;
+  }
+  /// Records the result of an attempt, and returns when the next one is due.
+  [[nodiscard]] Instant attempt_ended(Instant now, bool ok) {
+    has_passed_ = has_passed_ || ok;
+    if (has_passed_) return regular_at_;
+    return std::min(regular_at_, now + std::max(gap_min, (now - began_) / gap_divisor));
+  }
+  /// True if the last attempt was an extra one. Its failure does not count towards any limit.
+  [[nodiscard]] bool is_extra() const { return is_extra_; }
+
+ private:
+  /// The gap before an extra attempt is 50 ms at first, and then grows with the time spent waiting:
+  /// to 250 ms after 10 s, and to the default interval after 80 s.
+  static constexpr Duration gap_min = std::chrono::milliseconds{50};
+  static constexpr int gap_divisor = 40;
+
+  Duration interval_{};
+  Instant began_;
+  Instant regular_at_;  ///< The next regular attempt starts no earlier than this.
+  bool has_passed_ = false;
+  bool is_extra_ = false;
+};
+
+/// Says how a check has failed that was killed at its `timeout`.
+[[nodiscard]] std::string too_slow_text(Duration timeout);
+
+/// Says how `check`, a shell command or a URL, has failed: "exit code 7". The text reveals nothing
+/// about the check or its output, so it can be sent to other machines.
+[[nodiscard]] std::string how_check_failed(std::string_view check, int exit_code);
+
+/// Returns the last line of `output` that is not blank, as valid UTF-8 without control characters,
+/// and cut to about 200 bytes.
+[[nodiscard]] std::string last_line_of(std::string_view output);
+
+/// The suffix that adds the last line of a check's output to a message. Empty if `line` is empty.
+/// The line might contain a password, so the message is only for this machine's log and systemd.
+[[nodiscard]] std::string output_suffix(const std::string& line);
+
+/// The suffix that takes the place of output_suffix() in a message that leaves this machine.
+[[nodiscard]] std::string output_hint(const std::string& line);
+
+}  // namespace duckduckgoose::supervise
