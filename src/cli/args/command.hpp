@@ -35,6 +35,8 @@ struct ParsedCommand {
   /// The `argv` of main(). os::show_as() overwrites that memory to change the name that ps(1) shows
   /// for a child process.
   std::span<char* const> main_words{};
+  /// True for `validate`: the settings are only checked, so nothing may be started or changed.
+  bool is_dry_run = false;
 };
 
 /// An example in the help of a command.
@@ -51,6 +53,9 @@ struct Argument {
   /// The values that shell completion offers, separated by blanks. Empty: it offers none.
   std::string_view words{};
   bool is_optional = false;  ///< True if the user may leave the argument out.
+  /// True if the argument, which must be the last one, takes any number of files. Each file gets
+  /// its own entry in ParsedCommand::arguments.
+  bool is_file_list = false;
 };
 
 /// One command of the program. The help, the completions and the dispatch are all made from the

@@ -22,6 +22,7 @@ namespace duckduckgoose::cli {
 /// An error has exit code 2 for a bad name or an option that only applies to a node, and 78 if
 /// there is no command. The errors of job_in() are passed on.
 [[nodiscard]] Expected<int> run_name(const ParsedCommand& call);
+[[nodiscard]] Expected<int> run_validate(const ParsedCommand& call);
 /// Runs a hidden command, which only other programs call:
 /// - `unit follow UNIT GROUP` and `unit end UNIT GROUP`, for a name with UNIT=. Further units
 ///   follow as more pairs of words;
@@ -79,6 +80,17 @@ namespace duckduckgoose::cli {
 /// Runs `handover --elector`. The exit code is 1 if no other machine has taken over, or another
 /// machine than the requested one. It is 75 if the user's command has not stopped in time.
 [[nodiscard]] Expected<int> run_handover_of_record(const ParsedCommand& call);
+
+// The parts of `validate`. Each takes a ParsedCommand::is_dry_run, and returns the first error that
+// would stop the start, or else the warnings.
+
+struct NameFile;
+/// Checks the service `name` with this file. The result omits the file's own warnings.
+[[nodiscard]] Expected<std::vector<std::string>> check_service(const ParsedCommand& call,
+                                                               const std::string& name,
+                                                               const NameFile& file);
+/// Checks the settings of a node.
+[[nodiscard]] Expected<std::vector<std::string>> check_node(const ParsedCommand& call);
 
 // A part of `history`.
 

@@ -318,7 +318,7 @@ Expected<int> run_only(const ParsedCommand& call) {
   if (!is_held) return std::unexpected(is_held.error());
   if (!*is_held) return refuse(*on_duck, {});
 
-  auto containment = containment_in(call.values);
+  auto containment = containment_in(call);
   if (!containment) return std::unexpected(containment.error());
   os::adopt_orphans();
   std::signal(SIGCHLD, SIG_DFL);

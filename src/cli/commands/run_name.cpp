@@ -114,10 +114,8 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
 
 /// Names the file if the error is about one of its settings. Otherwise people would look for it in
 /// /etc/default/duckduckgoose.
-CliError with_place(CliError why, const NameFile& file, const std::string& name) {
-  if (file.settings.contains(why.setting)) {
-    why.message = std::string{names_folder} + "/" + name + ": " + why.message;
-  }
+CliError with_place(CliError why, const NameFile& file) {
+  if (file.settings.contains(why.setting)) why.message = file.path + ": " + why.message;
   return why;
 }
 
@@ -129,7 +127,7 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   const auto ready = start_ready_check(call, name);
   if (!ready) return std::unexpected(ready.error());
   std::optional<runner::StoreSettings> external_store;
-  if (elector) {
+  if (elector && !call.is_dry_run) {
     auto started = elector->start();  // before job_in() chooses a containment
     if (!started) return std::unexpected(started.error());
     external_store = *std::move(started);
@@ -148,7 +146,7 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   auto job = job_in(call);
   if (!job) return std::unexpected(job.error());
   if (!*job) {
-    const auto containment = containment_in(call.values);
+    const auto containment = containment_in(call);
     if (!containment) return std::unexpected(containment.error());
     job->emplace(supervise::JobSettings{.programs = {.command = {},
                                                      .on_goose = {},
@@ -190,7 +188,7 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
       .keeper = {},
       .ignore = {},
       .log = *std::move(log)};
-  if (elector) settings.take_lock = elector->lock_in(settings.marker_directories);
+  if (settings.external_store) settings.take_lock = elector->lock_in(settings.marker_directories);
   return settings;
 }
 
@@ -269,6 +267,22 @@ Capitals capitals_for(const ParsedCommand& call, const std::string& name) {
 
 }  // namespace
 
+Expected<std::vector<std::string>> check_service(const ParsedCommand& call, const std::string& name,
+                                                 const NameFile& file) {
+  ParsedCommand whole = call;
+  whole.values = call.values.in(environment_for(call, file.settings));
+  auto warnings = validate_units(whole.values, file, name);
+  if (!warnings) return warnings;
+  if (!file.command.empty()) whole.program = os::by_shell(file.command);
+  if (!file.units.empty()) whole.program = unit_command("follow", {});
+  auto elector = Elector::in(whole);
+  if (!elector) return std::unexpected(elector.error());
+  const auto settings = settings_of(whole, name, *elector);
+  if (!settings) return std::unexpected(settings.error());
+  std::ranges::copy(settings->job->warnings, std::back_inserter(*warnings));
+  return warnings;
+}
+
 Expected<int> run_name(const ParsedCommand& call) {
   auto elector = Elector::in(call);
   if (!elector) return std::unexpected(elector.error());
@@ -292,7 +306,7 @@ Expected<int> run_name(const ParsedCommand& call) {
   // The runner logs the warnings when it starts. One of them might explain why it cannot.
   const auto refusal = [&](const CliError& why) {
     for (const auto& it : file.warnings) report(&call.command, call.values, LogLevel::warn, it);
-    return std::unexpected(with_place(why, file, name));
+    return std::unexpected(with_place(why, file));
   };
   if (!units) return refusal(units.error());
   if (!units->empty()) program = unit_command("follow", *units);

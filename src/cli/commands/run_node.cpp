@@ -13,13 +13,17 @@
 #include "cli/config/job.hpp"
 #include "cli/config/kubernetes.hpp"
 #include "cli/config/name_file.hpp"
+#include "cli/config/node_files.hpp"
 #include "cli/config/node_settings.hpp"
 #include "cli/systemd/unit_record.hpp"
 #include "log/log.hpp"
+#include "node/context/preflight.hpp"
 #include "node/node.hpp"
 #include "os/process/change_hook.hpp"
 #include "os/process/command_line.hpp"
 #include "store/fresh.hpp"
+#include "store/reading.hpp"
+#include "store/system_files.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "wire/ids.hpp"
 
@@ -68,12 +72,8 @@ Expected<void> check_no_service_options(const ParsedCommand& call) {
   return {};
 }
 
-}  // namespace
-
-Expected<int> run_node(const ParsedCommand& call) {
-  warn_of_ignored_settings(call);
-  const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
-  if (has_elector || call.values.has_flag(Opt::name)) return run_name(call);
+/// Reads the settings of a node, except for its job.
+Expected<node::Settings> settings_without_job(const ParsedCommand& call) {
   if (auto can = check_no_service_options(call); !can) return std::unexpected(can.error());
   auto settings = node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
@@ -88,6 +88,43 @@ Expected<int> run_node(const ParsedCommand& call) {
                   "--no-keeper does not go with --vip, a command, a hook or a health command, "
                   "because only the keeper can end them in time");
   }
+  return settings;
+}
+
+/// Checks whether the node would start with its state file, or as a new node if it has none.
+Expected<void> check_membership(const node::Settings& settings) {
+  store::SystemFiles files;
+  Record record;
+  record.node.may_lead = !settings.witness;
+  if (may_exist(settings.data)) {
+    auto found = store::read_record(files, settings.data);
+    if (!found) return refused(found.error());
+    if (found->record) record = *std::move(found->record);
+  }
+  if (auto can = node::check_grace(settings, record); !can) return refused(can.error());
+  if (auto can = node::decide(record, settings, false); !can) return refused(can.error());
+  return {};
+}
+
+}  // namespace
+
+Expected<std::vector<std::string>> check_node(const ParsedCommand& call) {
+  auto settings = settings_without_job(call);
+  if (!settings) return std::unexpected(settings.error());
+  if (auto can = put(job_in(call), settings->job); !can) return std::unexpected(can.error());
+  if (auto can = node::check(*settings); !can) return refused(can.error());
+  if (auto can = node::read_secret(*settings); !can) return refused(can.error());
+  if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
+  return settings->job ? settings->job->warnings : std::vector<std::string>{};
+}
+
+Expected<int> run_node(const ParsedCommand& call) {
+  warn_of_ignored_settings(call);
+  const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
+  if (has_elector || call.values.has_flag(Opt::name)) return run_name(call);
+  auto settings = settings_without_job(call);
+  if (!settings) return std::unexpected(settings.error());
+  const bool has_no_keeper = *call.values.is_on(Opt::no_keeper);
   // The hook's process must start before job_in() chooses a containment.
   const auto on_change = start_change_hook(call, settings->log);
   if (!on_change) return std::unexpected(on_change.error());
@@ -114,7 +151,7 @@ Expected<int> run_node(const ParsedCommand& call) {
   if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
   std::optional<os::Job> kept;
   if (settings->job) kept = settings->job->programs;
-  const int exit_code = *has_no_keeper
+  const int exit_code = has_no_keeper
                             ? node_main({}, {})
                             : keeper::keep(std::move(kept), log, node_main, settings->ignore);
   if (exit_code != 0) return refuse(exit_code, {});  // the node has logged why

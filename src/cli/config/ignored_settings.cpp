@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/args/error_output.hpp"
+#include "cli/args/terminal.hpp"
 #include "os/runner_unit.hpp"
 #include "os/text_file.hpp"
 #include "raft/text.hpp"
@@ -75,6 +76,31 @@ std::string without_quoting(std::string_view text) {
   std::string bare{text};
   std::erase_if(bare, [](char c) { return std::string_view{" \t\r\n\"'\\"}.contains(c); });
   return bare;
+}
+
+/// Removes the value at the start of `text`, which is part of an EnvironmentFile=, and returns it.
+/// Quotes are special only before the first unquoted character.
+std::string take_value(std::string_view& text) {
+  std::string value;
+  std::size_t kept = 0;  // The length without trailing spaces.
+  char quote = 0;
+  bool is_bare = false;
+  for (; !text.empty() && (quote != 0 || text.front() != '\n'); text.remove_prefix(1)) {
+    const char c = text.front();
+    const bool is_space = quote == 0 && (c == ' ' || c == '\t' || c == '\r');
+    if (quote != 0 ? c == quote : !is_bare && (c == '"' || c == '\'')) {
+      quote = quote == 0 ? c : char{0};
+    } else if (!is_space || is_bare) {
+      is_bare = quote == 0;
+      const bool escapes = c == '\\' && text.size() > 1 && quote != '\'' &&
+                           (quote == 0 || std::string_view{"\"\\`$\n"}.contains(text[1]));
+      if (escapes) text.remove_prefix(1);
+      if (!escapes || text.front() != '\n') value += text.front();
+      if (!is_space) kept = value.size();
+    }
+  }
+  value.resize(kept);
+  return value;
 }
 
 /// True if the value of `variable` comes from the configuration file at `path`. systemd also reads
@@ -145,23 +171,45 @@ std::string how_to_name_cluster(const Environment& environment) {
   return *why + " Write" + nodes + "remove that line and write " + alone;
 }
 
-void warn_of_ignored_settings(const ParsedCommand& call) {
-  const Environment& environment = call.values.environment();
+std::vector<std::string> ignored_settings(const Values& values) {
+  const Environment& environment = values.environment();
   std::vector<std::string> messages;
   for (const auto& it : environment.unknown()) messages.push_back(it.warning());
   messages.push_back(why_lines_are_ignored(environment));
-  const auto hosts = call.values.find(Opt::allowed_hosts);
+  const auto hosts = values.find(Opt::allowed_hosts);
   if (hosts && hosts->text.contains('*')) {
     messages.push_back(hosts->source + ": a name with a * fits no host, so write each in full");
   }
-  const auto host = call.values.written(Opt::host);
+  const auto host = values.written(Opt::host);
   if (host && is_placeholder(host->text)) {
     messages.push_back(host->source + " is " + wire::quoted(host->text) +
                        ", which nothing has replaced: ignored. Write the name of the machine");
   }
-  for (const std::string& it : messages) {
-    if (!it.empty()) report(&call.command, call.values, LogLevel::warn, it);
+  std::erase(messages, "");
+  return messages;
+}
+
+void warn_of_ignored_settings(const ParsedCommand& call) {
+  for (const std::string& it : ignored_settings(call.values)) {
+    report(&call.command, call.values, LogLevel::warn, it);
   }
+}
+
+Environment::Variables variables_in_environment_file(std::string_view text) {
+  Environment::Variables variables;
+  while (!text.empty()) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+    const bool is_comment = text.starts_with('#') || text.starts_with(';');
+    const std::size_t end = std::min(text.find_first_of(is_comment ? "\n" : "=\n"), text.size());
+    std::string name{text.substr(0, end)};
+    text.remove_prefix(end);
+    if (!text.starts_with('=')) continue;
+    text.remove_prefix(1);
+    name.erase(name.find_last_not_of(" \t") + 1);
+    std::string value = take_value(text);
+    if (is_made_of(name, "_")) variables[name] = std::move(value);
+  }
+  return variables;
 }
 
 bool sets_variable(std::string_view text, std::string_view variable, std::string_view value) {

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cli/args/command.hpp"
 
@@ -32,9 +33,14 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 /// may not have reached the process, and what to write.
 [[nodiscard]] std::string how_to_name_cluster(const Environment& environment);
 
-/// Warns of each setting that has no effect, before a node starts: unknown variables, lines that
-/// systemd ignores, and placeholders that nothing has replaced.
+/// One warning for each setting of a node that has no effect: unknown variables, lines that systemd
+/// ignores, and placeholders that nothing has replaced.
+[[nodiscard]] std::vector<std::string> ignored_settings(const Values& values);
+/// Reports ignored_settings() before a node starts.
 void warn_of_ignored_settings(const ParsedCommand& call);
+
+/// The variables that systemd reads from an EnvironmentFile= with this text (systemd.exec(5)).
+[[nodiscard]] Environment::Variables variables_in_environment_file(std::string_view text);
 
 /// True if `text`, the content of a configuration file, sets the environment variable to `value`.
 /// Quotes, backslashes and spaces are not compared, because systemd and shells remove some of them.

@@ -45,7 +45,8 @@ Expected<void> check_join(const Values& values, const os::VirtualAddress& addres
                               "change of the goose: name the addresses that the nodes keep");
 }
 
-Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values) {
+Expected<std::vector<os::VirtualAddress>> virtual_addresses(const ParsedCommand& call) {
+  const Values& values = call.values;
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
   if (words->size() > addresses_max) {
@@ -67,7 +68,8 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
       return std::unexpected(
           CliError{code, fmt::format("{} {}: {}", given.source, word, why), given.source});
     };
-    if (const auto can = os::check_virtual_address(*address); !can) {
+    const auto check = call.is_dry_run ? os::check_address_is_free : os::check_virtual_address;
+    if (const auto can = check(*address); !can) {
       return refuse_address(exit_code::configuration, can.error());
     }
     // While the machine boots, the interface may still be missing. With this exit code the service
@@ -76,7 +78,7 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
       return refuse_address(exit_code::try_again,
                             "this machine has no interface " + address->interface);
     }
-    address->is_guarded = os::AddressGuard::works_for(*address);
+    address->is_guarded = !call.is_dry_run && os::AddressGuard::works_for(*address);
     addresses.push_back(*std::move(address));
   }
   return addresses;
@@ -104,7 +106,7 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
   if (settings.once || settings.on_exit != supervise::OnExit::restart) {
     return refused("starts the command again after each end: leave --once and --on-exit out");
   }
-  if (job.containment.level() == os::Level::pidns) {
+  if (values.word(Opt::contain) == "pidns") {
     return refused("does not go with --contain pidns, where no hook reaches the command");
   }
   if (job.on_goose.empty()) {  // the command uses the library
@@ -136,15 +138,17 @@ Expected<void> check_program(const std::string& word) {
   return refuse(can.error().exit_code, std::move(can.error().message));
 }
 
-Expected<os::Containment> containment_in(const Values& values) {
-  const auto word = values.word(Opt::contain);
+Expected<os::Containment> containment_in(const ParsedCommand& call) {
+  const auto word = call.values.word(Opt::contain);
   if (!word) return std::unexpected(word.error());
-  const auto wanted = *word ? os::parse_level(**word) : std::nullopt;
+  auto wanted = *word ? os::parse_level(**word) : std::nullopt;
+  if (call.is_dry_run) wanted = os::Level::sweep;  // The other levels create something.
   const auto run_id = store::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto containment = os::Containment::choose(wanted, wire::hex_text(*run_id));
   if (containment) return *std::move(containment);
-  if (!wanted) return refuse(exit_code::configuration, std::move(containment.error()));
+  if (!wanted || call.is_dry_run)
+    return refuse(exit_code::configuration, std::move(containment.error()));
   return refuse(exit_code::configuration,
                 "--contain {} does not work here: {}; choose another, or leave --contain out",
                 **word, containment.error());
@@ -178,9 +182,9 @@ Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call
   if (!call.program.empty()) {
     if (auto can = check_program(call.program.front()); !can) return std::unexpected(can.error());
   }
-  const auto addresses = virtual_addresses(values);
+  const auto addresses = virtual_addresses(call);
   if (!addresses) return std::unexpected(addresses.error());
-  const auto containment = containment_in(values);
+  const auto containment = containment_in(call);
   if (!containment) return std::unexpected(containment.error());
   supervise::JobSettings settings{.programs = {.command = call.program,
                                                .on_goose = text_of(values, Opt::on_goose),

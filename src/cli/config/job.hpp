@@ -24,7 +24,7 @@ namespace duckduckgoose::cli {
 /// Chooses the containment: the mechanism by which all processes of a command are found and killed.
 /// It is the one that --contain asks for, or else the best available. The error has exit code 78 if
 /// this machine does not support the requested one.
-[[nodiscard]] Expected<os::Containment> containment_in(const Values& values);
+[[nodiscard]] Expected<os::Containment> containment_in(const ParsedCommand& call);
 
 /// The path of this binary, for commands that systemd or a shell starts.
 [[nodiscard]] std::string own_program();

@@ -208,6 +208,12 @@ std::string cannot_be_read(const std::string& path, int error) {
   return path + " cannot be read (" + why + ")";
 }
 
+Expected<NameFile> parse_whole_file(const os::TextFile& file, const std::string& path) {
+  if (!file.is_cut) return parse_name_file(file.text, path);
+  return refuse(exit_code::configuration,
+                "{} is longer than 1 MiB: it should have a few lines, such as {}", path, example);
+}
+
 bool is_mount(std::string_view unit) {
   return unit.ends_with(".mount") || unit.ends_with(".automount");
 }
@@ -274,6 +280,7 @@ std::vector<std::string> units_in_name_file_at(const std::string& path) {
 Expected<NameFile> parse_name_file(std::string_view text, const std::string& path) {
   constexpr std::size_t warnings_max = 100;
   NameFile file;
+  file.path = path;
   file.external_store = store_in_name_file(text);
   std::optional<std::string> command;
   bool only_holds = false;
@@ -344,11 +351,13 @@ Expected<NameFile> read_name_file(const std::string& name, const std::string& fo
                   "there is no command for {}: {}; write {} into it, or type a command after --",
                   name, cannot_be_read(path, file.error()), example);
   }
-  if (file->is_cut) {
-    return refuse(exit_code::configuration,
-                  "{} is longer than 1 MiB: it should have a few lines, such as {}", path, example);
-  }
-  return parse_name_file(file->text, path);
+  return parse_whole_file(*file, path);
+}
+
+Expected<NameFile> read_service_file(const std::string& path) {
+  const auto file = os::read_text_file(path, os::settings_bytes_max);
+  if (!file) return refuse(exit_code::configuration, cannot_be_read(path, file.error()));
+  return parse_whole_file(*file, path);
 }
 
 std::expected<NamedStore, std::string> read_trusted_store(const std::string& name,

@@ -29,6 +29,7 @@ struct NamedStore {
 ///     CMD=/usr/local/bin/mailer --queue mail
 ///     DUCK_VIP=10.0.0.7@eth0
 struct NameFile {
+  std::string path;  ///< Where the file was read from, for messages.
   /// The shell command in CMD. If both this and `units` are empty, the file has HOLD=yes: the
   /// machine only holds the name, and runs no command.
   std::string command;
@@ -68,6 +69,9 @@ struct NameFile {
 /// be used.
 [[nodiscard]] std::expected<NamedStore, std::string> read_trusted_store(
     const std::string& name, const std::string& folder = std::string{names_folder});
+
+/// Reads and parses the service file at `path`. An error has exit code 78.
+[[nodiscard]] Expected<NameFile> read_service_file(const std::string& path);
 
 /// Reads and parses the file of `name`. An error has exit code 78, and says what to write there.
 [[nodiscard]] Expected<NameFile> read_name_file(const std::string& name,

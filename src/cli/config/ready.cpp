@@ -16,6 +16,7 @@ Expected<std::optional<runner::ReadySettings>> start_ready_check(const ParsedCom
   if (checks->ready.empty()) return std::nullopt;
   runner::ReadySettings settings{
       .command = checks->ready, .timeout = checks->timeout, .interval = checks->interval};
+  if (call.is_dry_run) return settings;
   const auto run_id = store::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto channel = os::start({.name = "ddg-ready",

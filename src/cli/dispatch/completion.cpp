@@ -58,7 +58,9 @@ std::string bash_script() {
     for (const Argument& it : command.arguments) {
       if (const auto choices = choices_for(it); !choices.empty()) words += " " + choices;
     }
-    commands += "    " + std::string{command.name} + ") words='" + words + "' ;;\n";
+    const bool takes_files = std::ranges::any_of(command.arguments, &Argument::is_file_list);
+    commands += fmt::format("    {}) words='{}'{} ;;\n", command.name, words,
+                            takes_files ? "; compopt -o default 2>/dev/null" : "");
   }
   const Command& node = *find_command("");
   commands += "    *) words='" + flags_of(node) + "'\n       (( COMP_CWORD == 1 )) && words+='" +
@@ -100,7 +102,9 @@ std::string zsh_arguments(const Command& command) {
   for (const Opt opt : options_of(command)) text += " \\\n        " + zsh_option(spec_of(opt));
   for (std::size_t place = 0; place < command.arguments.size(); ++place) {
     const Argument& it = command.arguments[place];
-    text += fmt::format(" \\\n        '{}:{}:({})'", place + 1, it.name, choices_for(it));
+    text += it.is_file_list
+                ? " \\\n        '*:FILE:_files'"
+                : fmt::format(" \\\n        '{}:{}:({})'", place + 1, it.name, choices_for(it));
   }
   return text;
 }
@@ -152,6 +156,7 @@ std::string fish_script() {
     }
     for (const Argument& it : command.arguments) {
       const std::string choices = choices_for(it);
+      if (it.is_file_list) text += fmt::format("{}{} -F\n", begin, when);
       if (!choices.empty()) text += fmt::format("{}{} -a '{}'\n", begin, when, choices);
     }
   }

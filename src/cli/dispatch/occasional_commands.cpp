@@ -5,6 +5,23 @@ namespace duckduckgoose::cli {
 namespace {
 
 const std::vector<Command> occasional_table{
+    {.name = "validate",
+     .group = "Maintenance",
+     .arguments = {{.name = "FILE...", .is_optional = true, .is_file_list = true}},
+     .summary = "Check service files or this machine's configuration",
+     .details =
+         "Report the errors and warnings that a runner would report for each service FILE, without "
+         "starting or changing anything. A file can be anywhere and have any name; use --name to "
+         "say which service it is for. Checks that require the file to be installed are "
+         "skipped.\n\n"
+         "Without FILE, check /etc/default/duckduckgoose and every file in "
+         "/etc/duckduckgoose/names.d, or only the file of the service given by --name.\n\n"
+         "The exit code is 0 if there are no errors, even if there are warnings, and 78 otherwise.",
+     .options = {Opt::name},
+     .examples = {{"duckduckgoose validate", "Check the whole configuration of this machine"},
+                  {"duckduckgoose validate --name web /tmp/web.new",
+                   "Check a file before installing it as the service web"}},
+     .run = run_validate},
     {.name = "secret",
      .group = "Cluster",
      .arguments = {{.name = "FILE", .is_optional = true}},

@@ -186,7 +186,12 @@ class OptionReader {
       }
     }
     for (const Argument& it : command.arguments) {
-      arguments_.push_back(app_.add_option(std::string{it.name}, argument_texts_.emplace_back()));
+      const std::string name{it.name};
+      if (it.is_file_list) {
+        app_.add_option(name, files_);
+      } else {
+        arguments_.push_back(app_.add_option(name, argument_texts_.emplace_back()));
+      }
     }
   }
 
@@ -216,7 +221,9 @@ class OptionReader {
   [[nodiscard]] std::vector<std::string> arguments() const {
     const auto given = std::ranges::count_if(
         arguments_, [](const CLI::Option* option) { return option->count() > 0; });
-    return {argument_texts_.begin(), argument_texts_.begin() + given};
+    std::vector<std::string> all{argument_texts_.begin(), argument_texts_.begin() + given};
+    all.insert(all.end(), files_.begin(), files_.end());
+    return all;
   }
 
  private:
@@ -240,6 +247,7 @@ class OptionReader {
   std::map<Opt, CLI::Option*> given_;
   std::deque<std::string> argument_texts_;  ///< CLI11 keeps references to them.
   std::vector<CLI::Option*> arguments_;
+  std::vector<std::string> files_;  ///< The values of an Argument::is_file_list.
 };
 
 /// The words of `set` as "promise" and "2 s", also if they were "promise=2s", "promise = 2 s" or
@@ -300,9 +308,10 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& words,
                   see_help(*command));
   }
   call.arguments = reader.arguments();
-  call.arguments.resize(command->arguments.size());
-  for (std::size_t place = 0; place < call.arguments.size(); ++place) {
+  for (std::size_t place = 0; place < command->arguments.size(); ++place) {
     const Argument& it = command->arguments[place];
+    if (it.is_file_list) break;
+    if (place == call.arguments.size()) call.arguments.emplace_back();
     // `history -5`, as in other programs. CLI11 takes it for a number, which may be an argument.
     if (it.name == "NODE" && call.arguments[place].starts_with('-')) {
       return std::unexpected(not_expected(*command, call.arguments[place], mine));

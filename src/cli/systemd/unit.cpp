@@ -110,9 +110,19 @@ std::optional<Unit> unstoppable_unit(const UnitProperties& unit, const std::stri
   return found == recorded.end() ? std::nullopt : std::optional{*found};
 }
 
+/// Checks that the processes of a unit can be killed at once. `mode` is that of access(2).
+Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
+  if (access(os::Cgroup::of_unit("system.slice", "cgroup.kill").path().c_str(), mode) == 0)
+    return {};
+  return refuse(exit_code::configuration,
+                "UNIT= needs systemd, Linux 5.14, and control groups of version 2, to end {} in "
+                "time: write CMD= and the program",
+                joined(request.units));
+}
+
 /// Asks systemd for the units, and refuses those that the service cannot run.
-Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request,
-                                                   const std::string& place) {
+Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request) {
+  const std::string& place = request.place;
   auto found = ask_systemd_for_all(request.units);
   if (!found) return refuse(exit_code::try_again, "systemd does not answer (`systemctl show`)");
   for (const UnitProperties& it : *found) {
@@ -212,17 +222,20 @@ std::string why_not_in_order(std::span<const UnitProperties> units) {
   return {};
 }
 
+Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request) {
+  if (auto can = check_cgroup_kill(request, F_OK); !can) return std::unexpected(can.error());
+  auto found = usable_units(request);
+  // The drop-in files of an installed service impose its present order, which this file replaces.
+  if (!found || std::ranges::any_of(*found, belongs_to_name)) return found;
+  const std::string why_not = why_not_in_order(*found);
+  if (why_not.empty()) return found;
+  return refuse(exit_code::configuration, "{}: {}", request.place, why_not);
+}
+
 Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
   const std::string& name = request.name;
-  if (access(os::Cgroup::of_unit("system.slice", "cgroup.kill").path().c_str(), W_OK) != 0) {
-    return refuse(exit_code::configuration,
-                  "UNIT= needs systemd, Linux 5.14, and control groups of version 2, to end {} in "
-                  "time: write CMD= and the program",
-                  joined(request.units));
-  }
-  const std::string place =
-      request.is_option ? "--unit" : std::string{os::names_folder} + "/" + name;
-  auto found = usable_units(request, place);
+  if (auto can = check_cgroup_kill(request, W_OK); !can) return std::unexpected(can.error());
+  auto found = usable_units(request);
   if (!found) return std::unexpected(found.error());
   if (request.is_option &&
       !write_drop_ins(runtime_units, name, request.units, "run --name " + name + " --unit")) {
@@ -231,11 +244,11 @@ Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
   if (request.is_option || remove_runtime_drop_ins(request) ||
       !are_guarded_in_order(*found, name)) {
     static_cast<void>(systemctl("daemon-reload", reload_seconds_max));
-    found = usable_units(request, place);
+    found = usable_units(request);
     if (!found) return std::unexpected(found.error());
   }
   if (const std::string why_not = why_not_in_order(*found); !why_not.empty()) {
-    return refuse(exit_code::configuration, "{}: {}", place, why_not);
+    return refuse(exit_code::configuration, "{}: {}", request.place, why_not);
   }
   std::vector<Unit> units;
   for (const UnitProperties& it : *found) {

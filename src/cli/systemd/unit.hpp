@@ -74,7 +74,12 @@ struct UnitRequest {
   /// drop-in files, which last until the next boot. False: the file of the name has them in UNIT=.
   bool is_option = false;
   bool has_delay = false;  ///< True if the service has a takeover delay.
+  std::string place{};     ///< What names the units, for messages: "--unit" or the path of a file.
 };
+
+/// Makes those checks of find_units() that need no drop-in files, and changes nothing. Returns the
+/// properties of the units.
+[[nodiscard]] Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request);
 
 /// Checks that the name can run its units, and reloads systemd if systemd has not read their
 /// drop-in files yet. An error has exit code 78 and says what to configure, or exit code 75 if

@@ -11,6 +11,7 @@
 #include "cli/config/job.hpp"
 #include "cli/systemd/oneshot_marker.hpp"
 #include "cli/systemd/oneshot_stop.hpp"
+#include "cli/systemd/unit_notes.hpp"
 #include "os/process/program.hpp"
 #include "raft/text.hpp"
 #include "wire/error.hpp"
@@ -73,6 +74,32 @@ std::string end_command(std::span<const Unit> units, const std::string& name) {
   return text;
 }
 
+/// The setting that names the units, for messages.
+std::string setting_of(const UnitRequest& request) {
+  return request.is_option ? request.place : request.place + ": UNIT=" + joined(request.units);
+}
+
+/// Fills in the rest of `request`, and refuses the settings that cannot be used with units.
+Expected<void> complete_request(UnitRequest& request, const Values& values, const NameFile& file) {
+  request.place = request.is_option ? "--unit" : file.path;
+  if (values.find(Opt::elector)) {
+    return refuse(
+        exit_code::configuration,
+        "{} needs a node on this machine, and --elector has none: write CMD=", setting_of(request));
+  }
+  const bool is_warm = values.is_on(Opt::warm).value_or(false);
+  if (is_warm || values.word(Opt::contain) == "pidns") {
+    return refuse(exit_code::configuration,
+                  "{} does not go with UNIT=, because systemd starts {}, and only on one machine: "
+                  "leave it out, or write CMD=",
+                  is_warm ? "--warm" : "--contain pidns", joined(request.units));
+  }
+  const auto delay = values.duration(Opt::takeover_delay);
+  if (!delay) return std::unexpected(delay.error());
+  request.has_delay = delay->value_or(Duration{0}) > Duration{0};
+  return {};
+}
+
 }  // namespace
 
 Expected<std::vector<Unit>> units_to_run(const ParsedCommand& call, const Values& values,
@@ -84,23 +111,30 @@ Expected<std::vector<Unit>> units_to_run(const ParsedCommand& call, const Values
     }
   }
   if (request.units.empty()) return std::vector<Unit>{};
-  const std::string place =
-      request.is_option ? "--unit"
-                        : std::string{names_folder} + "/" + name + ": UNIT=" + joined(file.units);
-  if (values.find(Opt::elector)) {
-    return refuse(exit_code::configuration,
-                  "{} needs a node on this machine, and --elector has none: write CMD=", place);
-  }
+  if (auto can = complete_request(request, values, file); !can) return std::unexpected(can.error());
   if (geteuid() != 0) {
     return refuse(
         exit_code::configuration, "{} needs a runner of root. The service keeps its own user: {}",
-        place,
+        setting_of(request),
         request.is_option ? "type this with sudo" : "leave out User= in duckduckgoose@" + name);
   }
-  const auto delay = values.duration(Opt::takeover_delay);
-  if (!delay) return std::unexpected(delay.error());
-  request.has_delay = delay->value_or(Duration{0}) > Duration{0};
   return find_units(request);
+}
+
+Expected<std::vector<std::string>> validate_units(const Values& values, const NameFile& file,
+                                                  const std::string& name) {
+  std::vector<std::string> warnings;
+  if (file.units.empty()) return warnings;
+  UnitRequest request{.name = name, .units = file.units};
+  if (auto can = complete_request(request, values, file); !can) return std::unexpected(can.error());
+  const auto units = check_units(request);
+  if (!units) return std::unexpected(units.error());
+  for (const UnitProperties& it : *units) {
+    const auto notes = notes_on_dependencies(
+        it, [](const std::vector<std::string>& others) { return ask_systemd_for_all(others); });
+    if (notes) warnings.insert(warnings.end(), notes->begin(), notes->end());
+  }
+  return warnings;
 }
 
 std::vector<std::string> unit_command(const std::string& verb, std::span<const Unit> units) {
@@ -113,12 +147,6 @@ Expected<void> add_units(std::span<const Unit> units, const Values& values,
                          runner::Settings& runner) {
   supervise::JobSettings& settings = *runner.job;
   os::Job& job = settings.programs;
-  if (job.warm || job.containment.level() == os::Level::pidns) {
-    return refuse(exit_code::configuration,
-                  "{} does not go with UNIT=, because systemd starts {}, and only on one machine: "
-                  "leave it out, or write CMD=",
-                  job.warm ? "--warm" : "--contain pidns", joined(names_of(units)));
-  }
   if (auto can = make_markers(units, runner.name); !can) return can;
   const bool is_first_since_boot = !std::filesystem::exists(runner.marker_directories.front());
   if (is_first_since_boot) stop_units_of_systemd(units);

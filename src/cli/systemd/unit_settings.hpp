@@ -20,6 +20,12 @@ namespace duckduckgoose::cli {
                                                        const Values& values, const NameFile& file,
                                                        const std::string& name);
 
+/// The counterpart of units_to_run() for `validate`. It changes nothing, and returns
+/// the warnings about the units of `file`.
+[[nodiscard]] Expected<std::vector<std::string>> validate_units(const Values& values,
+                                                                const NameFile& file,
+                                                                const std::string& name);
+
 /// The words of the hidden command `unit follow` or `unit end` for these units. `verb` is "follow"
 /// or "end".
 [[nodiscard]] std::vector<std::string> unit_command(const std::string& verb,

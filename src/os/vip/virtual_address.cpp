@@ -230,6 +230,10 @@ std::expected<void, std::string> check_virtual_address(const VirtualAddress& add
         "first lines say how; a container gets them with --user 0 --cap-add NET_ADMIN --cap-add "
         "NET_RAW; otherwise be root");
   }
+  return check_address_is_free(address);
+}
+
+std::expected<void, std::string> check_address_is_free(const VirtualAddress& address) {
   if (auto can = check_that_a_machine_can_have(address); !can) return can;
   return check_that_none_else_has_set(address);
 }

@@ -40,6 +40,9 @@ struct VirtualAddress {
 /// this machine. The call changes nothing. The error is a sentence for the user.
 [[nodiscard]] std::expected<void, std::string> check_virtual_address(const VirtualAddress& address);
 
+/// Like check_virtual_address(), but does not check the capabilities of this process.
+[[nodiscard]] std::expected<void, std::string> check_address_is_free(const VirtualAddress& address);
+
 /// Checks only that no other program has set the address on this machine. The error is a sentence.
 [[nodiscard]] std::expected<void, std::string> check_that_none_else_has_set(
     const VirtualAddress& address);

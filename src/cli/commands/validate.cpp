@@ -1,0 +1,149 @@
+#include "cli/commands/commands.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cli/config/ignored_settings.hpp"
+#include "cli/config/name_file.hpp"
+#include "names/messages.hpp"
+#include "os/text_file.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using Warnings = std::vector<std::string>;
+
+/// Checks files with the environment that the packaged systemd units would have, not the caller's.
+class Validator {
+ public:
+  void check_node_file() {
+    const std::string path{settings_file};
+    if (!defaults_ && defaults_.error() != ENOENT) {
+      return report(path, refuse(exit_code::configuration, "cannot read the file: {}",
+                                 std::generic_category().message(defaults_.error())));
+    }
+    const Environment environment =
+        Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}.changed(
+            {}, variables_);
+    const ParsedCommand call{.command = node_, .values = {{}, environment}, .is_dry_run = true};
+    warn(path, ignored_settings(call.values));
+    // A machine whose services use an external store needs no node.
+    const bool has_node = std::ranges::any_of(node_options(), [this](Opt it) {
+      return it != Opt::log_level && it != Opt::log_format &&
+             variables_.contains(spec_of(it).variable);
+    });
+    if (has_node || !variables_.contains(spec_of(Opt::elector).variable)) {
+      auto checked = check_node(call);
+      // The package installs this file with all settings commented out.
+      if (!checked && variables_.empty()) checked = Warnings{checked.error().message};
+      return report(path, checked);
+    }
+    report(path, Warnings{});
+  }
+
+  /// `name` is empty if the user has not said which service the file is for.
+  void check_service_file(const std::string& path, std::string name) {
+    const auto file = read_service_file(path);
+    if (!file) return report(path, std::unexpected(file.error()));
+    warn(path, file->warnings);
+    std::error_code ignored;
+    const std::filesystem::path whole = std::filesystem::absolute(path, ignored);
+    if (name.empty() && std::filesystem::equivalent(whole.parent_path(), names_folder, ignored)) {
+      name = whole.filename();
+    }
+    Values::Flags flags{{Opt::name, name.empty() ? "NAME" : name}};
+    if (!name.empty()) {
+      const bool is_warm = file->settings.contains(spec_of(Opt::warm).variable);
+      const auto can = check_name(name, is_warm ? Capitals::taken : Capitals::refused);
+      if (!can) return report(path, std::unexpected(can.error()));
+    } else if (file->external_store.place.starts_with("kubernetes:")) {
+      flags.clear();  // The name must be that of the Lease, so no placeholder would pass.
+    }
+    const ParsedCommand call{
+        .command = runner_, .values = {flags, Environment{variables_}}, .is_dry_run = true};
+    report(path, check_service(call, name.empty() ? "NAME" : name, *file));
+  }
+
+  void check_installed_services() {
+    std::vector<std::string> paths;
+    std::error_code error;
+    for (std::filesystem::directory_iterator it{names_folder, error}; !error && it != end(it);
+         it.increment(error)) {
+      paths.push_back(it->path());
+    }
+    if (error && error != std::errc::no_such_file_or_directory) {
+      report(std::string{names_folder},
+             refuse(exit_code::configuration, "cannot read the directory: {}", error.message()));
+    }
+    std::ranges::sort(paths);
+    for (const std::string& path : paths) {
+      if (names::is_name(std::filesystem::path{path}.filename().string())) {
+        check_service_file(path, "");
+      } else {
+        warn(path, {"skipping this file because its name is not a valid service name"});
+      }
+    }
+  }
+
+  [[nodiscard]] bool has_errors() const { return has_errors_; }
+
+ private:
+  static std::string with_path(const std::string& path, const std::string& message) {
+    const bool has_path = message.starts_with(path) || message.contains(" of " + path);
+    return has_path ? message : path + ": " + message;
+  }
+
+  static void warn(const std::string& path, const Warnings& warnings) {
+    for (const std::string& it : warnings) print_error("warning: " + with_path(path, it));
+  }
+
+  void report(const std::string& path, const Expected<Warnings>& result) {
+    if (result) {
+      warn(path, *result);
+      return print_line(path + ": ok");
+    }
+    print_error("error: " + with_path(path, result.error().message));
+    has_errors_ = true;
+  }
+
+  Command node_{};
+  Command runner_{.name = "run", .takes_program = true, .options = {Opt::probe_port}};
+  std::expected<os::TextFile, int> defaults_ =
+      os::read_text_file(std::string{settings_file}, os::settings_bytes_max);
+  Environment::Variables variables_ =
+      variables_in_environment_file(defaults_ ? defaults_->text : "");
+  bool has_errors_ = false;
+};
+
+}  // namespace
+
+Expected<int> run_validate(const ParsedCommand& call) {
+  const auto name = call.values.name();
+  if (!name) return std::unexpected(name.error());
+  std::vector<std::string> paths = call.arguments;
+  if (*name && paths.size() > 1) {
+    return refuse(exit_code::usage, "cannot use --name with {} files: a service has only one file",
+                  paths.size());
+  }
+  if (*name && paths.empty()) paths.push_back(std::string{names_folder} + "/" + **name);
+  Validator validator;
+  for (const std::string& path : paths) {
+    if (path == settings_file) {
+      validator.check_node_file();
+    } else {
+      validator.check_service_file(path, name->value_or(""));
+    }
+  }
+  if (paths.empty()) {
+    validator.check_node_file();
+    validator.check_installed_services();
+  }
+  return validator.has_errors() ? exit_code::configuration : exit_code::success;
+}
+
+}  // namespace duckduckgoose::cli

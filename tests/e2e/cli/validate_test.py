@@ -1,0 +1,102 @@
+"""`duckduckgoose validate`. Needs root, for an /etc and a /run of its own."""
+
+import pathlib
+import subprocess
+
+from tests.e2e.cli import unit_test
+from tests.e2e.cli.unit_test import NAMES, RUN
+from tests.support import harness, sandbox
+
+DEFAULTS = pathlib.Path("/etc/default/duckduckgoose")
+INVALID = harness.CONFIGURATION
+
+
+class Validate(unit_test.WithScript):
+    make_group = unit_test.WithRunner.make_group
+
+    def setUp(self) -> None:
+        super().setUp()
+        DEFAULTS.write_text("")
+        self.file = self.home / ".Tmp file~"
+
+    def validate(self, *words: object) -> tuple[int, str, str]:
+        code, out, err = harness.call("validate", *words, env=harness.environment(**self.variables))
+        return code, out, err
+
+    def check(self, text: str, *words: str) -> tuple[int, str]:
+        self.file.write_text(text)
+        code, _, err = self.validate(*words, self.file)
+        return code, err
+
+    def test_a_valid_file_passes_and_nothing_is_run_or_created(self) -> None:
+        touch = f"touch {self.home}/ran"
+        script = self.home / "store"
+        script.write_text(f"#!/bin/sh\n{touch}\n")
+        script.chmod(0o755)
+        before = sorted(pathlib.Path("/run").rglob("*"))
+        for text in (f"CMD={touch}\nDUCK_READY={touch}\nDUCK_ON_DUCK={touch}\nDUCK_CONTAIN=cgroup",
+                     f"CMD={touch}\nDUCK_ELECTOR=script:{script}",
+                     "CMD=true\nDUCK_ELECTOR=kubernetes:default/mail",
+                     "HOLD=yes\nDUCK_VIP=10.0.0.7@lo\nDUCK_HEALTH=HTTP://[::1]/up  # a comment"):
+            with self.subTest(text):
+                self.assertEqual(self.check(text), (0, ""))
+        self.assertFalse((self.home / "ran").exists())
+        self.assertEqual(sorted(pathlib.Path("/run").rglob("*")), before)
+
+    def test_errors_are_those_of_the_runner(self) -> None:
+        for text in ("CDM=true", "CMD=true\nHOLD=yes", "HOLD=yes\nDUCK_VIP=10.0.0.7",
+                     "HOLD=yes\nDUCK_VIP=10.0.0.7@none0", "HOLD=yes\nDUCK_READY=tcp://localhost",
+                     "HOLD=yes\nDUCK_PRIORITY=0", "CMD=true\nDUCK_WARM=yes\nDUCK_ONCE=yes",
+                     "CMD=true\nDUCK_ELECTOR=script:/none", "UNIT=web\nDUCK_WARM=yes"):
+            with self.subTest(text):
+                (NAMES / "web").write_text(text)
+                code, _, err = self.validate("--name", "web")
+                self.assertEqual(code, INVALID)
+                of_runner = harness.call("run", "--name", "web")[2]
+                self.assertIn(of_runner.removeprefix("duckduckgoose: "), err)
+
+    def test_warnings_do_not_fail(self) -> None:
+        code, err = self.check("HOLD=yes\nDUCK_READY=true\nDUCK_HEALHT=x\nDUCK_HEALTH_RETRIES=0")
+        self.assertEqual((code, err.count("warning: "), err.count(str(self.file))), (0, 3, 3), err)
+
+    def test_name_says_which_service_the_file_is_for(self) -> None:
+        text = "CMD=true\nDUCK_ELECTOR=kubernetes:default/mail"
+        self.assertEqual([self.check(text, "--name", it)[0] for it in ("mail", "web", "Mail")],
+                         [0, INVALID, INVALID])
+        self.assertEqual(self.validate("--name", "web", self.file, self.file)[0], harness.USAGE)
+
+    def test_every_file_is_checked_even_after_an_error(self) -> None:
+        self.file.write_text("HOLD=yes")
+        code, out, err = self.validate(self.home / "none", self.home, self.file)
+        self.assertEqual((code, out, err.count("error: ")), (INVALID, f"{self.file}: ok\n", 2))
+
+    def test_a_unit_is_checked_without_its_drop_in_and_without_a_reload(self) -> None:
+        self.unit_is("inactive", DropInPaths="", ExecCondition="", UnitFileState="enabled")
+        code, err = self.check("UNIT=web", "--name", "web")
+        self.assertEqual(code, 0, err)
+        self.assertIn("systemctl disable --now web.service", err)
+        self.unit_is("inactive", LoadState="not-found")
+        self.assertEqual(self.check("UNIT=web")[0], INVALID)
+        self.assertEqual((self.jobs(), list(RUN.iterdir())), ([], []))
+
+    def test_without_arguments_the_node_and_all_services_are_checked(self) -> None:
+        subprocess.run(["mount", "-t", "tmpfs", "none", "/var/lib"], check=True)
+        self.addCleanup(subprocess.run, ["umount", "/var/lib"], check=True)
+        (NAMES / "web").write_text("HOLD=yes")
+        (NAMES / "web~").write_text("a backup")
+        join = "# it's a comment\nDUCK_INSECURE=yes\n DUCK_JOIN = \"a:1,\\\nb:1,c:1\" \n"
+        for text, expected in ((join + "DUCK_EXPECT='3'", 0), (join + "DUCK_EXPECT=5", INVALID),
+                               (join + "DUCK_PROMISE=5", INVALID), ("DUCK_PORT=4002", INVALID),
+                               (join + "DUCK_READY=true", INVALID), ("DUCK_ALONE=yes", 0), ("", 0)):
+            with self.subTest(text):
+                DEFAULTS.write_text(text)
+                code, out, err = self.validate()
+                self.assertEqual(code, expected, err)
+                self.assertIn(f"{NAMES}/web: ok", out)
+        (NAMES / "mail").write_text("CDM=true")
+        self.assertEqual(self.validate()[0], INVALID)
+        self.assertEqual(list(pathlib.Path("/var/lib").iterdir()), [])
+
+
+if __name__ == "__main__":
+    sandbox.main()
