@@ -88,6 +88,7 @@ groups:
           max by (job, name) (duckduckgoose_name_spare or 1 - duckduckgoose_name_is_goose) == 0
           and on (job, name) duckduckgoose_name_is_goose == 1
           and on (job) (duckduckgoose_voters + duckduckgoose_observers > 1 or duckduckgoose_store_up)
+          unless on (job, name) duckduckgoose_name_expects_spare == 0
         for: 5m
         labels:
           severity: warning

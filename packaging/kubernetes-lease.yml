@@ -47,7 +47,7 @@ spec:
             # application keeps running if the API server is unreachable for up to half of this time.
             - {name: DUCK_LEASE, value: 30s}
             - {name: DUCK_PROBE_PORT, value: "4001"}
-            # - {name: DUCK_HEALTH, value: "curl -fs http://localhost:8080/"}  # Your application's health check.
+            # - {name: DUCK_HEALTH, value: "http://localhost:8080/"}  # Your application's health check.
             # Replaces startupProbe: how long your application has to pass DUCK_HEALTH for the first time.
             - {name: DUCK_START_TIMEOUT, value: 60s}
             # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.

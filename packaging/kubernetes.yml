@@ -79,7 +79,7 @@ spec:
             - {name: DUCK_ADVERTISE, value: "$(POD).duck:4001"}
             - {name: DUCK_DATA, value: /data}
             - {name: DUCK_LOG_FORMAT, value: json}
-            # - {name: DUCK_HEALTH, value: "curl -fs http://localhost:8080/"}  # Your application's health check.
+            # - {name: DUCK_HEALTH, value: "http://localhost:8080/"}  # Your application's health check.
             # Replaces startupProbe: how long your application has to pass DUCK_HEALTH for the first time.
             - {name: DUCK_START_TIMEOUT, value: 60s}
             # - {name: DUCK_KUBERNETES_SERVICE, value: "mail:8080"}  # See kubernetes-service.yml.

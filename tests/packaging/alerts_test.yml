@@ -151,6 +151,12 @@ tests:
         values: 0x6
       - series: duckduckgoose_name_spare{job="pond", instance="b", name="mail"}
         values: 1 0x5
+      - series: duckduckgoose_name_expects_spare{job="pond", instance="a", name="mail"}
+        values: 1x6
+      - series: duckduckgoose_name_is_goose{job="pond", instance="a", name="db"}
+        values: 1x6
+      - series: duckduckgoose_name_expects_spare{job="pond", instance="a", name="db"}
+        values: 0x6
     alert_rule_test:
       - {eval_time: 5m, alertname: DuckDuckGooseServiceHasNoSpare}
       - eval_time: 6m

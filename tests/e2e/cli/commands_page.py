@@ -18,7 +18,8 @@ PROGRAM = sys.argv.pop(1)
 PAGE = ROOT / "docs/commands.md"
 COMMON = {"-h, --help"}
 # `run --name` is no node.
-NOT_OF_A_NODE = {"--name NAME", "--unit UNIT,...", "--takeover-delay TIME", "--ready CMD"}
+NOT_OF_A_NODE = {"--name NAME", "--unit UNIT,...", "--takeover-delay TIME", "--ready CHECK",
+                 "--expect-spare ANSWER"}
 
 
 def help_of(*command):

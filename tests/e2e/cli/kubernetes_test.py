@@ -359,9 +359,16 @@ class NoShellTest(PodTest):
         runner = self.pod_without_shell("--warm", "--", worker)
         harness.until("it has its turn", lambda: "on-goose hook has succeeded" in runner.words())
 
+    def test_url_check_needs_no_shell(self):
+        sleep = shutil.copy(shutil.which("sleep"), self.folder)
+        port = harness.free_port()
+        runner = self.pod_without_shell("--probe-port", str(port), "--health",
+                                        f"http://localhost:{port}/none", "--", sleep, "1000")
+        self.assert_says(runner, "HTTP status 404")
+
     def test_check_that_cannot_start_names_the_cause(self):
         sleep = shutil.copy(shutil.which("sleep"), self.folder)
-        for check, why in (("no-curl -fs localhost", 'no program "no-curl"'),
+        for check, why in (("no-curl -fs localhost", r'no program \"no-curl\"'),
                            ("true | true", "which `true | true` needs")):
             runner = self.pod_without_shell("--health", check, "--", sleep, "1000")
             harness.until(why, lambda it=runner, text=why: text in it.words())

@@ -99,6 +99,7 @@ class Docs(harness.ClusterTest):
                                                ("name_healthy", "gauge", ""),
                                                ("name_running", "gauge", ""),
                                                ("name_spare", "gauge", ""),
+                                               ("name_expects_spare", "gauge", ""),
                                                ("name_state", "gauge", ""),
                                                ("name_settings", "gauge", ""),
                                                ("name_failures", "counter", "_total"),

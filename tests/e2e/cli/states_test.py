@@ -193,6 +193,13 @@ class Units(StatesTest):
         self.assertRegex(repeated, "line 3 of .*DUCK_HEALTH is set more than once")
         self.assertRegex(misspelt, "line 4 of .*DUCK_HEALHT")
 
+    def test_an_invalid_interval_and_a_missing_health_check_are_notes(self):
+        self.start_unit("HOLD=yes\nDUCK_READY=true\nDUCK_HEALTH_INTERVAL=5\n")
+        self.until_state("running")
+        unchecked, invalid = self.notes()
+        self.assertIn("set DUCK_HEALTH", unchecked)
+        self.assertRegex(invalid, "line 3 of .*DUCK_HEALTH_INTERVAL")
+
     def test_a_spare_whose_runner_does_not_reach_its_node_counts_as_failed(self):
         self.run_at(self.b.port, cmd=["sleep", "1000"])
         self.until_state("running")

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "fake/world.hpp"
 
@@ -101,6 +102,84 @@ TEST_F(Supervised, command_that_keeps_failing_is_running_only_when_it_has_stayed
   step(Supervisor::LeaseChanged{});
   EXPECT_EQ(shown(), running);
   EXPECT_TRUE(supervisor.is_healthy(in.now));
+}
+
+/// A job that consists only of a health check, like HOLD=yes.
+class Checked : public Supervised {
+ protected:
+  void begin(Duration interval, int retries) {
+    settings.programs.command.clear();
+    settings.programs.on_goose.clear();
+    settings.health_interval = interval;
+    settings.health_retries = retries;
+    supervisor = Supervisor{&settings, {}};
+    get_lease();
+    in.lease->until += 24h;
+    step(Timer::start);
+  }
+  /// Ends the running check, and starts the next one when it is due. Returns the effects of the
+  /// exit.
+  Effects check_exits(int exit_code) {
+    Effects effects = step(ProgramExited{.part = ProgramKind::health, .exit_code = exit_code});
+    const Instant next = *effects.wake_at.at(std::size_t(Timer::health));
+    gap = next - std::exchange(in.now, next);
+    step(Timer::health);
+    return effects;
+  }
+
+  Duration gap{};  ///< The time between the last two checks.
+};
+
+TEST_F(Checked, is_repeated_quickly_until_it_first_passes) {
+  const Instant began = in.now;
+  begin(2s, 100);
+  while (in.now < began + 10s) {
+    check_exits(1);
+    EXPECT_LE(gap, 250ms);
+  }
+  check_exits(0);
+  for (const int exit_code : {0, 1, 1}) {
+    check_exits(exit_code);
+    EXPECT_EQ(gap, 2s);
+  }
+}
+
+TEST_F(Checked, backs_off_to_the_interval_if_it_never_passes) {
+  const Instant began = in.now;
+  begin(2s, 100);
+  while (in.now < began + 90s) check_exits(1);
+  check_exits(1);
+  EXPECT_EQ(gap, 2s);
+}
+
+TEST_F(Checked, neither_counts_nor_logs_extra_attempts) {
+  const Instant began = in.now;
+  begin(5s, 4);
+  std::size_t logged = 0;
+  while (in.now < began + 15s) {
+    const Effects effects = check_exits(1);
+    ASSERT_FALSE(effects.offer);
+    logged += effects.log.size();
+  }
+  EXPECT_EQ(logged, 3U);
+  EXPECT_EQ(check_exits(1).offer, GiveUpCause::unhealthy);
+}
+
+TEST_F(Checked, logs_the_last_line_only_on_failure_and_keeps_it_out_of_the_state) {
+  begin(2s, 3);
+  in.check_output = "first\npassword\n\n";
+  EXPECT_TRUE(check_exits(0).log.empty());
+  const Effects failed = check_exits(1);
+  ASSERT_EQ(failed.log.size(), 1U);
+  EXPECT_TRUE(failed.log.front().message.ends_with(": password"));
+  EXPECT_FALSE(supervisor.condition(in.now).why.contains("password"));
+}
+
+TEST(CheckOutput, last_line_is_short_printable_utf8) {
+  EXPECT_EQ(last_line_of(" \n\n"), "");
+  EXPECT_EQ(last_line_of("10%\r  caf\u00e9\tshut\r\n"), "caf\u00e9 shut");
+  EXPECT_EQ(last_line_of("\x1b[31m\xff"), "?[31m?");
+  EXPECT_EQ(last_line_of(std::string(1000, 'x')), std::string(200, 'x') + "...");
 }
 
 /// A node saves before it begins, which may take longer than its lease lasts.

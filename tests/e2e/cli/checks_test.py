@@ -1,0 +1,194 @@
+"""Health and readiness checks: URLs, retries, their output, and DUCK_EXPECT_SPARE."""
+
+import contextlib
+import json
+import pathlib
+import socket
+import socketserver
+import ssl
+import subprocess
+import threading
+import urllib.request
+from collections.abc import Callable
+
+from tests.support import harness
+from tests.support.runner_fixture import ServiceTest
+
+OK = b"HTTP/1.1 200 OK\r\n\r\n"
+
+
+class Server(socketserver.ThreadingTCPServer):
+    """Sends `response` to every request. With `more`, it then keeps sending those bytes."""
+
+    daemon_threads = True
+
+    def __init__(self, test: harness.ClusterTest, response: bytes = OK, more: bytes = b"",
+                 tls: ssl.SSLContext | None = None) -> None:
+        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
+        self.response, self.more, self.tls = response, more, tls
+        self.requests: list[bytes] = []
+        self.address = f"localhost:{self.server_address[1]}"
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+        test.addCleanup(self.server_close)
+        test.addCleanup(self.shutdown)
+
+    def finish_request(self, request: socket.socket, client_address: object) -> None:
+        with contextlib.suppress(OSError):
+            with self.tls.wrap_socket(request, server_side=True) if self.tls else request as it:
+                self.requests.append(it.recv(4096))
+                it.sendall(self.response)
+                while self.more:
+                    it.sendall(self.more)
+
+
+class Probe(harness.ClusterTest):
+    """The process that probes a URL."""
+
+    def code_of(self, url: str) -> int:
+        proxy = f"http://localhost:{harness.free_port()}"
+        env = harness.environment(http_proxy=proxy, https_proxy=proxy, HTTP_PROXY=proxy)
+        return harness.call("probe", url, env=env)[0]
+
+    def test_only_a_status_from_200_to_399_passes(self) -> None:
+        server = Server(self)
+        for response, code in ((b"HTTP/1.0 200 OK\r\n\r\n", 0), (b"HTTP/1.1 399\r\n\r\n", 0),
+                               (b"HTTP/1.1 302 Found\r\nLocation: /next\r\n\r\n", 0),
+                               (b"HTTP/1.1 103 Hints\r\nLink: x\r\n\r\n" + OK, 0),
+                               (b"HTTP/1.1 400 Bad\r\n\r\n", 1), (b"HTTP/1.1 101 Go\r\n\r\n", 1),
+                               (b"HTTP/1.1 2000 OK\r\n\r\n", 4), (b"SSH-2.0-200 OpenSSH\r\n", 4),
+                               (b"", 4)):
+            with self.subTest(response):
+                server.response, server.requests = response, []
+                self.assertEqual(self.code_of(f"http://{server.address}?a=b&c#d"), code)
+                request, = server.requests
+                self.assertIn(f"GET /?a=b&c HTTP/1.1\r\nHost: {server.address}\r\n",
+                              request.decode())
+
+    def test_an_endless_response_ends_the_probe(self) -> None:
+        self.assertEqual(self.code_of(f"http://{Server(self, OK, b'x' * 999).address}"), 0)
+        interim = b"HTTP/1.1 100 Continue\r\n\r\n"
+        self.assertEqual(self.code_of(f"http://{Server(self, b'', interim).address}"), 4)
+
+    def test_tcp_needs_only_a_connection(self) -> None:
+        self.assertEqual(self.code_of(f"tcp://{Server(self, b'').address}"), 0)
+        self.assertEqual(self.code_of(f"tcp://localhost:{harness.free_port()}"), 3)
+
+    def test_https_accepts_any_certificate(self) -> None:
+        pem = pathlib.Path(self.folder, "server.pem")
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj",
+                        "/CN=other", "-keyout", pem, "-out", pem], check=True, capture_output=True)
+        for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(pem)
+            tls.maximum_version = version
+            server = Server(self, tls=tls)
+            self.assertEqual(self.code_of(f"https://{server.address}/"), 0)
+            server.response = b"HTTP/1.1 503 Down\r\n\r\n"
+            self.assertEqual(self.code_of(f"https://{server.address}/"), 1)
+        self.assertEqual(self.code_of(f"https://{Server(self).address}/"), 3)
+
+    def test_invalid_options_are_refused(self) -> None:
+        for option, value in (("--health", "http://"), ("--health", "tcp://localhost"),
+                              ("--health", "http://localhost:0/"),
+                              ("--health", "http://me:password@localhost/"),
+                              ("--health", "http://localhost/ && true"),
+                              ("--health-interval", "0s"), ("--health-retries", "0")):
+            with self.subTest(value):
+                answer = harness.call("--port", "0", "--data", self.folder, option, value)
+                self.assert_refused(answer, harness.USAGE, option)
+                self.assertNotIn("me:password", answer[2])
+
+    def test_a_node_probes_a_url_and_outlives_a_server_that_never_responds(self) -> None:
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        node = self.first(DUCK_HEALTH=f"http://127.0.0.1:{silent.getsockname()[1]}/")
+        token = node.status()["token"]
+        self.assert_says(node, "it was too slow")
+        self.assertEqual(node.status()["token"], token)
+
+
+class Checks(ServiceTest):
+    def text_at(self, node: harness.Node, path: str) -> str:
+        with urllib.request.urlopen(f"http://{node.address}{path}") as response:
+            return str(response.read().decode())
+
+    def systemd(self) -> tuple[pathlib.Path, Callable[[str], None]]:
+        """Returns a NOTIFY_SOCKET, and a function that waits for a status with some text."""
+        path = pathlib.Path(self.folder, "notify")
+        listener = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        listener.bind(str(path))
+        listener.settimeout(harness.LIMIT)
+
+        def until_status(text: str) -> None:
+            while text not in listener.recv(4096).decode():
+                pass
+        return path, until_status
+
+    def test_a_failed_url_check_moves_the_service_and_is_the_cause_in_the_history(self) -> None:
+        server = Server(self)
+        url = f"http://{server.address}/"
+        # With the default interval, these retries would take longer than the test waits.
+        runner = self.run_at(self.a.port, "--health", url, "--ready", url,
+                             "--health-interval", "100ms", "--health-retries", "40")
+        self.until_state("running")
+        self.run_at(self.b.port)
+        self.until_machines("running", "waiting")
+        server.response = b"HTTP/1.1 503 Down\r\n\r\n"
+        self.started(2)
+        self.assert_says(runner, "of 40 times")
+        self.assert_says(runner, "HTTP status 503")
+        harness.until("the history has the cause", lambda: "unhealthy" == json.loads(self.c.command(
+            "history", "--name", self.name, "--json")[1])["tenures"][0]["cause_code"])
+        harness.until("the move is counted", lambda: (
+            f'name="{self.name}",cause="unhealthy"}} 1' in self.text_at(self.a, "/metrics")))
+        self.assertNotIn(f'name="{self.name}",cause="ended"', self.text_at(self.a, "/metrics"))
+
+    def test_checks_are_repeated_quickly_until_they_first_pass(self) -> None:
+        def passes_third_time(word: str) -> str:
+            return self.hook(f"echo {word} >>$BOOK; [ $(grep -c {word} $BOOK) -ge 3 ]")
+        self.run_at(self.a.port, "--ready", passes_third_time("ready"), "--health",
+                    passes_third_time("health"), "--health-interval", "1h")
+        self.until_state("running")
+        self.assertEqual([self.lines().count(it) for it in ("ready", "health")], [3, 3])
+
+    def test_the_last_line_of_a_failing_check_stays_on_its_machine(self) -> None:
+        path, until_status = self.systemd()
+        check = f"seq 200000; test -e {self.switch} || {{ echo $WORD-%s %s; exit 1; }}"
+        runner = self.run_at(self.a.port, "--ready", check % ("ready", ">&2"), "--health",
+                             check % ("health", ""), "--health-timeout", "1m", WORD="password",
+                             NOTIFY_SOCKET=path)
+
+        def assert_local(line: str) -> None:
+            until_status(line)
+            self.assert_says(runner, line)
+            harness.until("status says where the output is", lambda: (
+                "machine's log" in self.c.command("status", "--name", self.name)[1]))
+            for target in "/names", f"/names/{self.name}/status", "/history?names", "/metrics":
+                self.assertNotIn("password", self.text_at(self.a, target))
+            self.assertNotIn("password", self.c.command("status", "--all", "--json")[1])
+        assert_local("password-ready")
+        self.switch.touch()
+        self.until_state("running")
+        self.switch.unlink()
+        assert_local("password-health")
+        self.assertNotIn("199999", runner.words())
+
+    def test_the_last_line_of_a_nodes_check_is_in_its_systemd_status(self) -> None:
+        path, until_status = self.systemd()
+        node = self.first(DUCK_HEALTH="echo $WORD; false", WORD="password", NOTIFY_SOCKET=path)
+        until_status("password")
+        self.assertNotIn("password", json.dumps(node.status()))
+
+    def test_a_service_that_expects_no_spare_is_green_without_one(self) -> None:
+        self.run_at(self.a.port, "--expect-spare", "no", "--ready", "true")
+        self.until_state("running")
+        self.run_at(self.b.port, "--expect-spare", "no", "--ready", "false")
+        self.until_machines("running", "aside")
+        self.until_findings()
+        self.assertTrue(self.entry()["spare_optional"])
+        self.assertNotIn("TROUBLE", self.c.command("status")[1])
+        self.assertIn(f'duckduckgoose_name_expects_spare{{name="{self.name}"}} 0\n',
+                      self.text_at(self.b, "/metrics"))
+
+
+if __name__ == "__main__":
+    harness.main()
