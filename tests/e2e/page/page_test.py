@@ -1,77 +1,16 @@
-"""The page that a node shows at /, in a real Chromium."""
+"""The web UI at /, in a real Chromium: the goose, the machines, and the connection to the node."""
 
 import contextlib
 import http.client
 import os
 import shlex
 import signal
-import sys
-import tempfile
-import urllib.request
 
-from tests.support import browser, harness
+from tests.e2e.page.fixture import PageTest, main
+from tests.support import harness
 from tests.support.fake_page_node import FakePageNode
 
 READERS_MAX = 16  # pages that read the events of one node
-A, B, C = ({"id": it * 16, "address": f"{it}:1"} for it in "abc")
-
-
-def service(name, **changes):
-    """An entry of /names: the service runs on a, and b and c wait. None takes a key away."""
-    entry = {"name": name, "goose": A, "token": 7, "since_ms": 7200000, "state": "running",
-             "state_ms": 7200000, "runners": 3, "waiting": [B, C]} | changes
-    return {key: value for key, value in entry.items() if value is not None or key == "goose"}
-
-
-class PageTest(harness.ClusterTest):
-    """All tests use one browser, because it takes seconds to start."""
-
-    @classmethod
-    def setUpClass(cls):
-        profile = tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True)
-        cls.addClassCleanup(profile.cleanup)
-        cls.browser = browser.Browser(profile.name)
-        cls.addClassCleanup(cls.browser.close)
-
-    def setUp(self):
-        super().setUp()
-        self.browser.open("about:blank")  # The page of the last test still looks for its nodes.
-        self.browser.errors()
-        self.browser.events.clear()
-        self.page = None
-
-    def look_at(self, node):
-        self.browser.open(f"http://{node.address}/")
-
-    def run_in_page(self, script):
-        return self.browser.run(script)
-
-    def until_shown(self, *parts, without=()):
-        """Waits until a reader sees all these words, and none of the others."""
-        def seen():
-            text = " ".join(self.browser.text().split())
-            return all(it in text for it in parts) and not any(it in text for it in without)
-        try:
-            harness.until(f"the page shows {parts}, and not {without}", seen)
-        except AssertionError as error:
-            raise AssertionError(f"{error}. It shows:\n{self.browser.text()}") from None
-
-    def fake_node(self, **changes):
-        """One more fake node. It has the page and the state of a real one."""
-        if self.page is None:
-            real = self.first()
-            request = urllib.request.Request(f"http://{real.address}/",
-                                             headers={"Accept": "text/html"})
-            with urllib.request.urlopen(request, timeout=harness.LIMIT) as answer:
-                policy = answer.headers["Content-Security-Policy"]
-                text = answer.read().decode()
-            self.page = text, policy, real.status(), self.ask(real, "/history")
-        text, policy, status, history = self.page
-        node = FakePageNode(text, {"Content-Type": "text/html", "Content-Security-Policy": policy},
-                            harness.free_port())
-        self.addCleanup(node.close)
-        node.status, node.history = status | changes, history
-        return node
 
 
 class Page(PageTest):
@@ -279,111 +218,5 @@ class Page(PageTest):
             self.assertLessEqual(self.run_in_page("document.scrollingElement.scrollWidth"), width)
 
 
-class Services(PageTest):
-    def show(self, *services, past=()):
-        """Opens the page of b, in a cluster whose goose is a."""
-        node = self.fake_node(**B, goose=A, voters=3, voters_connected=3, tolerates=1, members=[
-            it | {"voter": True, "connected": True} for it in (A, B, C)])
-        node.names = {"names": services}
-        node.history = node.history | {"names": past, "now": "2026-01-01T04:00:00.000Z"}
-        self.look_at(node)
-        return node
-
-    def until_look(self, look, *parts, without=()):
-        self.until_shown(*parts, without=without)
-        self.assertEqual(self.run_in_page("document.body.dataset.look"), look)
-
-    def test_are_the_subject_only_if_there_are_some(self):
-        node = self.show(service("web", vips=["10.0.0.7"]), service("mail"), service("db"))
-        self.until_look("good", "All 3 services run", "a is the goose since",
-                        "web 10.0.0.7 runs on a for 2 h spares: b and c")
-        node.names = {"names": []}
-        self.until_shown("a is the goose", without=["ervice"])
-        self.assertEqual(self.browser.errors(), [])
-
-    def test_never_look_well_with_a_fault(self):
-        bad = "<img src=x>"
-        nowhere = {"goose": None, "state": None, "waiting": []}
-        for changes, look, *parts in (
-            ({"state": "failing", "why": bad}, "bad", f"web is failing on a: {bad}."),
-            ({"free_in_ms": 900, "state": None}, "bad", "web is on no machine: a is silent."),
-            (nowhere | {"cause": bad}, "bad", f"web is on no machine: {bad}."),
-            ({"state": "starting", "state_ms": 9000}, "warn", "web is starting on a."),
-            ({"differs": True}, "warn", "but 1 is at risk", "web has another address"),
-            ({"machines": [B | {"state": "failed", "why": bad}]}, "warn",
-             f"web has a failed runner on b: {bad}.", "spares: c failed: b"),
-            ({"machines": [B | {"state": "aside", "why": bad}, C | {"state": "stopped"}]}, "warn",
-             "web has no spare", f"aside: b ({bad}) stopped: c"),
-        ):
-            with self.subTest(changes):
-                self.show(service("mail"), service("web", **changes))
-                self.until_look(look, *parts)
-                self.assertIn("c8322b", self.run_in_page("$('icon').href"))
-                self.assertEqual(self.run_in_page("document.images.length"), 0)
-
-    def test_look_well_without_a_fault(self):
-        for changes, *parts in (
-            ({"state": None, "state_ms": None}, "web is on a", "state unknown"),
-            ({"state": "later", "machines": [B | {"state": "later"}]}, "unknown spares: b and c"),
-            ({"machines": [B | {"state": "stopped"}]}, "spares: c stopped: b"),
-            ({"state": "starting", "state_ms": 0}, "web is starting"),
-        ):
-            with self.subTest(changes):
-                self.show(service("web", **changes))
-                self.until_look("good", *parts)
-        node = self.show(service("web", waiting=[]))
-        self.until_shown("web has no spare")
-        node.say(voters=1, voters_connected=1, members=node.status["members"][:1])
-        self.until_look("good", "web runs on a", without=["no spare"])
-
-    def test_have_no_spare_that_cannot_take_over(self):
-        node = self.show(service("web"))
-        self.until_shown("spares: b and c")
-        a, b, c = node.status["members"]
-        node.say(members=[a, b, c | {"connected": False}], voters_connected=2, tolerates=0)
-        self.until_look("warn", "one more failure ends the majority", "spares: none cut off: c")
-        node.say(members=[a | {"voter": False}, b, c | {"connected": False}])
-        self.until_shown("spares: b cut off: c")
-
-    def test_are_not_known_without_a_fresh_list(self):
-        node = self.show(service("web"))
-        self.until_shown("web runs on a")
-        names, node.names = node.names, None
-        self.until_look("warn", "not known if the services run", "web was on a spares: unknown")
-        node.names = names
-        self.until_look("good", "web runs on a")
-        node.say(goose=None)
-        self.until_shown("No service runs without a goose", "web was on a", without=["runs on"])
-
-    def test_have_their_moves_and_outages_told(self):
-        def at(time):
-            return f"2026-01-01T03:{time}.000Z"
-        first = {"goose": C, "token": 6, "from": at("00:00"), "cause": "", "cause_code": "free"}
-        last = {"goose": A, "token": 7, "from": at("10:00"), "gap_ms": 2500, "cause": "c:1 died"}
-        node = self.show(service("web"), service("mail"), past=[
-            {"name": it, "tenures": [last, first]} for it in ("web", "mail")])
-        self.until_shown("mail and web moved to a after 2.5 s on no machine, because c died.",
-                         "mail and web started on c.", "was on no machine for 2.5 s")
-        outage = {"from": at("20:00"), "until": at("20:42"), "why": "its check fails"}
-        node.history["names"][0]["tenures"][0] = last | {"outages": [outage]}
-        node.names = {"names": [service("web", state_ms=0), service("mail")]}
-        self.until_shown("web failed on a for 42 s, because its check fails.",
-                         "web was failing on a for 42 s")
-        self.assertEqual(self.run_in_page("document.querySelectorAll('#lanes .gap').length"), 3)
-
-    def test_fit_if_there_are_256_and_the_worst_comes_first(self):
-        names = [f"{i}-".ljust(64, "x") for i in range(255)]
-        self.show(*map(service, names), service("web", state="failing"))
-        self.until_shown("web failing on a", without=[names[-1]])
-        self.run_in_page("$('more').click()")
-        self.until_shown(names[-1])
-        for width in 320, 780, 1280:
-            self.browser.look_like(width, 800)
-            self.assertLessEqual(self.run_in_page("document.scrollingElement.scrollWidth"), width)
-
-
 if __name__ == "__main__":
-    if browser.program() is None:
-        print("chromium is not installed: `scripts/bootstrap nightly` does it")
-        sys.exit(0)
-    harness.main()
+    main()

@@ -5,6 +5,7 @@ const together = 10 * second;  // Services that do the same within this time sha
 
 /// The news in a span of a service: [verb and machine, cause]. Nothing: the next tenure tells it.
 function deedOf(span) {
+  if (span.isDisabled) return ["disabled"];
   if (span.gap && !span.goose) return span.to === null && ["stopped running", span.cause];
   const machine = short(nameOf(span.goose));
   if (span.gap) return [`failed on ${machine}`, span.cause];
@@ -43,6 +44,7 @@ function wordsOf(change) {
   const outage = gap ? ` ${deed}${ms ? ` for ${length}` : ""}`
     : ms >= gapShown && ` after ${length} ${service ? "on no machine" : "without one"}`;
   return [make("b", {}, service ? listed(change.names.sort(byName)) : short(nameOf(change.goose))),
+          change.isDisabled && (change.names.length > 1 ? " were" : " was"),
           !gap && ` ${deed}`, outage && make("span", { className: "bad" }, outage),
           becauseOf(change)];
 }

@@ -93,9 +93,12 @@ function commandToAdd(state) {
   return `${port}DUCK_JOIN=${quoted(state.address)} duckduckgoose`;
 }
 
-function drawCommands(state, hasServices) {
+function drawCommands(state, all) {
+  const hasServices = all.length > 0;
+  const disabled = all.filter((it) => it.disabled).map((it) => it.name);
   const node = `--node ${quoted(state.address)}`;
-  show("commands", [commandToAdd(state), state.voters > 1, hasServices], () => commands([
+  show("commands", [commandToAdd(state), state.voters > 1, hasServices, disabled], () => commands([
+    ...disabled.map((it) => [`Enable ${it}`, `duckduckgoose enable ${quoted(it)} ${node}`]),
     hasServices && ["Ask all machines what is wrong", `duckduckgoose status --all ${node}`],
     state.voters > 1 && ["Make another machine the goose", `duckduckgoose handover ${node}`],
     ["Add a machine: start this on it", commandToAdd(state)],

@@ -8,22 +8,24 @@ const cell = (look, fact, ...remark) => make("div", { className: "cell" },
   make("span", { className: look }, fact), " ", make("small", { className: "dim" }, ...remark));
 
 function serviceLane(service, track) {
-  const { name, phase, others, spares, findings, began } = service;
-  const length = phase === "unknown" ? "state unknown"
+  const { name, phase, others, spares, findings, began, disabled } = service;
+  const length = disabled ? `since ${when(timeOf(disabled.since), clockShort)}`
+    : phase === "unknown" ? "state unknown"
     : began && phase !== "doubted" && ["for ", since(began)];
   // A reason has room only if a single machine stands aside.
   const remarks = ["failed", "aside", "stopped", "cut off"].map((role) => {
     const machines = listed(machinesIn(others, role));
     const why = role === "aside" && others.find((it) => it.machine === machines)?.why;
-    return machines && make("div", { className: role === "failed" ? "bad" : "" },
+    return machines && make("div", { className: role === "failed" && !disabled ? "bad" : "" },
                             `${role}: ${machines}`, why && ` (${short(why)})`);
   });
   return make("li", { className: "lane" },
     cell("service", name, listed(service.vips ?? []),
          service.differs && make("span", { className: "bad" }, " differs")),
     cell(service.look, service.words.replace(/^is /, ""), length),
-    cell(spares.length === 0 && findings.length > 0 ? "warn" : "dim",
-         `spares: ${phase === "doubted" ? "unknown" : listed(spares) || "none"}`, remarks),
+    disabled ? cell("dim", inQuotes(disabled.because) ?? "no reason given", remarks)
+      : cell(spares.length === 0 && findings.length > 0 ? "warn" : "dim",
+             `spares: ${phase === "doubted" ? "unknown" : listed(spares) || "none"}`, remarks),
     track);
 }
 

@@ -23,7 +23,8 @@ async function readServices() {
   // Each answer takes another time on its way. That must not look like a change.
   const steady = (ms, old) => ms === undefined ? undefined
     : Math.abs(listing.came - ms - old) < second ? old : listing.came - ms;
-  const marks = () => JSON.stringify(services?.map((it) => [it.token, it.state, it.began]));
+  const marks = () =>
+    JSON.stringify(services?.map((it) => [it.token, it.state, it.began, it.disabled]));
   const old = marks();
   services = next.names.map(({ since_ms, state_ms, goose, ...it }) => ({
     ...it, goose: goose && { id: goose.id, address: goose.address },
@@ -53,9 +54,29 @@ function othersFor(service) {
 const machinesIn = (others, role) =>
   others.filter((it) => it.role === role).map((it) => it.machine);
 
+/// A disabled service is a problem only until its stop is confirmed. `phase` is "disabled" after
+/// that, "stopping" while its machine is stopping it, and otherwise "unconfirmed".
+function judgedDisabled(service) {
+  const { goose, stopping, disabled } = service;
+  const base = { ...service, others: othersFor(service), spares: [], findings: [] };
+  if (disabled.stopped) return { ...base, phase: "disabled", look: "dim", words: "is disabled" };
+  const holder = stopping ?? goose;
+  const where = holder ? ` on ${short(nameOf(holder))}` : "";
+  // Without a holder, `cause` only repeats that the service is disabled.
+  const cause = holder && service.cause;
+  const isStopping = goose && !stopping && !cause && service.free_in_ms === undefined;
+  const words = `is disabled, but ${isStopping ? "still stopping" : "possibly still running"}`;
+  const isRecent = Date.now() - timeOf(disabled.since) < startMost;
+  const look = cause ? "bad" : isRecent ? "" : "warn";
+  const why = isStopping ? service.why : cause ?? "the stop has not been confirmed yet";
+  return { ...base, phase: isStopping ? "stopping" : "unconfirmed", look, words: words + where,
+           findings: look ? [[look, words + where, why]] : [] };
+}
+
 /// A service as the page shows it. `phase` is its state, or "nowhere". Each of its `findings` is
 /// [look, words, why], where the words follow the name of the service.
 function judged(service) {
+  if (service.disabled) return judgedDisabled(service);
   const { goose, cause, why } = service;
   const machine = goose && short(nameOf(goose));
   const phase = !goose || cause || service.free_in_ms !== undefined ? "nowhere"
@@ -92,8 +113,10 @@ function servicesNow(isKnown) {
   const all = services ?? running?.map((it) => ({ name: it.name, goose: it.tenures[0].goose }));
   const doubted = (it) => ({
     ...it, phase: "doubted", look: "dim", others: [], spares: [], findings: [],
-    words: `was on ${it.goose ? short(nameOf(it.goose)) : "no machine"}` });
-  const rank = (it) => it.look === "bad" ? 0 : it.look === "warn" ? 1 : it.findings[0] ? 2 : 3;
+    words: it.disabled?.stopped ? "was disabled"
+      : `was on ${it.goose ? short(nameOf(it.goose)) : "no machine"}` });
+  const rank = (it) => it.look === "bad" ? 0 : it.look === "warn" ? 1
+    : it.findings[0] ? 2 : it.disabled ? 3 : 4;
   return (all ?? []).map(isKnown ? judged : doubted)
     .sort((a, b) => rank(a) - rank(b) || byName(a.name, b.name));
 }

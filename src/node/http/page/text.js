@@ -114,6 +114,9 @@ const listed = (names) => names.length < 2 ? names.join("")
 const urlOf = (address) => `${state.secure ? location.protocol : "http:"}//${address}/`;
 const linkTo = (address, text = short(address)) => make("a", { href: urlOf(address) }, text);
 
+/// An operator's reason for a handover or for disabling a service.
+const inQuotes = (reason) => reason && `\u201c${reason}\u201d`;
+
 /// A word of a command line.
 const quoted = (word) => /^[\w.:%-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 

@@ -38,6 +38,31 @@ function past(history, state) {
   return spans.reverse();
 }
 
+/// The periods in which a service was disabled, oldest first. /names is more recent than /history,
+/// and shows the reason to every reader.
+function disabledPeriods({ name, disabled }) {
+  const closed = (history.disabled ?? [])
+    .filter((it) => it.name === name && it.from !== disabled?.since)
+    .map((it) => ({ from: timeOf(it.from), because: it.because,
+                    to: it.until ? timeOf(it.until) : listing.came || null }));
+  const open = disabled && { from: timeOf(disabled.since), to: null, because: disabled.because };
+  return [...closed, open].filter(Boolean).sort((a, b) => a.from - b.from);
+}
+
+/// The parts of a gap in which the service was not disabled. Only those are downtime.
+function downtimeIn(gap, periods) {
+  const parts = [];
+  let { from } = gap;
+  for (const it of periods) {
+    if (it.from >= (gap.to ?? Infinity) || (it.to ?? Infinity) <= from) continue;
+    // The cause of the gap explains how it ended, so it does not apply to this part.
+    parts.push({ from, to: it.from, gap: true });
+    from = it.to ?? Infinity;
+  }
+  return [...parts, { ...gap, from }]
+    .filter((it) => it.to === null ? it.from < Infinity : it.to - it.from >= gapShown);
+}
+
 /// The same for one service. A gap with a `goose` is a time in which the service failed there.
 function pastOf(service) {
   const { name, token, goose, phase } = service;
@@ -49,31 +74,45 @@ function pastOf(service) {
   }
   const spans = [];
   const add = (key, span) => spans.push({ ...span, service: name, key: `${name}-${key}` });
+  const periods = disabledPeriods(service);
+  const isOver = ["nowhere", "doubted", "disabled", "unconfirmed"].includes(phase);
   let next = null;  // The beginning of the gap after this tenure.
   for (const [i, { outages = [], ...it }] of tenures.entries()) {
     // If nobody has seen the end, it came with the end of the last goose, or of the last list.
-    const unseen = phase === "nowhere" || !services ? timeOf(state.since) : listing.came;
-    const to = i === 0 && !["nowhere", "doubted"].includes(phase) ? null
+    const unseen = service.disabled ? timeOf(service.disabled.since)
+      : phase === "nowhere" || !services ? timeOf(state.since) : listing.came;
+    const to = i === 0 && !isOver ? null
       : it.until ? timeOf(it.until) : next ?? Math.max(it.from, unseen || 0);
-    if (i === 0 && phase === "nowhere") {
-      add("now", { from: to, to: null, gap: true, cause: service.findings[0][2] });
+    if (i === 0 && (phase === "nowhere" || (isOver && service.disabled))) {
+      const gap = { from: to, to: null, gap: true, cause: service.findings[0]?.[2] };
+      for (const [n, part] of downtimeIn(gap, periods).entries()) add(`now${n}`, part);
     }
     for (const { from, until, why } of [...outages].reverse()) {
       add(`o${from}`, { from: timeOf(from), to: until ? timeOf(until) : to, gap: true,
                         goose: it.goose, cause: why });
     }
     const before = tenures[i + 1];
-    add(`t${it.token}`, { ...it, to, isMove: before && before.goose.id !== it.goose.id });
     next = it.from - (it.gap_ms ?? 0);
-    if (it.gap_ms >= gapShown) {
-      add(`g${it.token}`, { from: next, to: it.from, gap: true, cause: it.cause,
-                            isGuess: it.about?.includes("gap_ms") });
+    const wasEnabled = it.cause_code === "enabled";
+    if (wasEnabled) {
+      // A node that was down at the time recorded the end of the period late, or missed the period.
+      const period = periods.findLast((one) => one.from < it.from && (one.to ?? Infinity) > next);
+      if (period) period.to = Math.min(period.to ?? Infinity, it.from);
+      else if (it.gap_ms) periods.push({ from: next, to: it.from });
     }
+    const gaps = downtimeIn({ from: next, to: it.from, gap: true, cause: !wasEnabled && it.cause,
+                              isGuess: it.about?.includes("gap_ms") }, periods);
+    const last = gaps.find((gap) => gap.to === it.from);
+    add(`t${it.token}`, { ...it, to, gap_ms: last && last.to - last.from,
+                          isMove: !wasEnabled && before && before.goose.id !== it.goose.id });
+    for (const [n, gap] of gaps.entries()) add(`g${it.token}-${n}`, gap);
   }
-  return spans.reverse();
+  for (const [n, it] of periods.entries()) add(`d${n}`, { ...it, isDisabled: true });
+  return spans.reverse().sort((a, b) => a.from - b.from);
 }
 
-const becauseOf = (span) => span.cause ? `, because ${causeOf(span)}.` : ".";
+const becauseOf = (span) => span.cause ? `, because ${causeOf(span)}.`
+  : span.because ? `: ${inQuotes(span.because)}.` : ".";
 
 function describe(span) {
   const length = span.to === null ? since(span.from) : rough(span.to - span.from);
@@ -84,7 +123,8 @@ function describe(span) {
   const machine = span.goose && short(nameOf(span.goose));
   const was = span.to === null ? "has been" : "was";
   const what = !service ? gap ? "" : ` ${was} the goose`
-    : ` ${was} ${gap && machine ? "failing " : ""}on ${machine ?? "no machine"}`;
+    : span.isDisabled ? ` ${was} disabled`
+      : ` ${was} ${gap && machine ? "failing " : ""}on ${machine ?? "no machine"}`;
   const look = { className: gap ? "bad" : "" };
   return [make("b", service ? {} : look, service ?? machine ?? "No goose"),
           make("span", look, what),
@@ -153,10 +193,12 @@ function ticks(from, to, most) {
 
 /// One of the spans `inside` the timeline `id`.
 function barOf(id, inside, { now, percent }, span) {
-  const look = span.gap ? "gap" : span.to === null ? "tenure now" : "tenure";
+  const look = span.gap ? "gap" : span.isDisabled ? "tenure off"
+    : span.to === null ? "tenure now" : "tenure";
   const width = percent(span.to ?? now) - percent(span.from);
   const button = make("button", { id: `span-${span.key}`, type: "button" },
-                      span.service && !span.gap && width > 4 && short(nameOf(span.goose)));
+                      span.service && !span.gap && width > 4
+                        && (span.isDisabled ? "disabled" : short(nameOf(span.goose))));
   button.className = `span ${look}`;
   button.dataset.key = span.key;
   button.ariaLabel = describe(span).map((it) => it.textContent ?? it).join("");

@@ -4,6 +4,23 @@ const findingsShown = 5;
 
 /// The headline about these judged services: [look, sentence].
 function verdictOf(all) {
+  const enabled = all.filter((it) => !it.disabled), disabled = all.filter((it) => it.disabled);
+  const pending = disabled.filter((it) => it.phase !== "disabled");
+  const [look, sentence] = enabled.length > 0 ? verdictOfEnabled(enabled, disabled.length > 0)
+    : ["good"];
+  if (disabled.length === 0 || look === "bad") return [look, sentence];
+  if (pending.length > 0) {
+    return [["bad", "warn"].find((worst) => pending.some((it) => it.look === worst)) ?? look,
+            pending.length > 1 ? `${pending.length} disabled services might still be running`
+              : `${pending[0].name} ${pending[0].words}`];
+  }
+  const note = disabled.length === 1 ? `${disabled[0].name} is disabled`
+    : `${disabled.length} ${sentence ? "" : "services "}are disabled`;
+  return [look, sentence ? `${sentence}; ${note}` : note];
+}
+
+/// `hasMore`: there are also disabled services, so the sentence must not say "all".
+function verdictOfEnabled(all, hasMore) {
   const down = all.filter((it) => !["running", "unknown"].includes(it.phase));
   const risky = all.filter((it) => it.findings.length > 0);
   const look = down.some((it) => it.look === "bad") ? "bad" : risky.length > 0 ? "warn" : "good";
@@ -16,7 +33,7 @@ function verdictOf(all) {
   // An older release does not tell if its service runs.
   const verb = all.some((it) => it.phase === "unknown") ? "have a machine" : "run";
   const well = all.length === 1 ? `${all[0].name} ${all[0].words}`
-    : `${all.length === 2 ? "Both" : `All ${all.length}`} services ${verb}`;
+    : `${hasMore ? all.length : all.length === 2 ? "Both" : `All ${all.length}`} services ${verb}`;
   const who = risky.length === all.length ? "" : `${risky.length} `;
   return [look, look === "good" ? well
     : `${well}, but ${who}${risky.length > 1 ? "are" : "is"} at risk`];

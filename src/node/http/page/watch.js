@@ -141,7 +141,7 @@ function draw() {
   drawServices(all, serviceSpans, view);
   drawMachines(state, members, came, spans, view);
   drawChanges([...serviceSpans, ...spans]);
-  drawCommands(state, all.length > 0);
+  drawCommands(state, all);
   $("cluster").textContent = `Cluster ${state.cluster}`;
   $("version").textContent = `duckduckgoose ${state.version}`;
   drawAge();

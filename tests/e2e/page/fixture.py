@@ -1,0 +1,66 @@
+"""What the tests of the web UI share: a real Chromium, and fake nodes that serve the real page."""
+
+import sys
+import tempfile
+import urllib.request
+
+from tests.support import browser, harness
+from tests.support.fake_page_node import FakePageNode
+
+
+class PageTest(harness.ClusterTest):
+    """All tests use one browser, because it takes seconds to start."""
+
+    @classmethod
+    def setUpClass(cls):
+        profile = tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True)
+        cls.addClassCleanup(profile.cleanup)
+        cls.browser = browser.Browser(profile.name)
+        cls.addClassCleanup(cls.browser.close)
+
+    def setUp(self):
+        super().setUp()
+        self.browser.open("about:blank")  # The page of the last test still looks for its nodes.
+        self.browser.errors()
+        self.browser.events.clear()
+        self.page = None
+
+    def look_at(self, node):
+        self.browser.open(f"http://{node.address}/")
+
+    def run_in_page(self, script):
+        return self.browser.run(script)
+
+    def until_shown(self, *parts, without=()):
+        """Waits until a reader sees all these words, and none of the others."""
+        def seen():
+            text = " ".join(self.browser.text().split())
+            return all(it in text for it in parts) and not any(it in text for it in without)
+        try:
+            harness.until(f"the page shows {parts}, and not {without}", seen)
+        except AssertionError as error:
+            raise AssertionError(f"{error}. It shows:\n{self.browser.text()}") from None
+
+    def fake_node(self, **changes):
+        """One more fake node. It has the page and the state of a real one."""
+        if self.page is None:
+            real = self.first()
+            request = urllib.request.Request(f"http://{real.address}/",
+                                             headers={"Accept": "text/html"})
+            with urllib.request.urlopen(request, timeout=harness.LIMIT) as answer:
+                policy = answer.headers["Content-Security-Policy"]
+                text = answer.read().decode()
+            self.page = text, policy, real.status(), self.ask(real, "/history")
+        text, policy, status, history = self.page
+        node = FakePageNode(text, {"Content-Type": "text/html", "Content-Security-Policy": policy},
+                            harness.free_port())
+        self.addCleanup(node.close)
+        node.status, node.history = status | changes, history
+        return node
+
+
+def main():
+    if browser.program() is None:
+        print("chromium is not installed: `scripts/bootstrap nightly` does it")
+        sys.exit(0)
+    harness.main()

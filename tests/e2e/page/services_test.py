@@ -1,0 +1,208 @@
+"""How the web UI shows services, in a real Chromium."""
+
+import shlex
+
+from tests.e2e.page.fixture import PageTest, main
+from tests.support import harness
+from tests.support.runner_fixture import ServiceTest
+
+A, B, C = ({"id": it * 16, "address": f"{it}:1"} for it in "abc")
+
+
+def service(name, **changes):
+    """An entry of /names: the service runs on a, and b and c wait. None takes a key away."""
+    entry = {"name": name, "goose": A, "token": 7, "since_ms": 7200000, "state": "running",
+             "state_ms": 7200000, "runners": 3, "waiting": [B, C]} | changes
+    return {key: value for key, value in entry.items() if value is not None or key == "goose"}
+
+
+def at(time):
+    """A time in the hour before the `now` of the fake node."""
+    return f"2026-01-01T03:{time}.000Z"
+
+
+def disabled(name, stopped=True, **changes):
+    """An entry of /names for a service that was disabled at 03:30."""
+    return {"name": name, "goose": None, "runners": 2, "waiting": [B, C], "cause": "it is disabled",
+            "disabled": {"since": at("30:00"), "because": "<b>restore", "stopped": stopped}
+            } | changes
+
+
+class ServicesTest(PageTest):
+    def show(self, *services, past=(), periods=()):
+        """Opens the page of b, in a cluster whose goose is a."""
+        node = self.fake_node(**B, goose=A, voters=3, voters_connected=3, tolerates=1, members=[
+            it | {"voter": True, "connected": True} for it in (A, B, C)])
+        node.names = {"names": services}
+        node.history = node.history | {"names": past, "disabled": periods,
+                                       "now": "2026-01-01T04:00:00.000Z"}
+        self.look_at(node)
+        return node
+
+    def until_look(self, look, *parts, without=()):
+        self.until_shown(*parts, without=without)
+        self.assertEqual(self.run_in_page("document.body.dataset.look"), look)
+
+    def count(self, selector):
+        return self.run_in_page(f"document.querySelectorAll('{selector}').length")
+
+
+class Services(ServicesTest):
+    def test_are_the_subject_only_if_there_are_some(self):
+        node = self.show(service("web", vips=["10.0.0.7"]), service("mail"), service("db"))
+        self.until_look("good", "All 3 services run", "a is the goose since",
+                        "web 10.0.0.7 runs on a for 2 h spares: b and c")
+        node.names = {"names": []}
+        self.until_shown("a is the goose", without=["ervice"])
+        self.assertEqual(self.browser.errors(), [])
+
+    def test_never_look_well_with_a_fault(self):
+        bad = "<img src=x>"
+        nowhere = {"goose": None, "state": None, "waiting": []}
+        for changes, look, *parts in (
+            ({"state": "failing", "why": bad}, "bad", f"web is failing on a: {bad}."),
+            ({"free_in_ms": 900, "state": None}, "bad", "web is on no machine: a is silent."),
+            (nowhere | {"cause": bad}, "bad", f"web is on no machine: {bad}."),
+            ({"state": "starting", "state_ms": 9000}, "warn", "web is starting on a."),
+            ({"differs": True}, "warn", "but 1 is at risk", "web has another address"),
+            ({"machines": [B | {"state": "failed", "why": bad}]}, "warn",
+             f"web has a failed runner on b: {bad}.", "spares: c failed: b"),
+            ({"machines": [B | {"state": "aside", "why": bad}, C | {"state": "stopped"}]}, "warn",
+             "web has no spare", f"aside: b ({bad}) stopped: c"),
+        ):
+            with self.subTest(changes):
+                self.show(service("mail"), service("web", **changes))
+                self.until_look(look, *parts)
+                self.assertIn("c8322b", self.run_in_page("$('icon').href"))
+                self.assertEqual(self.run_in_page("document.images.length"), 0)
+
+    def test_look_well_without_a_fault(self):
+        for changes, *parts in (
+            ({"state": None, "state_ms": None}, "web is on a", "state unknown"),
+            ({"state": "later", "machines": [B | {"state": "later"}]}, "unknown spares: b and c"),
+            ({"machines": [B | {"state": "stopped"}]}, "spares: c stopped: b"),
+            ({"state": "starting", "state_ms": 0}, "web is starting"),
+        ):
+            with self.subTest(changes):
+                self.show(service("web", **changes))
+                self.until_look("good", *parts)
+        node = self.show(service("web", waiting=[]))
+        self.until_shown("web has no spare")
+        node.say(voters=1, voters_connected=1, members=node.status["members"][:1])
+        self.until_look("good", "web runs on a", without=["no spare"])
+
+    def test_have_no_spare_that_cannot_take_over(self):
+        node = self.show(service("web"))
+        self.until_shown("spares: b and c")
+        a, b, c = node.status["members"]
+        node.say(members=[a, b, c | {"connected": False}], voters_connected=2, tolerates=0)
+        self.until_look("warn", "one more failure ends the majority", "spares: none cut off: c")
+        node.say(members=[a | {"voter": False}, b, c | {"connected": False}])
+        self.until_shown("spares: b cut off: c")
+
+    def test_are_not_known_without_a_fresh_list(self):
+        node = self.show(service("web"))
+        self.until_shown("web runs on a")
+        names, node.names = node.names, None
+        self.until_look("warn", "not known if the services run", "web was on a spares: unknown")
+        node.names = names
+        self.until_look("good", "web runs on a")
+        node.say(goose=None)
+        self.until_shown("No service runs without a goose", "web was on a", without=["runs on"])
+
+    def test_have_their_moves_and_outages_told(self):
+        first = {"goose": C, "token": 6, "from": at("00:00"), "cause": "", "cause_code": "free"}
+        last = {"goose": A, "token": 7, "from": at("10:00"), "gap_ms": 2500, "cause": "c:1 died"}
+        node = self.show(service("web"), service("mail"), past=[
+            {"name": it, "tenures": [last, first]} for it in ("web", "mail")])
+        self.until_shown("mail and web moved to a after 2.5 s on no machine, because c died.",
+                         "mail and web started on c.", "was on no machine for 2.5 s")
+        outage = {"from": at("20:00"), "until": at("20:42"), "why": "its check fails"}
+        node.history["names"][0]["tenures"][0] = last | {"outages": [outage]}
+        node.names = {"names": [service("web", state_ms=0), service("mail")]}
+        self.until_shown("web failed on a for 42 s, because its check fails.",
+                         "web was failing on a for 42 s")
+        self.assertEqual(self.run_in_page("document.querySelectorAll('#lanes .gap').length"), 3)
+
+    def test_fit_if_there_are_256_and_the_worst_comes_first(self):
+        names = [f"{i}-".ljust(64, "x") for i in range(255)]
+        self.show(*map(service, names), service("web", state="failing"))
+        self.until_shown("web failing on a", without=[names[-1]])
+        self.run_in_page("$('more').click()")
+        self.until_shown(names[-1])
+        for width in 320, 780, 1280:
+            self.browser.look_like(width, 800)
+            self.assertLessEqual(self.run_in_page("document.scrollingElement.scrollWidth"), width)
+
+
+class Disabled(ServicesTest):
+    FIRST = {"goose": C, "token": 6, "from": at("00:00"), "until": at("30:01"), "cause": "",
+             "cause_code": "free"}
+    RED = "#services :is(.gap, .bad, .warn), #findings :is(.bad, .warn), #changes .bad"
+
+    def test_is_not_a_fault_once_it_has_stopped(self):
+        self.show(service("web"), service("mail"),
+                  disabled("db", machines=[B | {"state": "failed", "why": "it crashed"}]),
+                  past=[{"name": "db", "tenures": [self.FIRST]}])
+        self.until_look("good", "2 services run; db is disabled", "db disabled since",
+                        "db was disabled: \u201c<b>restore\u201d",
+                        "duckduckgoose enable db --node b:1", without=["enable web"])
+        self.assertEqual((self.count(self.RED), self.count("#lanes .off")), (0, 1))
+        self.show(disabled("db"), disabled("web"))
+        self.until_look("good", "2 services are disabled", "db and web were disabled")
+        self.assertEqual(self.browser.errors(), [])
+
+    def test_does_not_hide_the_fault_of_another_service(self):
+        self.show(disabled("db"), service("web", state="failing"))
+        self.until_look("bad", "web is failing")
+
+    def test_is_a_fault_until_its_stop_is_confirmed(self):
+        held = {"goose": A, "token": 7, "cause": None}
+        for changes, look, words in (
+            (held | {"state": "stopping"}, "warn", "still stopping on a"),
+            (held | {"free_in_ms": 900}, "warn", "possibly still running on a"),
+            ({"stopping": A, "cause": "fix it"}, "bad", "possibly still running on a: fix it."),
+            ({}, "warn", "possibly still running: the stop has not been confirmed"),
+        ):
+            with self.subTest(changes):
+                self.show(service("web"), disabled("db", stopped=False, **changes))
+                self.until_look(look, f"db is disabled, but {words}", "duckduckgoose enable db")
+
+    def test_period_is_not_downtime_but_the_time_around_it_is(self):
+        last = {"goose": A, "token": 7, "from": at("40:01"), "gap_ms": 600000,
+                "cause": "an operator enabled it", "cause_code": "enabled"}
+        for periods, gaps in (
+            ([("30:00", "40:01")], 0),
+            ([("30:00", "55:00")], 0),  # The node learned of `enable` late.
+            ([], 0),  # The node was down for the whole period.
+            ([("32:00", "38:00")], 2),
+        ):
+            with self.subTest(periods):
+                self.show(service("db"), past=[{"name": "db", "tenures": [last, self.FIRST]}],
+                          periods=[{"name": "db", "from": at(begin), "until": at(end)}
+                                   for begin, end in periods])
+                self.until_look("good", "db was disabled", "db started on a")
+                self.assertEqual((self.count("#lanes .gap"), self.count("#lanes .off")), (gaps, 1))
+                self.assertEqual(self.count(self.RED) > 0, gaps > 0)
+
+
+class RealService(ServicesTest, ServiceTest):
+    def test_is_enabled_by_the_command_on_the_page(self):
+        for it in self.b, self.c:
+            self.run_at(it.port)
+        self.until_state("running")
+        self.look_at(self.a)
+        self.assertEqual(self.a.command("disable", self.name, "--because", "restore")[0], 0)
+        self.until_shown(f"{self.name} disabled since", "\u201crestore\u201d",
+                         without=["disabled, but"])
+        self.assertEqual(self.run_in_page("document.body.dataset.look"), "good")
+        self.assertEqual(self.count(Disabled.RED), 0)
+        words = shlex.split(self.run_in_page("document.querySelector('#commands code').innerText"))
+        self.assertEqual(harness.call(*words[1:])[0], 0)
+        self.until_shown(f"{self.name} runs on", f"{self.name} was disabled",
+                         without=["duckduckgoose enable"])
+        self.assertEqual(self.browser.errors(), [])
+
+
+if __name__ == "__main__":
+    main()
