@@ -257,7 +257,7 @@ void RunnerProcess::publish_soon() {
 void RunnerProcess::publish_state() {
   keeper_.leader_changed();
   keeper_.arm(lease_source_->death_proof());
-  settings_.external_store ? keeper_.show_lease() : keeper_.keep_alive();
+  keeper_.keep_alive();
   report_state();
 }
 

@@ -46,10 +46,11 @@ void KeeperChannel::beat() {
 }
 
 void KeeperChannel::keep_alive() {
-  if (!socket_ || !is_goose_ || net::Loop::now() < keep_alive_after_) return;
+  if (!socket_ || !is_goose_) return;
   const keeper::Beat beat = listener_.beat();
   if (!beat.lease_end || beat.promise != promise_) return this->beat();
-  show_liveness(beat);
+  const bool is_renewed = *beat.lease_end != os::Liveness::get(liveness_->lease_end);
+  if (is_renewed || net::Loop::now() >= keep_alive_after_) show_liveness(beat);
 }
 
 void KeeperChannel::show_liveness(const keeper::Beat& beat) {

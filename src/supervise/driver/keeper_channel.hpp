@@ -50,15 +50,8 @@ class KeeperChannel {
   /// Gives the keeper a sign of life while this node is the goose. To be called after each event,
   /// because the timer of the next beat waits behind all events that are ready. If a thousand links
   /// end at once on a busy machine, that wait is so long that the keeper would kill this node as
-  /// hung.
+  /// hung. A renewal is always passed on immediately, because it might have come just in time.
   void keep_alive();
-  /// Like keep_alive(), but also if the last sign of life is fresh. A store may confirm a renewal
-  /// in the last moment, and the keeper would stop the command if it learned that only a beat
-  /// later.
-  void show_lease() {
-    keep_alive_after_ = {};
-    keep_alive();
-  }
 
   /// Tells the keeper if this node has become the goose, or has stopped being the goose. To be
   /// called at each change of the goose, before any other node hears of the change. A duck that
@@ -96,9 +89,9 @@ class KeeperChannel {
   Listener listener_;
   std::unique_ptr<net::Packets> socket_;  ///< Null: there is no keeper.
   os::SharedLiveness liveness_;
-  net::Timer timer_;                               ///< Gives the next sign of life.
-  Instant timer_at_;                               ///< When `timer_` is due.
-  Instant keep_alive_after_;                       ///< keep_alive() does nothing before this time.
+  net::Timer timer_;          ///< Gives the next sign of life.
+  Instant timer_at_;          ///< When `timer_` is due.
+  Instant keep_alive_after_;  ///< When the next sign of life is due at the earliest.
   std::optional<os::ProcessInspector> inspector_;  ///< Samples the process of the keeper.
   /// The keeper's counter of signs of life (os::Liveness::keeper_passes), as it was last read.
   std::uint64_t heard_ = 0;

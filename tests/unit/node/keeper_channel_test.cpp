@@ -145,6 +145,27 @@ TEST_F(NodeWithKeeper, stops_when_its_keeper_is_dead) {
   EXPECT_THAT(cluster.log("a"), HasSubstr("the keeper is dead"));
 }
 
+// The keeper stops the command shortly before the end of the lease that it knows, so a renewal that
+// comes just in time must not wait for the next sign of life.
+TEST_F(OneMachine, keeper_learns_of_a_renewal_immediately) {
+  constexpr int keeper = 3;
+  world.lines[keeper] = {.on_packet = [](std::string_view) {}, .to_node = {}, .end = {}};
+  const auto liveness = std::make_shared<os::Liveness>();
+  Instant lease_end = net::Loop::now() + 200ms;
+  supervise::KeeperChannel channel{loop,
+                                   keeper,
+                                   liveness,
+                                   {.beat = [&] { return keeper::Beat{.lease_end = lease_end}; },
+                                    .on_stop = {},
+                                    .on_work = {},
+                                    .on_silent = [] {},
+                                    .on_dead = {}}};
+  channel.beat();
+  lease_end += 1s;
+  channel.keep_alive();
+  EXPECT_EQ(os::Liveness::get(liveness->lease_end), lease_end);
+}
+
 // A thousand links end at once on a busy machine. The timer of the next word comes after all of
 // them, and the keeper would kill a goose that is silent for so long.
 TEST_F(OneMachine, goose_with_very_much_to_do_says_in_between_that_it_lives) {
