@@ -18,7 +18,30 @@ using HolderEvent = HolderMachines::Event;
 
 }  // namespace
 
+/// A machine that has not been told to wait adds the virtual IP as soon as its turn starts.
+void HolderSearch::check_vips(const State& state) {
+  if (!world_.unguarded) return;
+  const std::size_t owner = *world_.unguarded;
+  if (now_at(state, owner) >= machines_[state.machines.at(owner)].vip_until) return;
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    const HolderMachine& machine = machines_[state.machines.at(place)];
+    if (place != owner && machine.runs(0) && !machine.runners.front().is_late())
+      violate("vip", "two machines have the virtual IP", state);
+  }
+}
+
+void HolderSearch::check_promises(const State& state) {
+  for (const Index index : state.mail) {
+    if (index == none || world_.older != mails_[index].node) continue;
+    const auto* const answer = std::get_if<names::RenewResponse>(&mails_[index].content);
+    if (answer != nullptr && answer->promise > Duration{0})
+      violate("older node", "an older node gets a shortened grant", state);
+  }
+}
+
 void HolderSearch::check(const State& state) {
+  check_vips(state);
+  check_promises(state);
   for (std::size_t name = 0; name < world_.names; ++name) {
     std::string holders;
     std::size_t count = 0;
@@ -63,8 +86,8 @@ bool HolderSearch::are_all_held(const State& state) const {
 /// follow.
 void HolderSearch::check_that_names_get_holders(State state) {
   const std::uint64_t print =
-      print_of(state.machines, state.allocator, state.tokens, state.step, state.term, state.goose,
-               state.renewed, state.are_free, state.promise, state.first_name);
+      print_of(state.machines, state.allocator, state.witness, state.tokens, state.step, state.term,
+               state.goose, state.renewed, state.are_free, state.promise, state.first_name);
   constexpr std::uint64_t one_in = 8;
   // The messages under way do not count, so many states are alike here.
   if (print % one_in != 0 || !hopeful_.add(print, 0)) return;
@@ -79,8 +102,9 @@ void HolderSearch::check_that_names_get_holders(State state) {
       }
     }
   }
-  const std::size_t steps =
-      (world_.was_longer ? steps_to_holders_after_change : steps_to_holders) + world_.delay;
+  const std::size_t steps = (world_.was_longer ? steps_to_holders_after_change : steps_to_holders) *
+                                world_.steps_of_promise / 2 +
+                            world_.delay;
   for (std::size_t step = 0; !violation_; ++step) {
     if (state.allocator == none && state.are_free) lead(state, step % world_.machines);
     constexpr int rounds = 3;
@@ -104,7 +128,8 @@ void HolderSearch::check_that_names_get_holders(State state) {
 
 void HolderSearch::violate(std::string invariant, std::string what, const State& state) {
   if (violation_) return;
-  violation_ = Violation{std::move(invariant), std::move(what), TrueTime{state.step * fast_step}};
+  violation_ = Violation{std::move(invariant), std::move(what),
+                         TrueTime{state.step * holder_promise / world_.steps_of_promise}};
 }
 
 void HolderSearch::add(const State& state) {
@@ -118,9 +143,10 @@ std::uint64_t HolderSearch::print_of_state(const State& state) {
   const HolderTally& left = state.left;
   return print_of(state.machines, state.mail, state.allocator, state.old_allocator, state.tokens,
                   left.time, left.questions, left.repeats, left.elections, left.crashes,
-                  left.machines, left.ends, left.handovers, left.switches, state.first_name,
-                  state.step, state.term, state.goose, state.old_goose, state.old_term,
-                  state.renewed, state.are_free, state.can_prove, state.promise);
+                  left.machines, left.ends, left.handovers, left.switches, left.renewals,
+                  left.resets, left.strays, state.witness, state.first_name, state.step, state.term,
+                  state.goose, state.old_goose, state.old_term, state.renewed, state.are_free,
+                  state.can_prove, state.promise);
 }
 
 std::vector<HolderSearch::Index> HolderSearch::path_to_last() const {
@@ -143,16 +169,16 @@ std::string HolderSearch::text_of(const State& state) const {
   const std::string name = holder_name(state.move.detail);
   switch (state.move.kind) {
     case Move::Kind::begin: {
-      std::string text = "n1 leads. Clocks:";
+      std::string text = "n" + std::to_string(state.goose + 1) + " leads. Clocks:";
       for (std::size_t place = 0; place < world_.machines; ++place) {
         text += machines_[state.machines.at(place)].is_fast ? " fast" : " slow";
       }
       return text;
     }
     case Move::Kind::time:
-      return "half a promise passes";
+      return "a step of time passes";
     case Move::Kind::time_and_promises:
-      return "half a promise passes, and the goose renews its lease";
+      return "a step of time passes, and the goose renews its lease";
     case Move::Kind::read:
     case Move::Kind::read_and_repeat: {
       const HolderMail& mail = mails_[states_[state.parent].mail.at(state.move.detail)];
@@ -186,6 +212,10 @@ std::string HolderSearch::text_of(const State& state) const {
       return "the goose hands over";
     case Move::Kind::prove_death:
       return "the voters get the proof that the last goose is dead";
+    case Move::Kind::reset:
+      return "the witness loses its memory";
+    case Move::Kind::stray:
+      return "the witness alone acknowledges a heartbeat";
     case Move::Kind::disable:
       return "an operator disables " + holder_name(0);
     case Move::Kind::enable:

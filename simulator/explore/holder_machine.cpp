@@ -26,9 +26,9 @@ void stop(names::RunnerLease& runner) {
 
 std::string holder_name(std::size_t index) { return index == 0 ? "mail" : "web"; }
 
-Instant clock_at(bool is_fast, std::size_t step) {
+Instant clock_at(bool is_fast, std::size_t step, int steps_of_promise) {
   constexpr Instant begin{std::chrono::seconds{10}};
-  return begin + static_cast<int>(step) * (is_fast ? fast_step : slow_step);
+  return begin + static_cast<int>(step) * (is_fast ? fast_step : slow_step) * 2 / steps_of_promise;
 }
 
 HolderMachines::Index HolderMachines::begin(std::size_t place, bool is_fast) {
@@ -41,7 +41,7 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
   const std::uint64_t key = print_of(index, step, event.kind, event.detail);
   if (const auto known = step_of_.find(key)) return steps_[*known];
   HolderMachine machine = kept_[index];
-  const Instant now = clock_at(machine.is_fast, step);
+  const Instant now = clock_at(machine.is_fast, step, world_.steps_of_promise);
   Index question = none;
   using Kind = Event::Kind;
   if (event.kind == Kind::ask) {
@@ -55,6 +55,9 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
   } else if (event.kind == Kind::crash || event.kind == Kind::die) {
     machine.agent.reset();
     machine.is_linked.fill(false);
+    const auto until = machine.runners.front().until();
+    if (event.kind == Kind::die && until && world_.unguarded == machine.place)
+      machine.vip_until = *until + holder_promise;
     if (event.kind == Kind::die) machine.runners = {};
   } else if (event.kind == Kind::start) {
     start(machine, now);
@@ -85,7 +88,7 @@ void HolderMachines::start(HolderMachine& machine, Instant now) const {
 void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t name) const {
   machine.is_linked.at(name) =
       machine.agent->come(now, line_of(machine, name), holder_name(name), names::priority_default,
-                          world_.delay * fast_step);
+                          world_.delay * fast_step, world_.unguarded == machine.place);
 }
 
 void HolderMachines::talk(HolderMachine& machine, Instant now) const {
@@ -115,8 +118,9 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
 }
 
 HolderMachines::Index HolderMachines::keep(HolderMachine machine) {
-  const std::uint64_t print = print_of(machine.place, machine.is_fast, machine.starts,
-                                       machine.agent, machine.runners, machine.is_linked);
+  const std::uint64_t print =
+      print_of(machine.place, machine.is_fast, machine.starts, machine.agent, machine.runners,
+               machine.is_linked, machine.vip_until);
   return kept_.keep(std::move(machine), print);
 }
 

@@ -22,7 +22,7 @@ inline constexpr std::size_t holder_names_max = 2;
 [[nodiscard]] std::string holder_name(std::size_t index);
 
 /// The time that one clock shows after `step` steps.
-[[nodiscard]] Instant clock_at(bool is_fast, std::size_t step);
+[[nodiscard]] Instant clock_at(bool is_fast, std::size_t step, int steps_of_promise = 2);
 
 /// A message between a node and the goose.
 struct HolderMail {
@@ -58,6 +58,8 @@ struct HolderMachine {
   std::optional<names::NameAgent> agent{};  ///< The node's NameAgent. None: the node does not run.
   std::array<names::RunnerLease, holder_names_max> runners{};
   std::array<bool, holder_names_max> is_linked{};
+  /// Until when the machine still has the virtual IP of a turn that died with it.
+  Instant vip_until{};
 
   /// True if the command lives, also while it stops after its lease.
   [[nodiscard]] bool runs(std::size_t name) const { return runners.at(name).until().has_value(); }

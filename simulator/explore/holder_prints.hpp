@@ -12,6 +12,7 @@
 
 #include "explore/fingerprint.hpp"
 #include "explore/holder_machine.hpp"
+#include "names/grant_witness.hpp"
 #include "names/name_agent.hpp"
 #include "names/name_allocator.hpp"
 #include "names/runner_lease.hpp"
@@ -23,14 +24,14 @@ inline auto parts(const Incarnation& it) { return std::tie(it.id, it.starts); }
 inline auto parts(const Tenure& it) { return std::tie(it.term, it.token); }
 inline auto parts(const names::Claim& it) {
   return std::tie(it.name, it.is, it.token, it.priority, it.delay, it.stopped, it.blocks, it.link,
-                  it.last_resort);
+                  it.last_resort, it.keeps_vip);
 }
 inline auto parts(const names::RenewRequest& it) {
   return std::tie(it.number, it.term, it.as, it.list);
 }
 inline auto parts(const names::Grant& it) { return std::tie(it.name, it.token, it.late); }
 inline auto parts(const names::RenewResponse& it) {
-  return std::tie(it.number, it.lasts, it.yours, it.end);
+  return std::tie(it.number, it.lasts, it.yours, it.end, it.promise);
 }
 inline auto parts(const names::NameAllocator::Entry& it) {
   return std::tie(it.holder, it.token, it.until, it.late, it.left, it.moves, it.heir, it.stopping,
@@ -46,12 +47,15 @@ inline auto parts(const names::NameAgent::Entry::AttachedRunner& it) {
 inline auto parts(const names::NameAgent::Entry& it) {
   return std::tie(it.runners, it.is, it.heard, it.turn, it.token, it.until, it.offered, it.late,
                   it.must_end, it.is_over, it.ended, it.held_until, it.end_waits, it.delay,
-                  it.blocks, it.is_stopped, it.is_inherited, it.link, it.last_resort);
+                  it.blocks, it.is_stopped, it.is_inherited, it.link, it.last_resort,
+                  it.keeps_vip_after);
 }
 inline auto parts(const names::NameAgent::SentRequest& it) { return std::tie(it.number, it.at); }
 inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.content); }
 inline auto parts(const names::NameAgent& it) { return it.state(); }
 inline auto parts(const names::NameAllocator& it) { return it.state(); }
+inline auto parts(const names::GrantLimit& it) { return it.state(); }
+inline auto parts(const names::GrantWitness& it) { return it.state(); }
 inline auto parts(const names::RunnerLease& it) { return it.state(); }
 
 /// Makes one number of many values. Values that differ give different numbers, as good as surely.

@@ -10,9 +10,6 @@ namespace duckduckgoose::sim {
 
 namespace {
 
-/// After so many steps no voter is bound by a promise any more.
-constexpr std::size_t steps_of_promise = 2;
-
 using HolderEvent = HolderMachines::Event;
 
 }  // namespace
@@ -23,18 +20,24 @@ HolderSearch::HolderSearch(const HolderWorld& world)
     : world_(world),
       disabled_{{.name = holder_name(0), .delay = world.delay * fast_step}},
       machines_(world, mails_) {
+  witnesses_.keep({}, print_of(names::GrantWitness{}));
   for (std::size_t clocks = 0; clocks < std::size_t{1} << world.machines; ++clocks) {
     State first{.promise = world.was_longer ? Promise::is_long : Promise::is_short};
     for (std::size_t place = 0; place < world.machines; ++place) {
       first.machines.at(place) = machines_.begin(place, (clocks >> place & 1U) != 0);
     }
-    lead(first, 0);
-    const std::size_t wait = 2 * steps_of_promise * (world.was_longer ? 2 : 1) + 1 + world.delay;
+    lead(first, world.comes_late ? 1 : 0);
+    const std::size_t wait =
+        (world.was_longer ? 4U : 2U) * world.steps_of_promise + 1 + world.delay;
     while (first.step < wait) pass(first, true);
     first.mail.fill(none);
-    for (std::size_t place = world.machines; place-- > 0;) {
+    for (std::size_t place = world.machines; place-- > (world.comes_late ? 1U : 0U);) {
       move_machine(first, place, {HolderEvent::Kind::ask, first.term});
-      while (first.mail.front() != none) read(first, std::exchange(first.mail.front(), none));
+      deliver_all(first);
+      // Such a machine gets its name only after the next heartbeat.
+      if (world.older != place && world.unguarded != place) continue;
+      pass(first, true);
+      deliver_all(first);
     }
     first.left = world.limits;
     add(first);
@@ -52,8 +55,11 @@ void HolderSearch::go_on_from(Index index) {
   const bool is_led = state.allocator != none;
   if (left.time > 0) {
     try_move(index, Kind::time);
-    if (is_led) try_move(index, Kind::time_and_promises);
+    const bool may_renew = !world_.has_witness || left.renewals > 0;
+    if (is_led && may_renew) try_move(index, Kind::time_and_promises);
   }
+  if (left.resets > 0) try_move(index, Kind::reset);
+  if (is_led && left.strays > 0) try_move(index, Kind::stray);
   for (std::size_t i = 0; i < mail_max && state.mail.at(i) != none; ++i) {
     try_move(index, Kind::read, 0, i);
     if (left.repeats > 0) try_move(index, Kind::read_and_repeat, 0, i);
@@ -68,7 +74,9 @@ void HolderSearch::go_on_from(Index index) {
       try_move(index, Kind::lead, place);
     }
     if (is_up && left.crashes > 0) try_move(index, Kind::crash, place);
-    if (left.machines > 0) try_move(index, Kind::die, place);
+    // With an unguarded machine, only its death while it has the virtual IP is of interest.
+    const bool may_die = !world_.unguarded || (world_.unguarded == place && machine.runs(0));
+    if (may_die && left.machines > 0) try_move(index, Kind::die, place);
     if (!is_up) try_move(index, Kind::start, place);
     for (std::size_t name = 0; name < world_.names; ++name) {
       if (!machine.runs(name)) continue;
@@ -91,6 +99,7 @@ void HolderSearch::try_move(Index index, Move::Kind kind, std::size_t place, std
   next.parent = index;
   next.move = {kind, static_cast<std::uint8_t>(place), static_cast<std::uint8_t>(detail)};
   make(next, next.move);
+  if (world_.is_prompt) deliver_all(next);
   note_stop(next);
   tidy(next);
   add(next);
@@ -104,6 +113,7 @@ void HolderSearch::make(State& state, Move move) {
     case Move::Kind::time:
     case Move::Kind::time_and_promises:
       --left.time;
+      if (move.kind == Move::Kind::time_and_promises && world_.has_witness) --left.renewals;
       return pass(state, move.kind == Move::Kind::time_and_promises);
     case Move::Kind::read:
       return read(state, std::exchange(state.mail.at(move.detail), none));
@@ -156,6 +166,12 @@ void HolderSearch::make(State& state, Move move) {
       --left.switches;
       state.first_name = move.kind == Move::Kind::disable ? Switch::disabled : Switch::enabled;
       return step_allocator(state, none, false);
+    case Move::Kind::reset:
+      --left.resets;
+      return keep_witness(state, {});
+    case Move::Kind::stray:
+      --left.strays;
+      return hear_heartbeat(state);
   }
   std::unreachable();
 }
@@ -186,13 +202,13 @@ void HolderSearch::move_machine(State& state, std::size_t place, HolderEvent eve
   }
 }
 
-/// Half a promise passes. `renews`: then the goose reaches a majority.
+/// A step of time passes. `renews`: then the goose reaches a majority.
 void HolderSearch::pass(State& state, bool renews) {
   ++state.step;
   for (std::size_t place = 0; place < world_.machines; ++place) {
     move_machine(state, place, {HolderEvent::Kind::time});
   }
-  if (state.step >= state.renewed + steps_of_promise) state.are_free = true;
+  if (state.step >= state.renewed + world_.steps_of_promise) state.are_free = true;
   if (state.allocator == none) return;
   if (now_at(state, state.goose) >= authority(state, false).lease_end) {
     if (world_.hears_the_old) {
@@ -205,8 +221,33 @@ void HolderSearch::pass(State& state, bool renews) {
   if (renews) {
     state.renewed = state.step;
     state.are_free = false;
+    hear_heartbeat(state);
   }
   step_allocator(state, none, false);
+}
+
+void HolderSearch::hear_heartbeat(State& state) {
+  if (!world_.has_witness) return;
+  const bool is_cautious = world_.older == state.goose ||
+                           allocators_[state.allocator].is_cautious(now_at(state, state.goose));
+  names::GrantWitness witness = witnesses_[state.witness];
+  witness.on_heartbeat(Term{state.term}, Round{}, is_cautious,
+                       time_at(true, state.step) + holder_promise);
+  keep_witness(state, std::move(witness));
+}
+
+void HolderSearch::keep_witness(State& state, names::GrantWitness witness) {
+  const std::uint64_t print = print_of(witness);
+  state.witness = witnesses_.keep(std::move(witness), print);
+}
+
+void HolderSearch::deliver_all(State& state) {
+  for (;;) {
+    check_promises(state);
+    std::ranges::sort(state.mail);
+    if (state.mail.front() == none) return;
+    read(state, std::exchange(state.mail.front(), none));
+  }
 }
 
 void HolderSearch::read(State& state, Index index) {
@@ -227,7 +268,7 @@ void HolderSearch::step_allocator(State& state, Index question, bool is_old) {
   const std::uint8_t goose = is_old ? state.old_goose : state.goose;
   const std::uint64_t key =
       print_of(kept, question, is_old, machines_[state.machines.at(goose)].is_fast, state.step,
-               state.renewed, state.promise, state.first_name);
+               state.renewed, state.promise, state.first_name, world_.older == goose);
   auto known = step_of_allocator_.find(key);
   if (!known) {
     known = static_cast<std::uint32_t>(allocator_steps_.size());
@@ -249,7 +290,7 @@ HolderSearch::AllocatorStep HolderSearch::computed(const State& state, Index que
     const HolderMail& mail = mails_[question];
     const auto& asked = std::get<names::RenewRequest>(mail.content);
     const Incarnation from{.id = id_of(mail.node, 0), .starts = asked.number >> 32U};
-    allocator.on_request(now, from, asked, names::Transport::own_frame);
+    allocator.on_request(now, from, asked, names::Transport::own_frame, world_.older == mail.node);
   }
   AllocatorStep step;
   std::size_t count = 0;
@@ -272,9 +313,18 @@ void HolderSearch::lead(State& state, std::size_t place) {
   // A new goose does not know what an operator wanted.
   if (state.promise == Promise::gets_shorter) state.promise = Promise::is_long;
   const Tenure tenure{.who = {}, .term = Term{state.term}, .token = Token{state.term}};
-  names::NameAllocator allocator{tenure, authority(state, false).promise, now_at(state, place)};
+  const Duration promise = authority(state, false).promise;
+  const Instant now = now_at(state, place);
+  names::GrantWitness witness = witnesses_[state.witness];
+  names::EarlierGrants earlier;
+  if (world_.has_witness && world_.older != place) {
+    const auto left = witness.grants_left(time_at(true, state.step), promise);
+    if (left || state.term == 1) earlier.end = now + left.value_or(Duration{0});
+  }
+  names::NameAllocator allocator{tenure, promise, now, earlier};
   const std::uint64_t print = print_of(allocator);
   state.allocator = allocators_.keep(std::move(allocator), print);
+  hear_heartbeat(state);  // It grants nothing before a quorum has acknowledged its configuration.
 }
 
 void HolderSearch::end_tenure(State& state) { state.allocator = none; }
@@ -295,7 +345,7 @@ void HolderSearch::post(State& state, Index mail) {
 
 /// Drops the messages that can have no effect any more, so that more states are alike.
 void HolderSearch::tidy(State& state) const {
-  const std::size_t oldest = 2 * steps_of_promise * (world_.was_longer ? 2 : 1);
+  const std::size_t oldest = std::size_t{world_.steps_of_promise} * (world_.was_longer ? 4 : 2);
   for (Index& index : state.mail) {
     if (index == none) continue;
     const HolderMail& mail = mails_[index];
@@ -307,17 +357,24 @@ void HolderSearch::tidy(State& state) const {
   std::ranges::sort(state.mail);
 }
 
+Instant HolderSearch::time_at(bool is_fast, std::size_t step) const {
+  return clock_at(is_fast, step, world_.steps_of_promise);
+}
+
 Instant HolderSearch::now_at(const State& state, std::size_t place) const {
-  return clock_at(machines_[state.machines.at(place)].is_fast, state.step);
+  return time_at(machines_[state.machines.at(place)].is_fast, state.step);
 }
 
 names::GrantAuthority HolderSearch::authority(const State& state, bool is_old) const {
   const bool is_fast = machines_[state.machines.at(state.goose)].is_fast;
-  const Instant lease_end = clock_at(is_fast, state.renewed) + minus_clock_drift(holder_promise);
+  const Instant renewed = time_at(is_fast, state.renewed);
+  const Instant lease_end = renewed + minus_clock_drift(holder_promise);
   return {.lease_end = is_old ? Instant{} : lease_end,
           .promise = holder_promise * (state.promise == Promise::is_short ? 1 : 2),
           .version = 1,
-          .disabled = std::span{disabled_}.first(state.first_name == Switch::enabled ? 0 : 1)};
+          .disabled = std::span{disabled_}.first(state.first_name == Switch::enabled ? 0 : 1),
+          // An older goose never limits its grants, like one that has warned its voters.
+          .confirmed = world_.older == state.goose ? Instant::max() : renewed};
 }
 
 void HolderSearch::note_stop(State& state) const {

@@ -12,6 +12,7 @@
 #include "explore/holder_machine.hpp"
 #include "explore/holder_world.hpp"
 #include "explore/table.hpp"
+#include "names/grant_witness.hpp"
 #include "names/name_allocator.hpp"
 
 namespace duckduckgoose::sim {
@@ -64,7 +65,9 @@ class HolderSearch {
       hand_over,
       prove_death,
       disable,
-      enable
+      enable,
+      reset,
+      stray
     };
     Kind kind = Kind::begin;
     std::uint8_t place = 0;
@@ -88,6 +91,7 @@ class HolderSearch {
     Index allocator = none;  ///< The NameAllocator of the goose. None: there is no goose.
     /// The NameAllocator of a goose that does not know yet that its lease is over.
     Index old_allocator = none;
+    Index witness = 0;  ///< The GrantWitness. 0: it has heard nothing.
     /// The highest token under which a command has started, for each name.
     std::array<std::uint32_t, holder_names_max> tokens{};
     HolderTally left{};  ///< How often each kind of event may still happen.
@@ -115,15 +119,19 @@ class HolderSearch {
   void make(State& state, Move move);
   void move_machine(State& state, std::size_t place, HolderMachines::Event event);
   void pass(State& state, bool renews);
+  void deliver_all(State& state);
   void read(State& state, Index mail);
   void step_allocator(State& state, Index question, bool is_old);
   [[nodiscard]] AllocatorStep computed(const State& state, Index question, bool is_old);
   void lead(State& state, std::size_t place);
+  void hear_heartbeat(State& state);
+  void keep_witness(State& state, names::GrantWitness witness);
   void end_tenure(State& state);
   void crash(State& state, std::size_t place, bool whole_machine);
   static void post(State& state, Index mail);
   void tidy(State& state) const;
 
+  [[nodiscard]] Instant time_at(bool is_fast, std::size_t step) const;
   [[nodiscard]] Instant now_at(const State& state, std::size_t place) const;
   [[nodiscard]] names::GrantAuthority authority(const State& state, bool is_old) const;
   [[nodiscard]] bool may_get_shorter(const State& state) const;
@@ -132,6 +140,8 @@ class HolderSearch {
   void note_stop(State& state) const;
   void obey_ends(State& state);
   void check(const State& state);
+  void check_vips(const State& state);
+  void check_promises(const State& state);
   void check_that_names_get_holders(State state);
   void violate(std::string invariant, std::string what, const State& state);
   void add(const State& state);
@@ -144,6 +154,7 @@ class HolderSearch {
   Kept<HolderMail> mails_;
   HolderMachines machines_;
   Kept<names::NameAllocator> allocators_;
+  Kept<names::GrantWitness> witnesses_;
   std::deque<AllocatorStep> allocator_steps_;
   Table step_of_allocator_;
   std::deque<State> states_;

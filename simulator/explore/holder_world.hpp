@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -11,7 +12,7 @@ namespace duckduckgoose::sim {
 
 /// How often each thing may still happen in a world of holders.
 struct HolderTally {
-  std::uint8_t time = 0;       ///< The number of time steps, each of half a promise.
+  std::uint8_t time = 0;       ///< The number of time steps.
   std::uint8_t questions = 0;  ///< A node asks the goose.
   std::uint8_t repeats = 0;    ///< A message arrives, and comes again later.
   std::uint8_t elections = 0;
@@ -20,6 +21,12 @@ struct HolderTally {
   std::uint8_t ends = 0;      ///< A command ends by itself, or stops before its delay is over.
   std::uint8_t handovers = 0;
   std::uint8_t switches = 0;  ///< An operator disables the first name, or enables it again.
+  /// The goose renews its lease. This is a limit only in worlds with a witness.
+  std::uint8_t renewals = 0;
+  /// The witness loses its memory, as if it had restarted or been replaced by a new voter.
+  std::uint8_t resets = 0;
+  /// The witness acknowledges a heartbeat that does not reach a quorum.
+  std::uint8_t strays = 0;
   bool operator==(const HolderTally&) const = default;
 };
 
@@ -41,11 +48,25 @@ struct HolderWorld {
   /// No machine is a good choice: the first one is always a last resort, the others become one when
   /// their command has ended, and all links are down (docs/protocol.md, rule N9).
   bool has_last_resorts = false;
+  /// Each new goose gets the report of a witness: the one voter that its quorum is sure to share
+  /// with the previous goose's. That voter has the fastest clock. False: no elector can tell.
+  bool has_witness = false;
+  /// Messages arrive as soon as they are sent. That makes grants last longest, and leaves room for
+  /// more events of other kinds.
+  bool is_prompt = false;
+  /// The steps of time in a promise. With five, the limit on a grant falls exactly on a step.
+  std::uint8_t steps_of_promise = 2;
+  /// The machine that runs protocol version 1, as a node and as the goose.
+  std::optional<std::uint8_t> older{};
+  /// The machine whose virtual IP has no guard, and so lingers if the machine dies.
+  std::optional<std::uint8_t> unguarded{};
+  bool comes_late = false;  ///< At the start n2 leads, and n1 has not asked for any name.
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
 
-/// Time passes in steps of half a promise, by the fastest clock. After four of them a grant is over
-/// by the fastest clock, and by the slowest one a grant is over that was counted as N2 demands.
+/// Time usually passes in steps of half a promise, by the fastest clock. After four of them a grant
+/// is over by the fastest clock, and by the slowest one a grant is over that was counted as N2
+/// demands.
 inline constexpr Duration holder_promise = std::chrono::milliseconds{1010};
 inline constexpr Duration fast_step = holder_promise / 2;
 inline constexpr Duration slow_step = fast_step * 99 / 101;

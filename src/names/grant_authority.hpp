@@ -22,6 +22,8 @@ struct GrantAuthority {
   /// The disabled services in that configuration (docs/protocol.md, rule N13). The view is valid
   /// until the core's next step.
   std::span<const DisabledName> disabled{};
+  /// When the goose sent the newest heartbeat that a quorum has acknowledged.
+  Instant confirmed{};
 };
 
 /// Returns this node's present right to grant names. None: this node is not the goose, or a

@@ -10,13 +10,14 @@
 #include "base/types.hpp"
 
 /// Many names in one cluster. Each name (`mail`, `web`) has one machine at a time, and the goose
-/// says which one. The comments refer to the rules N1 to N13 of docs/protocol.md.
+/// says which one. The comments refer to the rules N1 to N15 of docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It knows which node has which name, and grants free names.
+/// - GrantWitness: a voter's side. It tells the next goose when the earlier grants will expire.
 /// - NameAgent: the node's side. It speaks to the goose for all runners of its machine.
 /// - RunnerLease: the runner's side. A runner is one `duckduckgoose run --name mail -- CMD`.
 ///
-/// All three are values. They are told the time and what has happened, and return what to send. A
+/// All of them are values. They are told the time and what has happened, and return what to send. A
 /// "turn" is the time for which one machine has a name, until all its processes are dead.
 ///
 /// How a node uses them:
@@ -77,6 +78,10 @@ inline constexpr std::uint8_t priority_default = 100;
 /// all names of the node for this time, counted from the node's request (docs/protocol.md, rule
 /// N1).
 [[nodiscard]] constexpr Duration grant_of(Duration promise) { return 2 * promise; }
+
+/// How long a grant can outlast the lease of the goose that made it (docs/protocol.md, rule N14).
+/// A healthy goose has about 0.88 promises of its lease left, so its grants are not shortened.
+[[nodiscard]] constexpr Duration overhang_of(Duration promise) { return promise * 6 / 5; }
 
 /// The longest promise (failover time) with which a cluster grants names (docs/protocol.md, rule
 /// N8). So no grant lasts longer than 10 s. `duckduckgoose recover`, which revives a cluster that
@@ -156,6 +161,9 @@ struct Claim {
   /// True: the machine stands aside after a failure, and takes the name only if it is free and no
   /// other node waits for it (docs/protocol.md, rule N9). Set only with `waits`.
   bool last_resort = false;
+  /// True: the service has a virtual IP that this machine might keep after its grant has expired
+  /// (docs/protocol.md, rule N15). Not set with `over`.
+  bool keeps_vip = false;
   bool operator==(const Claim&) const = default;
 };
 
@@ -193,6 +201,8 @@ struct RenewResponse {
   Duration lasts{0};
   std::vector<Grant> yours{};      ///< All names that the node has now.
   std::vector<std::string> end{};  ///< The names among `yours` that the node must hand over.
+  /// The cluster's promise, if `lasts` is shorter than grant_of() that promise. 0: it is not.
+  Duration promise{0};
   bool operator==(const RenewResponse&) const = default;
 };
 

@@ -26,10 +26,10 @@ NameAgent::NameAgent(const Options& options, Instant now)
       frames_since_(now) {}
 
 bool NameAgent::come(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority,
-                     Duration delay) {
+                     Duration delay, bool has_vip) {
   expire(now);
   if (!entries_.contains(name) && entries_.size() == names_max) return false;
-  entries_[name].runners.push_back({runner, priority, now, std::min(delay, delay_max)});
+  entries_[name].runners.push_back({runner, priority, now, std::min(delay, delay_max), has_vip});
   return true;
 }
 
@@ -58,6 +58,9 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   entry->heard = now;
   entry->is = request.is;
   entry->frees_vip = request.frees_vip;
+  const bool keeps_vip = entry->runners.front().has_vip && !request.frees_vip;
+  entry->keeps_vip_after =
+      keeps_vip ? std::optional{entry->keeps_vip_after.value_or(number_)} : std::nullopt;
   entry->stop = request.stop;
   entry->failed = request.failed;
   entry->delay = entry->runners.front().delay;
@@ -206,6 +209,7 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
     claim.stop = entry.stop;
     claim.failed = entry.failed && has_name(entry.is);  // An earlier failure does not count now.
     claim.link = entry.link;
+    claim.keeps_vip = entry.keeps_vip_after.has_value();
     claim.cordoned = is_cordoned_ && entry.is != ClaimState::leaves && !claim.failed;
     return claim;
   }
@@ -219,6 +223,7 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
     claim.failed = entry.failed;
     claim.link = entry.link;
     claim.last_resort = entry.last_resort;
+    claim.keeps_vip = entry.keeps_vip_after.has_value();
     return claim;
   }
   if (!claim.token) return {};
@@ -279,21 +284,24 @@ void NameAgent::read(Instant now, const RenewResponse& answer) {
     is_confirmed_ = true;
     unanswered_ = 0;
   }
-  promise_ = answer.lasts / 2;
+  promise_ = answer.promise > Duration{0} ? answer.promise : answer.lasts / 2;
   const Instant until = asked->at + minus_clock_drift(answer.lasts);
   if (until <= now) return;
   for (const Grant& grant : answer.yours) {
     const auto known = entries_.find(grant.name);
     if (known == entries_.end()) continue;
     Entry& entry = known->second;
-    if (entry.turn == TurnState::none && grant.token > entry.token) {
+    // A grant that was meant for an earlier, guarded runner must not go to an unguarded one (N15).
+    const bool is_informed = answer.number > entry.keeps_vip_after;
+    if (entry.turn == TurnState::none && grant.token > entry.token && is_informed) {
       entry = {.runners = entry.runners,
                .is = entry.is,
                .heard = entry.heard,
                .delay = entry.delay,
                .blocks = entry.blocks,
                .link = entry.link,
-               .last_resort = entry.last_resort};
+               .last_resort = entry.last_resort,
+               .keeps_vip_after = entry.keeps_vip_after};
       entry.turn = TurnState::offered;
       entry.token = grant.token;
       entry.offered = now;

@@ -39,7 +39,7 @@ class NameAgent {
   /// several runners want one name, only the oldest can get it, and the others wait until the
   /// oldest disconnects.
   [[nodiscard]] bool come(Instant now, RunnerId runner, const std::string& name,
-                          std::uint8_t priority, Duration delay = {});
+                          std::uint8_t priority, Duration delay = {}, bool has_vip = false);
   /// Handles a runner's request, and returns the response, which the caller sends at once.
   [[nodiscard]] RunnerResponse ask(Instant now, RunnerId runner, const RunnerRequest& request);
   /// Removes a runner whose connection has ended. Its command may still run.
@@ -90,8 +90,9 @@ class NameAgent {
     struct AttachedRunner {
       RunnerId id{};
       std::uint8_t priority = priority_default;
-      Instant came{};     ///< When the runner connected.
-      Duration delay{0};  ///< The takeover delay in the runner's hello.
+      Instant came{};        ///< When the runner connected.
+      Duration delay{0};     ///< The takeover delay in the runner's hello.
+      bool has_vip = false;  ///< The service has, or might have, a virtual IP.
       bool operator==(const AttachedRunner&) const = default;
     };
     /// The runners that want the name, the oldest first. Only the first one can get it.
@@ -119,6 +120,8 @@ class NameAgent {
     bool blocks = false;     ///< Claim::blocks, from the runner's last request.
     LinkState link = LinkState::up;  ///< Claim::link, from the runner's last request.
     bool last_resort = false;        ///< Claim::last_resort, from the runner's last request.
+    /// Set while the claims say Claim::keeps_vip: the number of the last request that did not.
+    std::optional<std::uint64_t> keeps_vip_after{};
     /// True: the turn `token` is over, and the node may tell that to the goose (docs/protocol.md,
     /// rule N5).
     bool is_over = false;

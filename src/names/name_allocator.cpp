@@ -5,24 +5,9 @@
 #include <set>
 #include <utility>
 
-#include "base/prng.hpp"
-
 namespace duckduckgoose::names {
 
 namespace {
-
-/// Spreads names over nodes that are alike in all else. It is the same number on each machine.
-std::uint64_t lot(const std::string& name, NodeId id) {
-  std::uint64_t sum = id.value;
-  for (const char c : name) sum = Prng{sum ^ static_cast<unsigned char>(c)}.next();
-  return sum;
-}
-
-/// The claim of the node for this name, or null.
-const Claim* claim_in(const NameAllocator::Node& node, const std::string& name) {
-  const auto claim = std::ranges::lower_bound(node.list, name, {}, &Claim::name);
-  return claim != node.list.end() && claim->name == name ? &*claim : nullptr;
-}
 
 /// The holder loses the name, but its service may still run.
 void begin_delay(NameAllocator::Entry& entry) {
@@ -31,14 +16,22 @@ void begin_delay(NameAllocator::Entry& entry) {
 
 }  // namespace
 
-NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now, bool is_first)
+NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now,
+                             const EarlierGrants& earlier)
     : tenure_(tenure),
       promise_(promise),
-      wait_until_(now + grant_of(promise)),
-      is_first_(is_first) {}
+      wait_until_(end_of_wait(now, promise, earlier)),
+      limit_(now, promise, earlier),
+      is_first_(earlier.are_none) {}
+
+/// The claim of the node for this name, or null.
+const Claim* NameAllocator::claim_in(const Node& node, const std::string& name) {
+  const auto claim = std::ranges::lower_bound(node.list, name, {}, &Claim::name);
+  return claim != node.list.end() && claim->name == name ? &*claim : nullptr;
+}
 
 void NameAllocator::on_request(Instant now, const Incarnation& from, const RenewRequest& question,
-                               Transport way) {
+                               Transport way, bool is_older) {
   if (question.term != tenure_.term) return;
   if (nodes_.size() == nodes_max) {
     // Replaced nodes come back under new ids. One that was silent for so long has no name.
@@ -65,10 +58,30 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   node.number = question.number;
   node.heard = now;
   node.way = way;
+  node.is_older = is_older;
   node.has_asked = true;
   node.hurries = node.hurries || way == Transport::own_frame;
   if (!question.as || was_away) may_give_ = true;
   read(now, node);
+  note_risks(now, node);
+}
+
+/// Keeps the heartbeats cautious while this node has or wants a name that requires it (N15).
+void NameAllocator::note_risks(Instant now, const Node& node) {
+  const bool is_risky = std::ranges::any_of(node.list, [&](const Claim& it) {
+    return it.is != ClaimState::over && (node.is_older || it.keeps_vip);
+  });
+  if (is_risky) limit_.be_cautious(now, promise_);
+}
+
+/// An older node takes half of a grant for the promise, so it gets a full grant or no response.
+bool NameAllocator::can_answer(Instant now, const Node& node) const {
+  return !node.is_older || lasts(now) == grant();
+}
+
+/// A turn that might leave a virtual IP behind starts only once a quorum has been warned (N15).
+bool NameAllocator::can_start(const Node& node, const Claim& claim) const {
+  return limit_.has_warned() || !(node.is_older || claim.keeps_vip);
 }
 
 /// Compares what a node says with what this goose knows.
@@ -195,6 +208,7 @@ bool NameAllocator::may_answer(Instant now, const std::optional<GrantAuthority>&
     tokens_made_ = 0;
   }
   note_disabled(authority->disabled);
+  limit_.follow(now, *authority);
   return promise_ <= promise_max_with_names;
 }
 
@@ -232,7 +246,7 @@ std::optional<RenewResponse> NameAllocator::answer(Instant now,
                                                    const Incarnation& to) {
   const auto node = nodes_.find(to.id);
   if (node == nodes_.end() || node->second.who != to || !node->second.has_asked) return {};
-  if (!may_answer(now, authority)) return {};
+  if (!may_answer(now, authority) || !can_answer(now, node->second)) return {};
   forget(now);
   return answer(now, node->second);
 }
@@ -240,7 +254,9 @@ std::optional<RenewResponse> NameAllocator::answer(Instant now,
 RenewResponse NameAllocator::answer(Instant now, Node& node) {
   node.has_asked = false;
   node.hurries = false;
-  RenewResponse answer{.number = node.number, .lasts = grant()};
+  RenewResponse answer{.number = node.number, .lasts = lasts(now)};
+  if (answer.lasts < grant()) answer.promise = shorter_.value_or(promise_);
+  note_risks(now, node);
   for (const Claim& claim : node.list) {
     const auto known = entries_.find(claim.name);
     if (known == entries_.end() || claim.is == ClaimState::over) continue;
@@ -248,6 +264,7 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     // An earlier start of the node may have been given the name and have taken it. So this start
     // gets it only if it says itself that the command runs (N7).
     if (entry.holder != node.who || (has_name(claim.is) && claim.token != entry.token)) continue;
+    if (!has_name(claim.is) && !can_start(node, claim)) continue;
     entry.until = std::max(entry.until, now + answer.lasts);
     entry.is_granted = true;
     answer.yours.push_back({claim.name, entry.token, entry.late});
@@ -258,6 +275,10 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
 }
 
 Duration NameAllocator::grant() const { return grant_of(shorter_.value_or(promise_)); }
+
+Duration NameAllocator::lasts(Instant now) const {
+  return limit_.lasts(now, shorter_.value_or(promise_));
+}
 
 NameAllocator::Effects NameAllocator::effects(Instant now,
                                               const std::optional<GrantAuthority>& authority) {
@@ -272,14 +293,16 @@ NameAllocator::Effects NameAllocator::effects(Instant now,
   for (auto& [id, node] : nodes_) {
     // An answer to a dead node would only make its grant longer.
     node.hurries = node.hurries && is_awake(now, node);
-    if (node.hurries) effects.answers.push_back({node.who, answer(now, node)});
+    if (node.hurries && can_answer(now, node))
+      effects.answers.push_back({node.who, answer(now, node)});
   }
   for (const auto& [name, entry] : entries_) {
     const Instant ends =
         entry.holder ? std::max(entry.until, wait_until_) : end_of(now, name, entry);
     effects.wake_at = std::min(ends, effects.wake_at.value_or(ends));
   }
-  if (has_names() && now < wait_until_) effects.wake_at = wait_until_;
+  if (has_names() && now < wait_until_)
+    effects.wake_at = std::min(wait_until_, give_at_.value_or(wait_until_));
   return effects;
 }
 
@@ -290,67 +313,11 @@ bool NameAllocator::is_awake(Instant now, const Node& node) const {
   return now - node.heard <= silence_max;
 }
 
-/// The claim of a node that waits for this name, or null. A last resort is not a spare: if a held
-/// name could move there, a service that is broken everywhere would bounce between its machines.
-const Claim* NameAllocator::waiting_claim(Instant now, const Node& node, const std::string& name,
-                                          bool or_last_resort) const {
-  const Claim* const claim = claim_in(node, name);
-  const bool waits =
-      claim != nullptr && claim->is == ClaimState::waits && (or_last_resort || !claim->last_resort);
-  return waits && is_awake(now, node) ? claim : nullptr;
-}
-
-bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but,
-                                  LinkState worst) const {
-  return std::ranges::any_of(nodes_, [&](const auto& it) {
-    const Claim* const claim = waiting_claim(now, it.second, name);
-    return it.first != but && claim != nullptr && claim->link <= worst;
-  });
-}
-
-/// True if the holder has to give its name to a node that waits: because the holder offers the
-/// name, because its link is down and the other node's is up, or because the service fails on the
-/// holder and has not failed on the other node. A name that is blocked stays, because no other node
-/// could get it. A new holder gets time to bring its link up, for example in its on-goose hook.
-bool NameAllocator::gives_way(Instant now, const Claim& claim, NodeId holder) const {
-  const bool offers = claim.is == ClaimState::leaves;
-  const bool fails = claim.is == ClaimState::runs && claim.failed;
-  const bool is_unplugged = has_name(claim.is) && claim.link == LinkState::down &&
-                            now >= entries_.at(claim.name).since + link_settle_time;
-  if ((!offers && !fails && !is_unplugged) || now < blocked_until(claim.name)) return false;
-  const LinkState worst = claim.cordoned ? worst_target(claim.link) : LinkState::down;
-  if (offers) return another_waits(now, claim.name, holder, worst);
-  if (is_unplugged && another_waits(now, claim.name, holder, LinkState::up)) return true;
-  return fails && std::ranges::any_of(nodes_, [&](const auto& it) {
-           const Claim* const other = waiting_claim(now, it.second, claim.name);
-           return other != nullptr && !other->failed;
-         });
-}
-
-std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
-  return std::ranges::count_if(
-      entries_, [id](const auto& it) { return it.second.holder && it.second.holder->id == id; });
-}
-
-/// The node that gets a free name: the one that an operator wants, or else the highest priority,
-/// then the fewest names, then a lot. A last resort comes last. Before it come the nodes whose link
-/// is down, then the one that has just given the name up, then those where the service has failed.
-NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name) {
-  const auto known = entries_.find(name);
-  const Entry entry = known == entries_.end() ? Entry{} : known->second;
-  using Place = std::tuple<bool, bool, bool, bool, bool, int, std::ptrdiff_t, std::uint64_t>;
-  Node* best = nullptr;
-  Place first;
-  for (auto& [id, node] : nodes_) {
-    const Claim* const claim = waiting_claim(now, node, name, true);
-    if (claim == nullptr) continue;
-    const Place place{claim->last_resort, entry.heir != id, is_down(claim->link), entry.left == id,
-                      claim->failed,      -claim->priority, names_of(id),         lot(name, id)};
-    if (best != nullptr && place >= first) continue;
-    best = &node;
-    first = place;
-  }
-  return best;
+/// The electors vouch only for holders under earlier geese. A name that is first wanted after the
+/// wait might be a new service, whose virtual IP some other program still has.
+bool NameAllocator::is_late_if_unclaimed(Instant now, const std::string& name) const {
+  const Instant without_delay = now - delay_of(now, name);
+  return limit_.might_linger(without_delay) || without_delay > wait_until_ + promise_;
 }
 
 /// Gives each free name to a node that waits for it. False: the tokens are used up.
@@ -372,12 +339,18 @@ bool NameAllocator::give_away(Instant now) {
     }
     Node* const node = choose(now, name);
     if (node == nullptr) continue;
+    if (!can_start(*node, *claim_in(*node, name))) {
+      const Instant soon = now + promise_ / (2 * Raft::heartbeats_in_promise);
+      give_at_ = std::min(soon, give_at_.value_or(soon));
+      continue;
+    }
     if (tokens_made_ == turns_max) return false;
     ++tokens_made_;
     constexpr std::uint64_t places = turns_max + 1;
     const Token token{(tenure_.token.value + version_) * places + tokens_made_};
     const auto known = entries_.find(name);
-    const bool late = known == entries_.end() || known->second.late;
+    const bool late =
+        known == entries_.end() ? is_late_if_unclaimed(now, name) : known->second.late;
     entries_[name] = {.holder = node->who,
                       .token = token,
                       .until = now,
@@ -392,28 +365,6 @@ bool NameAllocator::give_away(Instant now) {
   return true;
 }
 
-NameAllocator::Moved NameAllocator::move(Instant now, const std::string& name,
-                                         std::optional<NodeId> heir) {
-  const auto known = entries_.find(name);
-  if (known == entries_.end() || !known->second.holder) return Moved::not_held;
-  Entry& entry = known->second;
-  const NodeId holder = entry.holder->id;
-  const auto node = heir ? nodes_.find(*heir) : nodes_.end();
-  if (heir && (node == nodes_.end() || waiting_claim(now, node->second, name) == nullptr)) {
-    return Moved::heir_does_not_wait;
-  }
-  if (!another_waits(now, name, holder)) return Moved::no_other_waits;
-  if (now < blocked_until(name)) return Moved::blocked;
-  const auto at = nodes_.find(holder);
-  const Claim* const held = at == nodes_.end() ? nullptr : claim_in(at->second, name);
-  const LinkState worst = heir || held == nullptr ? LinkState::down : worst_target(held->link);
-  if (!another_waits(now, name, holder, worst)) return Moved::links_down;
-  entry.moves = true;
-  entry.heir = heir;
-  if (at != nodes_.end()) at->second.hurries = true;
-  return Moved::begun;
-}
-
 std::optional<Duration> NameAllocator::next_promise(Instant now, Duration wanted) {
   shorter_.reset();
   const bool may_have_names = has_names() || (now < wait_until_ && !is_first_);
@@ -423,7 +374,7 @@ std::optional<Duration> NameAllocator::next_promise(Instant now, Duration wanted
   if (wanted >= promise_) return wanted;
   shorter_ = std::max<Duration>(wanted, promise_ / 2);
   const bool is_over = now >= wait_until_ && std::ranges::all_of(entries_, [&](const auto& it) {
-                         return !it.second.holder || it.second.until <= now + grant();
+                         return !it.second.holder || it.second.until <= now + lasts(now);
                        });
   return is_over ? shorter_ : std::nullopt;
 }
@@ -436,6 +387,7 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
     views[name] = {.holder = entry.holder->id,
                    .token = entry.token,
                    .since = entry.since,
+                   .is_inherited = entry.since < wait_until_,
                    .free_at = std::max(entry.until, wait_until_),
                    .leaves = entry.moves};
   }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "names/grant_authority.hpp"
+#include "names/grant_limit.hpp"
 #include "names/messages.hpp"
 #include "raft/effects.hpp"
 
@@ -22,14 +23,14 @@ namespace duckduckgoose::names {
 /// N4).
 class NameAllocator {
  public:
-  /// `promise` is the promise in the goose's configuration at its election. `is_first`: the cluster
-  /// had no goose before, so no machine has a name.
-  NameAllocator(const Tenure& tenure, Duration promise, Instant now, bool is_first = false);
+  /// `promise` is the promise in the goose's configuration at its election.
+  NameAllocator(const Tenure& tenure, Duration promise, Instant now,
+                const EarlierGrants& earlier = {});
 
   /// Takes in a node's request. A request for another term has no effect (docs/protocol.md, rule
-  /// N6).
-  void on_request(Instant now, const Incarnation& from, const RenewRequest& question,
-                  Transport way);
+  /// N6). `is_older`: the node speaks only protocol version 1 (rule N15).
+  void on_request(Instant now, const Incarnation& from, const RenewRequest& question, Transport way,
+                  bool is_older = false);
 
   /// Builds the response to the last request of the node `to`, and renews that node's grants from
   /// `now` on. So the caller must send the response at once, or not at all. None: no request has
@@ -99,6 +100,7 @@ class NameAllocator {
     std::optional<NodeId> holder{};  ///< The node that has the name. None: nodes only wait for it.
     Token token{};                   ///< The token under which the holder has the name.
     Instant since{};                 ///< When this goose first knew of the holder.
+    bool is_inherited = false;       ///< The holder got the name from an earlier goose.
     /// The end of the holder's grant, which is `delay` before the name is free. If the name has no
     /// holder, this is the time at which the name is free.
     Instant free_at{};
@@ -118,6 +120,8 @@ class NameAllocator {
   [[nodiscard]] std::vector<View> view(Instant now) const;
   /// True if any node has sent a RenewRequest to this allocator.
   [[nodiscard]] bool has_names() const { return !nodes_.empty(); }
+  /// The flag for a heartbeat that the goose sends at `now` (docs/protocol.md, rule N15).
+  [[nodiscard]] bool is_cautious(Instant now) const { return limit_.is_cautious(now); }
   /// A counter that grows whenever a node gets a name or releases one.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
@@ -159,6 +163,7 @@ class NameAllocator {
     Instant heard{};  ///< When the node's last request arrived.
     /// How the node's last request travelled.
     Transport way = Transport::heartbeat;
+    bool is_older = false;   ///< The node speaks only protocol version 1.
     bool has_asked = false;  ///< A request has come since the last response.
     bool hurries = false;    ///< The next response to the node must not wait for a heartbeat.
     /// The names that this node has blocked without confirming its stop since, each with the time
@@ -170,7 +175,7 @@ class NameAllocator {
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_made_, promise_,
-                    shorter_, may_give_, give_at_, is_waiting_, disabled_);
+                    shorter_, may_give_, give_at_, is_waiting_, disabled_, limit_);
   }
 
   /// The most tokens that can be made under one version of the configuration (docs/protocol.md,
@@ -193,7 +198,14 @@ class NameAllocator {
   [[nodiscard]] bool is_disabled(const std::string& name) const;
   [[nodiscard]] RenewResponse answer(Instant now, Node& node);
   [[nodiscard]] Duration grant() const;
+  [[nodiscard]] Duration lasts(Instant now) const;
+  [[nodiscard]] bool can_answer(Instant now, const Node& node) const;
+  [[nodiscard]] bool can_start(const Node& node, const Claim& claim) const;
+  [[nodiscard]] bool is_late_if_unclaimed(Instant now, const std::string& name) const;
+  void note_risks(Instant now, const Node& node);
   [[nodiscard]] bool is_awake(Instant now, const Node& node) const;
+  [[nodiscard]] static const Claim* claim_in(const Node& node, const std::string& name);
+  // name_placement.cpp: which node gets a name, and when a name moves (rule N9).
   [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node, const std::string& name,
                                            bool or_last_resort = false) const;
   [[nodiscard]] bool another_waits(Instant now, const std::string& name, NodeId but,
@@ -208,6 +220,7 @@ class NameAllocator {
   /// The time by which all grants of earlier geese have expired. Before this time the goose does
   /// not grant a name that nobody has claimed (docs/protocol.md, rule N3).
   Instant wait_until_;
+  GrantLimit limit_;
   std::map<std::string, Entry> entries_;
   std::map<NodeId, Node> nodes_;
   /// The version of the configuration under which tokens are made now.

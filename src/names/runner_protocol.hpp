@@ -49,6 +49,10 @@ struct RunnerHello {
   std::optional<bool> has_vip{};
   Duration delay{0};  ///< The node passes this on as Claim::delay.
   bool operator==(const RunnerHello&) const = default;
+
+  [[nodiscard]] bool is_library() const { return version == "library"; }
+  /// The library does not send `has_vip`, but never manages a virtual IP.
+  [[nodiscard]] bool might_have_vip() const { return has_vip.value_or(!is_library()); }
 };
 
 /// The first message of a node. If the two have no common version, the runner ends its command and

@@ -253,9 +253,14 @@ void NodeInstance::received(Message message, const wire::AboutNames& about_names
   const Incarnation from = message.from;
   const auto* const notice = std::get_if<Notice>(&message.body);
   const bool has_no_goose = notice != nullptr && !notice->leader;
-  const bool is_answer = std::holds_alternative<names::RenewResponse>(about_names);
+  const bool is_answer = std::holds_alternative<names::RenewResponse>(about_names.renewal);
   if (is_answer) name_exchange_.received(from, about_names, names::Transport::heartbeat);
+  name_exchange_.before_step(message, about_names);
+  const Term term = message.term;
+  const auto* const heartbeat = std::get_if<Heartbeat>(&message.body);
+  const auto round = heartbeat != nullptr ? std::optional{heartbeat->round} : std::nullopt;
   const auto why = engine_.step(Received{std::move(message)}).refusal_of(from.id);
+  if (!why && round) name_exchange_.heard_heartbeat(from, term, *round, about_names.cautious);
   if (why) peers_.refused(from, *why);
   // It may be looking for the voters at addresses or names that lead nowhere now.
   if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.linked(from.id);

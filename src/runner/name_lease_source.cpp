@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "names/grant_limit.hpp"
 #include "os/job.hpp"
 #include "store/version.hpp"
 #include "wire/ids.hpp"
@@ -28,6 +29,8 @@ bool has_only_command(const supervise::JobSettings& settings) {
   return settings.has_command() && job.on_goose.empty() && job.on_duck.empty() &&
          job.health.empty() && job.addresses.empty();
 }
+
+static_assert(names::vip_lingers_max == keeper::address_outlives_lease_max);
 
 names::RunnerHello hello_of(const Settings& settings) {
   names::RunnerHello hello{
@@ -94,7 +97,7 @@ void NameLeaseSource::ask() {
   const auto until = runner_.until();
   if (!until || (now < *until ? !stop_has_failed_ : owes_stop())) {
     names::RunnerRequest request = runner_.ask(now);
-    request.frees_vip = has_lease() && os::frees_addresses(settings_.job->programs);
+    request.frees_vip = os::frees_addresses(settings_.job->programs);
     request.failed = has_lease() ? is_failing_ : now < failed_until_;
     request.link = link_;
     is_last_resort_ = request.is == names::ClaimState::waits && now < aside_until();

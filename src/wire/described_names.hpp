@@ -16,11 +16,11 @@ BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
 BOOST_DESCRIBE_ENUM(LinkState, up, just_up, just_down, down)
 BOOST_DESCRIBE_STRUCT(Claim, (),
                       (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks,
-                       link, cordoned, last_resort))
+                       link, cordoned, last_resort, keeps_vip))
 BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
                     stopped, failed)
 BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late))
-BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end))
+BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end, promise))
 
 }  // namespace duckduckgoose::names
 
@@ -81,6 +81,10 @@ inline constexpr std::optional<names::LinkState> unknown_word<names::LinkState>{
 template <>
 inline constexpr std::optional<names::ServiceState> unknown_word<names::ServiceState>{
     names::ServiceState::unknown};
+template <>
+inline constexpr bool mostly_usual<&names::Claim::keeps_vip> = true;
+template <>
+inline constexpr bool mostly_usual<&names::RenewResponse::promise> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Grant::late> = true;
 template <>

@@ -60,6 +60,8 @@ constexpr std::array<std::string_view, 8> frame_types{
     "hello", "welcome", "invite", "call", "reply", "unsupported", "names_request", "names_reply"};
 
 constexpr std::string_view names_key = "names";
+constexpr std::string_view cautious_key = "cautious";
+constexpr std::string_view grants_left_key = "grants_left_us";
 
 }  // namespace
 
@@ -96,14 +98,20 @@ template <class T>
 bool read_names(json::Reader& reader, const boost::json::object& object, AboutNames& to) {
   std::optional<T> names;
   if (!reader.read_member(object, std::string{names_key}, names)) return false;
-  if (names) to = std::move(*names);
+  if (names) to.renewal = std::move(*names);
   return true;
 }
 
 bool read_names(json::Reader& reader, const boost::json::object& object, const Body& body,
                 AboutNames& to) {
-  if (std::holds_alternative<Heartbeat>(body))
+  if (std::holds_alternative<Heartbeat>(body)) {
+    std::optional<bool> cautious;
+    if (!reader.read_member(object, std::string{cautious_key}, cautious)) return false;
+    to.cautious = cautious.value_or(false);
     return read_names<names::RenewResponse>(reader, object, to);
+  }
+  if (std::holds_alternative<VoteReply>(body))
+    return reader.read_member(object, std::string{grants_left_key}, to.grants_left);
   if (!std::holds_alternative<HeartbeatReply>(body)) return true;
   return read_names<names::RenewRequest>(reader, object, to);
 }
@@ -169,11 +177,13 @@ std::string encode(const Message& message, const AboutNames& about_names) {
   json::write_members(out,
                       EnvelopeText{message.saves, message.term, message.stamp, message.config});
   std::visit([&out](const auto& body) { json::write_member(out, "body", body); }, message.body);
-  if (const auto* question = std::get_if<names::RenewRequest>(&about_names)) {
+  if (const auto* question = std::get_if<names::RenewRequest>(&about_names.renewal)) {
     json::write_member(out, names_key, *question);
-  } else if (const auto* answer = std::get_if<names::RenewResponse>(&about_names)) {
+  } else if (const auto* answer = std::get_if<names::RenewResponse>(&about_names.renewal)) {
     json::write_member(out, names_key, *answer);
   }
+  if (about_names.cautious) json::write_member(out, cautious_key, true);
+  json::write_member(out, grants_left_key, about_names.grants_left);
   out += '}';
   return out;
 }

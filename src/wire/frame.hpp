@@ -32,6 +32,9 @@ struct ProtocolRange {
 /// The first protocol version in which a configuration can list disabled services.
 inline constexpr std::uint32_t disabled_since = 2;
 
+/// The first protocol version in which a goose limits its grants (docs/protocol.md, rule N14).
+inline constexpr std::uint32_t grant_limit_since = 2;
+
 /// False if a node that speaks `theirs` must not receive `config`. It would drop the list of
 /// disabled services, and then forward the rest under the same stamp (docs/protocol.md, rule N13).
 [[nodiscard]] inline bool can_carry(ProtocolRange theirs, const Configuration& config) {
@@ -133,10 +136,16 @@ struct Unsupported {
   bool operator==(const Unsupported&) const = default;
 };
 
-/// The message about services ("names", see `run --name`) that is piggybacked under the key
-/// `names`: a RenewResponse on a heartbeat, a RenewRequest on a heartbeat_reply. std::monostate:
-/// there is none. Programs that do not support services ignore the key.
-using AboutNames = std::variant<std::monostate, names::RenewRequest, names::RenewResponse>;
+/// The information about services ("names", see `run --name`) that is piggybacked on a Raft
+/// message. Programs that do not support services ignore it.
+struct AboutNames {
+  /// The key `names`: a RenewResponse on a heartbeat, or a RenewRequest on a heartbeat_reply.
+  std::variant<std::monostate, names::RenewRequest, names::RenewResponse> renewal{};
+  bool cautious = false;  ///< On a heartbeat: see docs/protocol.md, rule N15.
+  /// On a vote_reply: the result of names::GrantWitness::grants_left().
+  std::optional<Duration> grants_left{};
+  bool operator==(const AboutNames&) const = default;
+};
 
 /// A Raft message as it is on the wire, without cluster, sender and receiver. The Hello frames of
 /// the link have named those already, and bound() adds them.

@@ -215,7 +215,11 @@ Flaw flaw_in(const names::Grant& grant) { return flaw_in_name(grant.name); }
 Flaw flaw_in(const names::RenewResponse& answer) {
   if (auto flaw = flaw_in_number_of_names("yours", answer.yours.size())) return flaw;
   if (auto flaw = flaw_in_number_of_names("end", answer.end.size())) return flaw;
-  if (answer.lasts < names::grant_of(promise_min)) return "lasts_us: is less than two promises";
+  if (answer.promise > Duration{0}) {
+    if (auto flaw = flaw_in_promise(answer.promise)) return flaw;
+  } else if (answer.lasts < names::grant_of(promise_min)) {
+    return "lasts_us: is less than two promises";
+  }
   return first_flaw(answer.end, flaw_in_name);
 }
 

@@ -17,6 +17,11 @@ void wake_by(std::optional<Instant>& wake_at, std::optional<Instant> at) {
   if (at) wake_at = std::min(*at, wake_at.value_or(*at));
 }
 
+bool is_vote(const Message& message) {
+  const auto* const reply = std::get_if<VoteReply>(&message.body);
+  return reply != nullptr && !reply->pre && reply->ballot == Ballot::granted;
+}
+
 names::NameAgent::Options options_of(const Record& record) {
   return {.starts = record.starts, .cluster = record.cluster.id, .promise = record.config.promise};
 }
@@ -35,7 +40,8 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                                     const names::RunnerHello& hello) -> std::optional<std::string> {
                   is_busy_ = true;
                   sync_.changed();
-                  if (agent_.come(net::Loop::now(), who, hello.name, hello.priority, hello.delay))
+                  if (agent_.come(net::Loop::now(), who, hello.name, hello.priority, hello.delay,
+                                  hello.might_have_vip()))
                     return {};
                   return "this node has " + std::to_string(names::names_max) + " services already";
                 },
@@ -54,6 +60,7 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
               .on_change = [this] { sync_.changed(); }}},
       name_log_{context.log} {
   runners_.set_cluster(engine.record().cluster.name);
+  witness_.on_vote(engine.raft().may_vote_at());  // It stands for the promises of earlier starts.
 }
 
 /// The answer that counts is sent at once. To say where the name is, this node may have to ask the
@@ -171,7 +178,11 @@ void NameExchange::goose_changed(const Leadership& leadership) {
   tenure_ = leadership.mine;
   changes_seen_ = 0;
   const bool is_first = leadership.cause.code == CauseCode::founded && !leadership.cause.previous;
-  allocator_.emplace(*tenure_, engine_.config().promise, net::Loop::now(), is_first);
+  const Instant now = net::Loop::now();
+  const Duration promise = engine_.config().promise;
+  const auto end =
+      witness_.grants_end(now, promise, tenure_->term, leadership.cause.electors, engine_.id());
+  allocator_.emplace(*tenure_, promise, now, names::EarlierGrants{end, is_first});
 }
 
 NameExchange::NodeState NameExchange::node_state() const {
@@ -188,6 +199,13 @@ NameExchange::NodeState NameExchange::node_state() const {
 
 /// The core makes many steps a second, and most of them change nothing here.
 void NameExchange::stepped() {
+  // The goose is part of every quorum that it counts, so it witnesses its own heartbeats too.
+  if (const Leader* const leader = engine_.raft().leader(); leader != nullptr && allocator_) {
+    const Instant promised_until =
+        std::max(*engine_.raft().lease_end(), leader->round_at + engine_.config().promise);
+    witness_.on_heartbeat(leader->tenure.term, Round{}, allocator_->is_cautious(net::Loop::now()),
+                          promised_until);
+  }
   if (is_active() && node_state() != seen_) update();
 }
 
@@ -287,26 +305,56 @@ void NameExchange::renew_version() {
 /// saved its record already, because perform() sends last. After this only the queue of the link
 /// stands between the answer and the network. That delay does no harm, and neither would it if this
 /// process stood still here: the holder counts from its question (N2), which is older than this
-/// answer. And the next goose waits for two promises after the end of the lease that is checked
-/// here (N3).
-wire::AboutNames NameExchange::piggyback_for(const Message& message) {
-  if (!is_active()) return {};
-  const Instant now = net::Loop::now();
+/// answer. And the next goose waits for all grants under the lease that is checked here (N3).
+wire::AboutNames NameExchange::for_heartbeat(NodeId to, Instant now) {
+  // The first heartbeats of a tenure are sent before there is an allocator.
+  wire::AboutNames about{.cautious = !allocator_ || allocator_->is_cautious(now)};
+  if (!has_names()) return about;
   const Raft& core = engine_.raft();
-  if (std::holds_alternative<Heartbeat>(message.body)) {
-    if (!has_names()) return {};
-    const auto to =
-        std::ranges::find(core.links(), message.to, [](const auto& it) { return it.who.id; });
-    if (to == core.links().end()) return {};
-    if (auto answer = allocator_->answer(now, names::authority_of(core), to->who)) return *answer;
-  }
+  const auto link = std::ranges::find(core.links(), to, [](const auto& it) { return it.who.id; });
+  if (link == core.links().end()) return about;
+  auto answer = allocator_->answer(now, names::authority_of(core), link->who);
+  if (answer) about.renewal = *std::move(answer);
+  return about;
+}
+
+wire::AboutNames NameExchange::for_vote(Instant now) {
+  wire::AboutNames about{.grants_left = witness_.grants_left(now, engine_.config().promise)};
+  witness_.on_vote(engine_.raft().barred_until().value_or(now));
+  return about;
+}
+
+wire::AboutNames NameExchange::piggyback_for(const Message& message) {
+  const Instant now = net::Loop::now();
+  if (std::holds_alternative<Heartbeat>(message.body)) return for_heartbeat(message.to, now);
+  if (is_vote(message)) return for_vote(now);
+  if (!is_active()) return {};
+  const Raft& core = engine_.raft();
   const auto* const reply = std::get_if<HeartbeatReply>(&message.body);
   if (reply == nullptr || reply->refused) return {};
   const Leadership known = core.leadership();
   if (!known.leader || known.leader->id != message.to || known.term != message.term) return {};
   if (auto question = agent_.question(now, known.term, names::Transport::heartbeat))
-    return *question;
+    return {*std::move(question)};
   return {};
+}
+
+void NameExchange::before_step(const Message& message, const wire::AboutNames& about_names) {
+  const Term term = engine_.record().term;
+  if (!is_vote(message) || message.term != term || !engine_.config().has(message.from.id)) return;
+  witness_.on_elector(net::Loop::now(), term, message.from.id, about_names.grants_left);
+}
+
+void NameExchange::heard_heartbeat(const Incarnation& from, Term term, Round round, bool cautious) {
+  const auto* const follower = std::get_if<Follower>(&engine_.raft().role());
+  if (follower == nullptr || follower->leader != from || engine_.record().term != term) return;
+  witness_.on_heartbeat(term, round, cautious || is_older(from.id),
+                        engine_.raft().barred_until().value_or(net::Loop::now()));
+}
+
+bool NameExchange::is_older(NodeId peer) const {
+  const auto link = peers_.find(peer);
+  return !link || link->hello.protocol.max < wire::grant_limit_since;
 }
 
 /// `from` is the incarnation that has said hello on this link. A question names the term of the
@@ -315,10 +363,10 @@ wire::AboutNames NameExchange::piggyback_for(const Message& message) {
 void NameExchange::received(const Incarnation& from, const wire::AboutNames& about_names,
                             names::Transport transport) {
   const Instant now = net::Loop::now();
-  if (const auto* const answer = std::get_if<names::RenewResponse>(&about_names)) {
+  if (const auto* const answer = std::get_if<names::RenewResponse>(&about_names.renewal)) {
     agent_.read(now, *answer);
-  } else if (const auto* const question = std::get_if<names::RenewRequest>(&about_names)) {
-    if (allocator_) allocator_->on_request(now, from, *question, transport);
+  } else if (const auto* const question = std::get_if<names::RenewRequest>(&about_names.renewal)) {
+    if (allocator_) allocator_->on_request(now, from, *question, transport, is_older(from.id));
   } else {
     return;
   }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "names/grant_witness.hpp"
 #include "names/name_agent.hpp"
 #include "names/name_allocator.hpp"
 #include "node/context/context.hpp"
@@ -21,7 +22,7 @@ namespace duckduckgoose::node {
 /// machine and the goose. While this node is the goose, the class also grants the names.
 ///
 /// names/messages.hpp says how the parts work together, and docs/protocol.md has the rules N1 to
-/// N9. In a cluster without names this class sends nothing and sets no timer.
+/// N15. In a cluster without names this class sends nothing and sets no timer.
 class NameExchange {
  public:
   /// The callbacks into the parts of this node that show names to people.
@@ -92,6 +93,10 @@ class NameExchange {
   /// The request or response about names that is to travel in the same frame as this heartbeat or
   /// acknowledgement, if any. To be called just before the message is written.
   [[nodiscard]] wire::AboutNames piggyback_for(const Message& message);
+  /// To be called before the core gets `message`, which might be the vote that elects this node.
+  void before_step(const Message& message, const wire::AboutNames& about_names);
+  /// To be called after the core has processed a heartbeat.
+  void heard_heartbeat(const Incarnation& from, Term term, Round round, bool cautious);
   /// A request or a response about names has come from another node.
   void received(const Incarnation& from, const wire::AboutNames& about_names,
                 names::Transport transport);
@@ -112,6 +117,9 @@ class NameExchange {
   };
   [[nodiscard]] NodeState node_state() const;
   [[nodiscard]] bool is_attached(const std::string& name) const;
+  [[nodiscard]] bool is_older(NodeId peer) const;
+  [[nodiscard]] wire::AboutNames for_heartbeat(NodeId to, Instant now);
+  [[nodiscard]] wire::AboutNames for_vote(Instant now);
   void update();
   void update_soon();
   [[nodiscard]] bool is_active() const { return is_busy_ || has_names(); }
@@ -125,6 +133,7 @@ class NameExchange {
   Peers& peers_;
   Listener listener_;
   names::NameAgent agent_;
+  names::GrantWitness witness_;
   std::optional<names::NameAllocator> allocator_;  ///< Gives the names out. Only on the goose.
   std::optional<Tenure> tenure_;                   ///< The tenure for which `allocator_` was made.
   RunnerServer runners_;

@@ -161,7 +161,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     runner.has_hook = hello.hook;
     runner.frees_vip = hello.has_vip == false;
     runner.state_since = net::Loop::now();
-    runner.is_library = hello.version == "library";
+    runner.is_library = hello.is_library();
     if (runner.is_library) runner.report.job = {"kind=library"};
     if (hello.alone && runner.run.node.id != 0)
       runner.process = os::descriptor_of(runner.run.node.id);

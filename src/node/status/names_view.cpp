@@ -189,10 +189,7 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
                                   .heard_ms = ms_of(names::grant_of(promise) - left)};
   shown.token = view.token;
   shown.since_ms = ms_of(now - view.since);
-  // In this time a new goose learns which machines have had names under the last one.
-  const Leader* const leader = facts.engine.raft().leader();
-  const bool longer = leader != nullptr && view.since < leader->since + names::grant_of(promise);
-  if (longer) shown.longer = true;
+  if (view.is_inherited) shown.longer = true;
   if (view.leaves) shown.leaves = true;
   shown.link_down = std::ranges::binary_search(view.links_down, *view.holder);
   add_machines(facts, shown, view.waiting, now);

@@ -335,7 +335,7 @@ TEST(NameAllocator, keeps_the_promise_until_it_knows_that_there_are_no_names) {
     EXPECT_EQ(goose.allocator.next_promise(at(2s), wanted), wanted);
   }
   NameAllocator first_goose{
-      {.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s), true};
+      {.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s), {.are_none = true}};
   EXPECT_EQ(first_goose.next_promise(at(0s), 100ms), 100ms);
   NameAllocator without_names{{.who = node(1), .term = term, .token = Token{1004}}, 6s, at(0s)};
   EXPECT_EQ(without_names.next_promise(at(0s), 100ms), 100ms) << "6 s are too long for names";

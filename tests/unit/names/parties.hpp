@@ -39,7 +39,8 @@ class Goose {
     return GrantAuthority{.lease_end = at(now + lease),
                           .promise = its_promise,
                           .version = its_version,
-                          .disabled = disabled};
+                          .disabled = disabled,
+                          .confirmed = at(now)};
   }
 
   NameAllocator allocator{{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s)};

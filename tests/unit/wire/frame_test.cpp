@@ -108,16 +108,25 @@ TEST(Frame, messages_of_real_cores_are_read_as_they_were_written) {
   EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message was never said";
 }
 
+TEST(Frame, evidence_about_grants_rides_on_heartbeats_and_votes) {
+  const AboutNames warning{.cautious = true};
+  const Message beat{.body = Heartbeat{.promise = promise_default}};
+  EXPECT_EQ(decoded<Unbound>(encode(beat, warning)).about_names, warning);
+  EXPECT_FALSE(encode(beat).contains("cautious"));
+  const AboutNames report{.grants_left = Duration{0}};
+  EXPECT_EQ(decoded<Unbound>(encode(Message{.body = VoteReply{}}, report)).about_names, report);
+}
+
 TEST(Frame, questions_about_names_ride_on_heartbeats) {
   const Message beat = message_with(Heartbeat{Round{88}, std::chrono::seconds{1}, {}});
   const Message reply = message_with(HeartbeatReply{Round{88}, std::nullopt});
   for (const names::RenewResponse& answer : example_answers()) {
     EXPECT_EQ(decoded<names::RenewResponse>(encode(answer)), answer);
-    EXPECT_EQ(decoded<Unbound>(encode(beat, answer)).about_names, AboutNames{answer});
+    EXPECT_EQ(decoded<Unbound>(encode(beat, {answer})).about_names, AboutNames{answer});
   }
   for (const names::RenewRequest& question : example_questions()) {
     EXPECT_EQ(decoded<names::RenewRequest>(encode(question)), question);
-    const std::string text = encode(reply, question);
+    const std::string text = encode(reply, {question});
     EXPECT_EQ(decoded<Unbound>(text).about_names, AboutNames{question});
     EXPECT_EQ(bound(decoded<Unbound>(text), a_to_b), reply);
   }

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <optional>
+#include <tuple>
+
+#include "names/grant_authority.hpp"
+
+namespace duckduckgoose::names {
+
+/// The longest time for which a machine without a guard keeps a virtual IP after its grant.
+inline constexpr Duration vip_lingers_max = std::chrono::seconds{6};
+
+/// What a new goose knows about the grants of earlier geese.
+struct EarlierGrants {
+  /// When they have all expired, according to the electors. None: the electors cannot tell.
+  std::optional<Instant> end{};
+  bool are_none = false;  ///< The cluster has never had a goose.
+};
+
+/// The time from which a goose elected at `now` can give away names that nobody has claimed
+/// (docs/protocol.md, rule N3).
+[[nodiscard]] Instant end_of_wait(Instant now, Duration promise, const EarlierGrants& earlier);
+
+/// Limits a goose's grants to what its voters could tell the next goose about them
+/// (docs/protocol.md, rules N14 and N15). Normally a grant ends soon after the goose's lease and
+/// leaves no virtual IP behind. To grant anything else, the goose first has to warn a quorum by
+/// marking its heartbeats as cautious.
+class GrantLimit {
+ public:
+  GrantLimit(Instant now, Duration promise, const EarlierGrants& earlier);
+
+  /// Notes that a node has or wants a grant that requires cautious heartbeats.
+  void be_cautious(Instant now, Duration promise);
+  /// Notes the state of the goose's lease. Call it before each response.
+  void follow(Instant now, const GrantAuthority& authority);
+
+  /// The flag for a heartbeat that is sent at `now`.
+  [[nodiscard]] bool is_cautious(Instant now) const { return now < cautious_until_; }
+  /// True if a quorum knows that this goose is cautious.
+  [[nodiscard]] bool has_warned() const { return has_warned_; }
+  /// True if a holder that is no longer known might still have a virtual IP (Grant::late).
+  [[nodiscard]] bool might_linger(Instant now) const { return now < lingers_until_; }
+  /// The length of a grant that is made at `now`.
+  [[nodiscard]] Duration lasts(Instant now, Duration promise) const;
+
+  [[nodiscard]] auto state() const {
+    return std::tie(cautious_since_, cautious_until_, lingers_until_, lease_end_, has_warned_);
+  }
+
+ private:
+  Instant cautious_since_;  ///< All heartbeats since this time have been cautious.
+  Instant cautious_until_;
+  Instant lingers_until_;
+  Instant lease_end_;
+  bool has_warned_ = false;
+};
+
+}  // namespace duckduckgoose::names

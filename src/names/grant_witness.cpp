@@ -1,0 +1,49 @@
+#include "names/grant_witness.hpp"
+
+#include <algorithm>
+
+#include "names/messages.hpp"
+
+namespace duckduckgoose::names {
+
+/// A heartbeat that is not cautious also vouches for the time before it, which a restarted voter
+/// knows nothing about: no grant made before it lasts longer than two promises from now.
+void GrantWitness::on_heartbeat(Term term, Round round, bool cautious, Instant promised_until) {
+  promised_until_ = std::max(promised_until_, promised_until);
+  if (std::pair{term, round} < newest_) return;
+  newest_ = {term, round};
+  is_cautious_ = cautious;
+}
+
+void GrantWitness::on_vote(Instant promised_until) {
+  promised_until_ = std::max(promised_until_, promised_until);
+}
+
+std::optional<Duration> GrantWitness::grants_left(Instant now, Duration promise) const {
+  if (is_cautious_) return std::nullopt;
+  return std::max(Duration{0}, promised_until_ + overhang_of(promise) - now);
+}
+
+void GrantWitness::on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left) {
+  if (std::exchange(election_, term) != term) reports_.clear();
+  // No new goose waits longer than this, and the limit keeps the sum from overflowing.
+  constexpr Duration longest = grant_of(promise_max);
+  reports_[voter] = left ? std::optional{now + std::min(*left, longest)} : std::nullopt;
+}
+
+std::optional<Instant> GrantWitness::grants_end(Instant now, Duration promise, Term term,
+                                                std::span<const NodeId> electors,
+                                                NodeId self) const {
+  const auto own = grants_left(now, promise);
+  if (!own) return std::nullopt;
+  Instant end = now + *own;
+  for (const NodeId voter : electors) {
+    if (voter == self) continue;
+    const auto report = reports_.find(voter);
+    if (term != election_ || report == reports_.end() || !report->second) return std::nullopt;
+    end = std::max(end, *report->second);
+  }
+  return end;
+}
+
+}  // namespace duckduckgoose::names

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <tuple>
+#include <utility>
+
+#include "base/types.hpp"
+
+namespace duckduckgoose::names {
+
+/// A voter's evidence of when the grants of earlier geese expire (docs/protocol.md, rule N14). A
+/// grant outlasts its goose's lease by at most overhang_of() a promise, and every lease rests on
+/// the promises of a quorum. Any later quorum includes one of those voters, so the electors of a
+/// new goose can bound all earlier grants without having seen any of them.
+class GrantWitness {
+ public:
+  /// Records a heartbeat that this node has acknowledged or sent. It binds this node until
+  /// `promised_until`. A heartbeat from an older goose counts as `cautious` (rule N15).
+  void on_heartbeat(Term term, Round round, bool cautious, Instant promised_until);
+  /// Records a vote. Call grants_left() first, because the vote backs no earlier grant.
+  void on_vote(Instant promised_until);
+
+  /// The time until every grant that rests on this node's promises has expired. None: this node
+  /// cannot tell, because it has just started or its goose was cautious.
+  [[nodiscard]] std::optional<Duration> grants_left(Instant now, Duration promise) const;
+
+  /// Records the `grants_left` of a vote that this node has received as a candidate in `term`.
+  void on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left);
+  /// The time at which all grants of earlier geese have expired, for the node `self` that
+  /// `electors` have just elected in `term`. None: one of the electors cannot tell.
+  [[nodiscard]] std::optional<Instant> grants_end(Instant now, Duration promise, Term term,
+                                                  std::span<const NodeId> electors,
+                                                  NodeId self) const;
+
+  /// All members that determine the result of grants_left().
+  [[nodiscard]] auto state() const { return std::tie(newest_, is_cautious_, promised_until_); }
+
+ private:
+  std::pair<Term, Round> newest_;  ///< The newest heartbeat so far.
+  bool is_cautious_ = true;        ///< The flag of that heartbeat, or true if there was none.
+  Instant promised_until_;         ///< The end of the last promise, even if it was released early.
+  Term election_;                  ///< The term in which `reports_` were made.
+  std::map<NodeId, std::optional<Instant>> reports_;  ///< When the grants end, by voter.
+};
+
+}  // namespace duckduckgoose::names

@@ -1,0 +1,106 @@
+#include <algorithm>
+#include <tuple>
+
+#include "base/prng.hpp"
+#include "names/name_allocator.hpp"
+
+/// Which node gets a free name, and when a held name moves (docs/protocol.md, rule N9).
+namespace duckduckgoose::names {
+
+namespace {
+
+/// Spreads names over nodes that are alike in all else. It is the same number on each machine.
+std::uint64_t lot(const std::string& name, NodeId id) {
+  std::uint64_t sum = id.value;
+  for (const char c : name) sum = Prng{sum ^ static_cast<unsigned char>(c)}.next();
+  return sum;
+}
+
+}  // namespace
+
+/// The claim of a node that waits for this name, or null. A last resort is not a spare: if a held
+/// name could move there, a service that is broken everywhere would bounce between its machines.
+const Claim* NameAllocator::waiting_claim(Instant now, const Node& node, const std::string& name,
+                                          bool or_last_resort) const {
+  const Claim* const claim = claim_in(node, name);
+  const bool waits =
+      claim != nullptr && claim->is == ClaimState::waits && (or_last_resort || !claim->last_resort);
+  return waits && is_awake(now, node) ? claim : nullptr;
+}
+
+bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but,
+                                  LinkState worst) const {
+  return std::ranges::any_of(nodes_, [&](const auto& it) {
+    const Claim* const claim = waiting_claim(now, it.second, name);
+    return it.first != but && claim != nullptr && claim->link <= worst;
+  });
+}
+
+/// True if the holder has to give its name to a node that waits: because the holder offers the
+/// name, because its link is down and the other node's is up, or because the service fails on the
+/// holder and has not failed on the other node. A name that is blocked stays, because no other node
+/// could get it. A new holder gets time to bring its link up, for example in its on-goose hook.
+bool NameAllocator::gives_way(Instant now, const Claim& claim, NodeId holder) const {
+  const bool offers = claim.is == ClaimState::leaves;
+  const bool fails = claim.is == ClaimState::runs && claim.failed;
+  const bool is_unplugged = has_name(claim.is) && claim.link == LinkState::down &&
+                            now >= entries_.at(claim.name).since + link_settle_time;
+  if ((!offers && !fails && !is_unplugged) || now < blocked_until(claim.name)) return false;
+  const LinkState worst = claim.cordoned ? worst_target(claim.link) : LinkState::down;
+  if (offers) return another_waits(now, claim.name, holder, worst);
+  if (is_unplugged && another_waits(now, claim.name, holder, LinkState::up)) return true;
+  return fails && std::ranges::any_of(nodes_, [&](const auto& it) {
+           const Claim* const other = waiting_claim(now, it.second, claim.name);
+           return other != nullptr && !other->failed;
+         });
+}
+
+std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
+  return std::ranges::count_if(
+      entries_, [id](const auto& it) { return it.second.holder && it.second.holder->id == id; });
+}
+
+/// The node that gets a free name: the one that an operator wants, or else the highest priority,
+/// then the fewest names, then a lot. A last resort comes last. Before it come the nodes whose link
+/// is down, then the one that has just given the name up, then those where the service has failed.
+NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name) {
+  const auto known = entries_.find(name);
+  const Entry entry = known == entries_.end() ? Entry{} : known->second;
+  using Place = std::tuple<bool, bool, bool, bool, bool, int, std::ptrdiff_t, std::uint64_t>;
+  Node* best = nullptr;
+  Place first;
+  for (auto& [id, node] : nodes_) {
+    const Claim* const claim = waiting_claim(now, node, name, true);
+    if (claim == nullptr) continue;
+    const Place place{claim->last_resort, entry.heir != id, is_down(claim->link), entry.left == id,
+                      claim->failed,      -claim->priority, names_of(id),         lot(name, id)};
+    if (best != nullptr && place >= first) continue;
+    best = &node;
+    first = place;
+  }
+  return best;
+}
+
+NameAllocator::Moved NameAllocator::move(Instant now, const std::string& name,
+                                         std::optional<NodeId> heir) {
+  const auto known = entries_.find(name);
+  if (known == entries_.end() || !known->second.holder) return Moved::not_held;
+  Entry& entry = known->second;
+  const NodeId holder = entry.holder->id;
+  const auto node = heir ? nodes_.find(*heir) : nodes_.end();
+  if (heir && (node == nodes_.end() || waiting_claim(now, node->second, name) == nullptr)) {
+    return Moved::heir_does_not_wait;
+  }
+  if (!another_waits(now, name, holder)) return Moved::no_other_waits;
+  if (now < blocked_until(name)) return Moved::blocked;
+  const auto at = nodes_.find(holder);
+  const Claim* const held = at == nodes_.end() ? nullptr : claim_in(at->second, name);
+  const LinkState worst = heir || held == nullptr ? LinkState::down : worst_target(held->link);
+  if (!another_waits(now, name, holder, worst)) return Moved::links_down;
+  entry.moves = true;
+  entry.heir = heir;
+  if (at != nodes_.end()) at->second.hurries = true;
+  return Moved::begun;
+}
+
+}  // namespace duckduckgoose::names

@@ -1,0 +1,121 @@
+#include "names/grant_limit.hpp"
+
+#include <array>
+
+#include "names/grant_witness.hpp"
+#include "parties.hpp"
+
+/// Rules N14 and N15: how long a new goose waits, and what makes that wait sufficient.
+namespace duckduckgoose::names {
+namespace {
+
+/// A goose whose electors have reported that all earlier grants end after 1.1 s.
+Goose informed_goose() {
+  Goose goose;
+  goose.allocator = {
+      {.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s), {at(1100ms)}};
+  return goose;
+}
+
+Claim unguarded(Claim claim) {
+  claim.keeps_vip = true;
+  return claim;
+}
+
+TEST(GrantLimit, new_goose_waits_between_one_and_two_promises) {
+  const auto wait = [](std::optional<Duration> end) {
+    return end_of_wait(at(0s), promise, {end.transform(at)}) - at(0s);
+  };
+  EXPECT_EQ(wait(1100ms), 1100ms);
+  EXPECT_EQ(wait(700ms), 1s) << "blocks need time to arrive";
+  EXPECT_EQ(wait(2200ms), 2s) << "after a release";
+  EXPECT_EQ(wait(0s), 2s) << "after a long outage";
+  EXPECT_EQ(wait(std::nullopt), 2s);
+}
+
+TEST(GrantLimit, informed_goose_gives_a_name_early_and_without_a_wait_for_its_vip) {
+  Goose goose = informed_goose();
+  EXPECT_EQ(goose.ask(1099ms, node(2), {waits("mail")}), "");
+  EXPECT_EQ(goose.ask(1100ms, node(2), {waits("mail")}), "mail 1011001");
+  EXPECT_FALSE(goose.allocator.is_cautious(at(1100ms)));
+}
+
+TEST(GrantLimit, grant_is_shortened_only_when_the_lease_runs_low) {
+  Goose goose = informed_goose();
+  const auto response = [&goose](Duration lease) {
+    goose.lease = lease;
+    goose.take(0s, node(2), {runs("mail", earlier)});
+    return goose.effects(0s).answers.at(0).answer;
+  };
+  EXPECT_EQ(response(800ms).lasts, 2s);
+  EXPECT_EQ(response(800ms).promise, 0s);
+  EXPECT_EQ(response(300ms).lasts, 1500ms);
+  EXPECT_EQ(response(300ms).promise, promise);
+}
+
+TEST(GrantLimit, unguarded_vip_is_granted_only_after_a_quorum_has_been_warned) {
+  Goose goose = informed_goose();
+  EXPECT_EQ(goose.ask(3s, node(2), {unguarded(waits("mail"))}), "");
+  EXPECT_TRUE(goose.allocator.is_cautious(at(3s)));
+  EXPECT_EQ(Goose::told(node(2), goose.effects(3100ms)), "mail 1011001 late");
+  EXPECT_TRUE(goose.allocator.is_cautious(at(3100ms + 2s + vip_lingers_max - 1ms)));
+  EXPECT_FALSE(goose.allocator.is_cautious(at(3100ms + 2s + vip_lingers_max)));
+}
+
+TEST(GrantLimit, promise_is_shortened_only_when_all_grants_fit_the_new_limit) {
+  Goose goose = informed_goose();
+  goose.ask(2s, node(2), {waits("mail")});  // The grant lasts until 4 s.
+  EXPECT_FALSE(goose.allocator.next_promise(at(2s), 500ms));
+  goose.lease = 100ms;
+  goose.effects(3s);
+  EXPECT_FALSE(goose.allocator.next_promise(at(3s), 500ms));
+  goose.lease = 900ms;
+  goose.effects(3s);
+  EXPECT_EQ(goose.allocator.next_promise(at(3s), 500ms), 500ms);
+}
+
+TEST(GrantLimit, unguarded_runner_ignores_a_grant_that_its_guarded_predecessor_requested) {
+  Node node;
+  node.come(0s, r1);
+  node.wait(0s, r1);
+  node.ask(0s);
+  node.agent.leave(at(1ms), r1);
+  ASSERT_TRUE(node.agent.come(at(1ms), r2, "mail", priority_default, {}, true));
+  node.wait(1ms, r2);
+  node.read(2ms, {{"mail", first}});
+  EXPECT_FALSE(node.wait(2ms, r2).token);
+  node.ask(3ms);
+  EXPECT_TRUE(node.question->list.at(0).keeps_vip);
+  node.read(4ms, {{"mail", first}});
+  EXPECT_EQ(node.wait(4ms, r2).token, first);
+}
+
+TEST(GrantWitness, reports_from_its_last_promise_unless_the_newest_heartbeat_was_cautious) {
+  GrantWitness witness;
+  EXPECT_FALSE(witness.grants_left(at(0s), promise));
+  witness.on_heartbeat(term, Round{1}, false, at(1s));
+  EXPECT_EQ(witness.grants_left(at(1100ms), promise), 1100ms);
+  witness.on_vote(at(2s));
+  EXPECT_EQ(witness.grants_left(at(2s), promise), 1200ms);
+  witness.on_heartbeat(term, Round{3}, true, at(3s));
+  witness.on_heartbeat(term, Round{2}, false, at(3s));
+  EXPECT_FALSE(witness.grants_left(at(3s), promise));
+}
+
+TEST(GrantWitness, new_goose_takes_the_latest_report_and_needs_one_from_each_elector) {
+  const std::array electors{NodeId{1}, NodeId{2}};
+  GrantWitness witness;
+  const auto end = [&](Term in) { return witness.grants_end(at(1s), promise, in, electors, {1}); };
+  witness.on_heartbeat(Term{3}, Round{1}, false, at(900ms));
+  EXPECT_FALSE(end(term));
+  witness.on_elector(at(1s), term, NodeId{2}, std::nullopt);
+  EXPECT_FALSE(end(term));
+  witness.on_elector(at(1s), term, NodeId{2}, 1150ms);
+  EXPECT_EQ(end(term), at(2150ms));
+  EXPECT_FALSE(end(Term{5})) << "the report belongs to another election";
+  witness.on_elector(at(1s), term, NodeId{2}, 0ms);
+  EXPECT_EQ(end(term), at(2100ms));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::names
