@@ -83,7 +83,7 @@ void Connect::State::wake() {
   const Instant now = Loop::now();
   if (now >= deadline) {
     return fail(DialError::Kind::no_answer,
-                fmt::format("does not answer within {} ms",
+                fmt::format("did not respond within {} ms",
                             options.connect_time / std::chrono::milliseconds{1}));
   }
   const bool repeats = options.repeat_after > Duration{0};
@@ -132,16 +132,17 @@ void Connect::State::connected(Socket& socket, Error error) {
   if (!attempts.empty()) return;
   // That ::1 is unreachable says little on a machine without IPv6, if 127.0.0.1 has refused.
   if (was_refused) {
-    return fail(DialError::Kind::refused, "refused the connection: nobody listens there");
+    return fail(DialError::Kind::refused,
+                "refused the connection: nothing is listening on that port");
   }
-  fail(DialError::Kind::unreachable, "cannot be reached: " + error.message());
+  fail(DialError::Kind::unreachable, "is unreachable: " + error.message());
 }
 
 void Connect::State::secure(Connected plain) {
   stop();
   reached.emplace(std::move(plain));
   timer = loop.wake_at(Loop::now() + options.link.handshake_time, [state = shared_from_this()] {
-    state->fail(DialError::Kind::not_a_peer, "did not end the TLS handshake in time");
+    state->fail(DialError::Kind::not_a_peer, "did not complete the TLS handshake in time");
   });
   reached->stream.secure(loop.impl().scheduler, FairScheduler::Rank::first, *options.credentials,
                          trust::Tls::Side::client,
@@ -192,7 +193,7 @@ Connect::Connect(Loop& loop, std::string_view address, DialOptions options, OnDo
         const auto& [clause, nobody_answered] = found.error();
         state->fail(
             nobody_answered ? DialError::Kind::name_unanswered : DialError::Kind::not_resolved,
-            "is not known: " + clause);
+            "cannot be resolved: " + clause);
       });
 }
 

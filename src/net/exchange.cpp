@@ -80,8 +80,8 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
  private:
   void set_timeout() {
     timer_ = loop_.timer_at(Loop::now() + limit_, [this] {
-      fail(DialError::Kind::timeout,
-           fmt::format("gave no whole answer within {} ms", limit_ / std::chrono::milliseconds{1}));
+      fail(DialError::Kind::timeout, fmt::format("did not send a complete response within {} ms",
+                                                 limit_ / std::chrono::milliseconds{1}));
     });
   }
 
@@ -120,10 +120,12 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
     if (error) {
       const auto complete = parser_.put_end();
       if (complete) return succeed();
-      return fail(DialError::Kind::cut_off, "gave no whole HTTP answer: " + complete.error());
+      return fail(DialError::Kind::cut_off,
+                  "did not send a complete HTTP response: " + complete.error());
     }
     const auto taken = parser_.put({in_.data(), end_});
-    if (!taken) return fail(DialError::Kind::not_a_peer, "gave no HTTP answer: " + taken.error());
+    if (!taken)
+      return fail(DialError::Kind::not_a_peer, "sent an invalid HTTP response: " + taken.error());
     in_.erase(0, *taken);
     end_ -= *taken;
     if (on_part_ && parser_.status() == 200 && !parser_.body().empty()) {

@@ -47,7 +47,7 @@ Response problem_answer(unsigned status, std::string_view type, std::string_view
 
 Responder::~Responder() {
   if (!sink_) return;
-  answer(problem_answer(503, "no_answer", "This node has no answer",
+  answer(problem_answer(503, "no_answer", "The node did not handle the request",
                         "The node dropped the request; try again."));
 }
 

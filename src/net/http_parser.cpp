@@ -60,8 +60,9 @@ class RequestReader final : public http::basic_parser<true> {
     has_request_line_ = true;
     if (target.size() > target_bytes_max_) {
       return reject(error, {414, "target_too_long", "The request target is too long",
-                            "The target has " + std::to_string(target.size()) + " bytes; at most " +
-                                std::to_string(target_bytes_max_) + " are taken."});
+                            "The request target is " + std::to_string(target.size()) +
+                                " bytes long; the limit is " + std::to_string(target_bytes_max_) +
+                                " bytes."});
     }
     head_.method = method_of(verb);
     head_.http_1_1 = version == 11;
@@ -94,10 +95,10 @@ class RequestReader final : public http::basic_parser<true> {
       case http::field::sec_fetch_site:
         return keep(head_.sec_fetch_site, text, value, error);
       case http::field::transfer_encoding:
-        return reject(error, {411, "length_required", "The length of the body is missing",
-                              "Bodies are taken with Content-Length only, not in the transfer "
-                              "coding " +
-                                  std::string{view(value)} + "."});
+        return reject(error,
+                      {411, "length_required", "Content-Length is required",
+                       "Transfer-Encoding '" + std::string{view(value)} +
+                           "' is not supported. Send the body with a Content-Length header."});
       default:
         return;
     }
@@ -108,8 +109,9 @@ class RequestReader final : public http::basic_parser<true> {
   void keep(std::optional<std::string>& kept, beast::string_view name, beast::string_view value,
             Error& error) {
     if (kept) {
-      return reject(error, {400, "bad_request", "A header field is repeated",
-                            "The field " + std::string{view(name)} + " may come only once."});
+      return reject(error,
+                    {400, "bad_request", "Duplicate header",
+                     "The " + std::string{view(name)} + " header must not appear more than once."});
     }
     kept.emplace(view(value));
   }
@@ -145,19 +147,20 @@ Rejection rejection_of(const Error& error, RequestReader& reader, const RequestB
   if (reader.rejection()) return *std::exchange(reader.rejection(), std::nullopt);
   if (error == http::error::header_limit) {
     if (!reader.has_request_line()) {
-      return {
-          414, "target_too_long", "The request line is too long",
-          "The request line goes on after " + std::to_string(bounds.header_bytes_max) + " bytes."};
+      return {414, "target_too_long", "The request line is too long",
+              "The request line exceeds " + std::to_string(bounds.header_bytes_max) + " bytes."};
     }
     return {431, "header_too_large", "The header is too large",
-            "At most " + std::to_string(bounds.header_bytes_max) + " bytes of header are taken."};
+            "The request header must not exceed " + std::to_string(bounds.header_bytes_max) +
+                " bytes."};
   }
   if (error == http::error::body_limit) {
-    return {413, "body_too_large", "The body is too large",
-            "At most " + std::to_string(bounds.body_bytes_max) + " bytes of body are taken."};
+    return {
+        413, "body_too_large", "The body is too large",
+        "The request body must not exceed " + std::to_string(bounds.body_bytes_max) + " bytes."};
   }
-  return {400, "bad_request", "This is not an HTTP/1.1 request",
-          "The request breaks RFC 9112: " + error.message() + "."};
+  return {400, "bad_request", "Malformed HTTP/1.1 request",
+          "The request violates RFC 9112: " + error.message() + "."};
 }
 
 /// Gives the reader as many bytes as it takes.
@@ -231,7 +234,8 @@ std::expected<std::size_t, std::string> ResponseParser::put(std::string_view byt
 }
 
 std::expected<void, std::string> ResponseParser::put_end() {
-  if (!impl_->reader.got_some()) return std::unexpected{"closed without an answer"};
+  if (!impl_->reader.got_some())
+    return std::unexpected{"connection closed before any data was received"};
   Error error;
   impl_->reader.put_eof(error);
   if (error) return std::unexpected{error.message()};

@@ -38,7 +38,7 @@ void write_answer(const Response& answer, const AnswerForm& form, std::string& o
 
 std::optional<std::string> websocket_problem(const RequestHead& head) {
   if (!head.upgrade || !head.to_websocket) {
-    return "Ask with 'Connection: Upgrade' and 'Upgrade: websocket'.";
+    return "Send the headers 'Connection: Upgrade' and 'Upgrade: websocket'.";
   }
   if (head.websocket_version != "13") {
     return "Sec-WebSocket-Version must be 13" +

@@ -39,18 +39,19 @@ End end_of(const Error& error, Upgraded& stream) {
   if (error == websocket::error::closed || reason.code != websocket::close_code::none) {
     const std::string_view text{reason.reason.data(), reason.reason.size()};
     return {LinkEnd::closed_by_peer,
-            text.empty() ? fmt::format("it closed the link ({})", reason.code) : std::string{text}};
+            text.empty() ? fmt::format("the peer closed the connection (code {})", reason.code)
+                         : std::string{text}};
   }
-  if (error == beast::error::timeout)
-    return {LinkEnd::idle, "nothing was heard from it for too long"};
+  if (error == beast::error::timeout) return {LinkEnd::idle, "the peer stopped responding"};
   if (error == websocket::error::message_too_big || error == websocket::error::buffer_overflow) {
-    return {LinkEnd::frame_too_large, "it sent a message that is too large"};
+    return {LinkEnd::frame_too_large, "the peer sent a message that is too large"};
   }
   if (error == websocket::condition::protocol_violation) {
-    return {LinkEnd::protocol_error, "it broke the WebSocket protocol: " + error.message()};
+    return {LinkEnd::protocol_error,
+            "the peer violated the WebSocket protocol: " + error.message()};
   }
   const std::string& trouble = stream.next_layer().trouble();
-  const std::string why = trouble.empty() ? error.message() : "it " + trouble;
+  const std::string why = trouble.empty() ? error.message() : "the peer " + trouble;
   return {LinkEnd::lost, "the connection was lost: " + why};
 }
 
@@ -59,10 +60,10 @@ std::string why_not_upgraded(const Error& error, const websocket::response_type&
                              const Stream& stream) {
   if (error == websocket::error::upgrade_declined) {
     const bool is_forbidden = answer.result() == http::status::forbidden;
-    if (is_forbidden) return "takes links only from nodes with its secret";
-    return fmt::format("answered {} to the upgrade", answer.result_int());
+    if (is_forbidden) return "only accepts connections from nodes that have the same shared secret";
+    return fmt::format("rejected the WebSocket upgrade with HTTP status {}", answer.result_int());
   }
-  if (error == beast::error::timeout) return "did not answer the upgrade in time";
+  if (error == beast::error::timeout) return "did not respond to the WebSocket upgrade in time";
   // In TLS 1.3 this side can already send before the other side has checked its certificate.
   if (!stream.trouble().empty()) return stream.trouble();
   return "does not speak WebSocket: " + error.message();
@@ -166,9 +167,9 @@ void Link::Impl::read() {
 void Link::Impl::on_message(std::size_t bytes) {
   heard = Loop::now();
   if (!stream.got_text()) {
-    close_reason = {websocket::close_code::unknown_data, "frames are text"};
+    close_reason = {websocket::close_code::unknown_data, "only text frames are supported"};
     send_close();
-    return end(LinkEnd::not_text, "it sent a binary frame");
+    return end(LinkEnd::not_text, "the peer sent a binary frame");
   }
   if (close_reason.code == websocket::close_code::none) {
     on_frame({static_cast<const char*>(in.cdata().data()), bytes});
@@ -198,7 +199,7 @@ void Link::Impl::write() {
 void Link::Impl::send_close() {
   if (std::exchange(close_sent, true)) return;
   stream.async_close(close_reason, [self = shared_from_this()](const Error&) {
-    self->end(LinkEnd::closed_here, "closed here");
+    self->end(LinkEnd::closed_here, "this node closed the connection");
   });
 }
 
@@ -266,9 +267,11 @@ bool Link::send(Text frame) {
   if (!open()) return false;
   if (impl_->out.size() == impl_->limits.queue_frames_max ||
       impl_->out_bytes + frame->size() > impl_->limits.queue_bytes_max) {
-    impl_->end(LinkEnd::queue_full,
-               fmt::format("it does not read: {} messages of {} bytes together wait to be sent",
-                           impl_->out.size(), impl_->out_bytes));
+    impl_->end(
+        LinkEnd::queue_full,
+        fmt::format(
+            "the peer is not reading: {} messages ({} bytes in total) are waiting to be sent",
+            impl_->out.size(), impl_->out_bytes));
     return false;
   }
   impl_->out_bytes += frame->size();
@@ -292,7 +295,8 @@ void Link::close(std::uint16_t code, std::string_view reason) {
   impl_->close_reason = {static_cast<websocket::close_code>(code), {text.data(), text.size()}};
   impl_->timer =
       impl_->loop.wake_at(Loop::now() + impl_->limits.handshake_time, [impl = impl_.get()] {
-        impl->end(LinkEnd::closed_here, "closed here; it did not answer the close frame");
+        impl->end(LinkEnd::closed_here,
+                  "this node closed the connection; the peer did not acknowledge the close frame");
         impl->cut();
       });
   if (impl_->out.empty()) impl_->send_close();

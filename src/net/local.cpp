@@ -224,7 +224,7 @@ LocalServer::LocalServer(std::shared_ptr<Impl> impl) : impl_{std::move(impl)} {}
 std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
     Loop& loop, const std::string& path, OnLine on_line) {
   const auto failed = [&path](int error) {
-    return std::unexpected{"cannot listen at " + path + ": " +
+    return std::unexpected{"cannot listen on " + path + ": " +
                            std::generic_category().message(error)};
   };
   const auto address = address_of(path);

@@ -80,12 +80,12 @@ bool ask_in_thread(const std::string& host, Ask ask, Done done) {
   return started;
 }
 
-LookupError too_many() { return {"too many lookups of names are hanging already", true}; }
+LookupError too_many() { return {"too many DNS lookups are already pending", true}; }
 
 LookupError too_slow(Duration limit) {
-  return {"no answer about the name within " +
-              std::to_string(limit / std::chrono::milliseconds{1}) + " ms",
-          true};
+  return {
+      "DNS lookup timed out after " + std::to_string(limit / std::chrono::milliseconds{1}) + " ms",
+      true};
 }
 
 }  // namespace
@@ -125,7 +125,7 @@ Lookup ask_system(const std::string& host) {
     addresses.push_back(endpoint.address());
   }
   freeaddrinfo(found);
-  if (addresses.empty()) return std::unexpected{LookupError{"the name has no address"}};
+  if (addresses.empty()) return std::unexpected{LookupError{"the hostname has no IP address"}};
   return addresses;
 }
 

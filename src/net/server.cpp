@@ -56,7 +56,7 @@ std::expected<Addresses, ListenError> addresses_of(const std::string& host) {
   if (!found) {
     return std::unexpected{ListenError{ListenError::Kind::no_such_address,
                                        "cannot listen on " + host + ": " + found.error().clause +
-                                           "; give an address of this machine"}};
+                                           "; specify one of this machine's addresses"}};
   }
   return *found;
 }
@@ -67,17 +67,20 @@ ListenError listen_error(const ServerOptions& options, const Endpoint& endpoint,
       "cannot listen on {} ({}): ", wire::to_text(wire::Address{options.host, endpoint.port()}),
       to_string(endpoint));
   if (error == asio::error::address_in_use) {
-    return {ListenError::Kind::in_use,
-            what + "another process listens there; stop it or choose another port"};
+    return {
+        ListenError::Kind::in_use,
+        what +
+            "the port is already in use; stop the process that is using it or choose another port"};
   }
   if (error == asio::error::access_denied) {
-    return {ListenError::Kind::not_permitted,
-            what + "this user may not use that port; choose one above 1023"};
+    return {ListenError::Kind::not_permitted, what + "permission denied; choose a port above 1023"};
   }
   if (error == boost::system::errc::address_not_available ||
       error == asio::error::address_family_not_supported) {
     return {ListenError::Kind::no_such_address,
-            what + "this machine has no such address; give one that it has, or :: for all of them"};
+            what +
+                "the address is not assigned to this machine; specify one of its addresses, or :: "
+                "to listen on all of them"};
   }
   return {ListenError::Kind::other, what + error.message()};
 }

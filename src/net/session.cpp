@@ -25,26 +25,27 @@ RequestBounds bounds_of(const ServerLimits& limits) {
 Rejection rejection_of(BrowserVerdict verdict, const RequestHead& head) {
   switch (verdict) {
     case BrowserVerdict::host_unknown:
-      return {421, "host_unknown", "The Host is not allowed",
-              "The Host is '" + head.host.value_or("") +
-                  "'; it must be localhost, a numeric address, the name of the machine or the "
-                  "advertised one, or one of DUCK_ALLOWED_HOSTS."};
+      return {421, "host_unknown", "Host not allowed",
+              "The Host header '" + head.host.value_or("") +
+                  "' is not allowed. Use localhost, an IP address, the machine's hostname or its "
+                  "advertised name, or add the name to DUCK_ALLOWED_HOSTS."};
     case BrowserVerdict::origin_at_peer:
-      return {403, "browser_refused", "/peer is not for browsers",
-              "A request for /peer may carry no Origin; this one carries '" +
+      return {403, "browser_refused", "Browsers cannot connect to /peer",
+              "Requests to /peer must not have an Origin header, but this one has '" +
                   head.origin.value_or("") + "'."};
     case BrowserVerdict::foreign_origin:
-      return {403, "browser_refused", "Another site may not change this cluster",
-              "The Origin '" + head.origin.value_or("") + "' is not this node's own."};
+      return {403, "browser_refused", "Cross-site request rejected",
+              "The Origin header '" + head.origin.value_or("") +
+                  "' does not match this node. Other sites cannot change the cluster."};
     case BrowserVerdict::cross_site:
-      return {403, "browser_refused", "Another site may not change this cluster",
+      return {403, "browser_refused", "Cross-site request rejected",
               "Sec-Fetch-Site is '" + head.sec_fetch_site.value_or("") +
-                  "'; a change takes only same-origin or none."};
+                  "', but it must be same-origin or none for a request that changes the cluster."};
     case BrowserVerdict::not_json:
-      return {415, "not_json", "A POST must be JSON",
+      return {415, "not_json", "POST requests must use JSON",
               head.content_type
                   ? "The Content-Type is '" + *head.content_type + "'; it must be application/json."
-                  : "The Content-Type is missing; it must be application/json."};
+                  : "The Content-Type header is missing; it must be application/json."};
     case BrowserVerdict::allowed:
       break;
   }
@@ -242,13 +243,13 @@ bool Session::admit() {
   head_only_ = head.method == Method::head;
   take_absolute_form(head);
   if (head.http_1_1 && !head.host) {
-    reject({400, "bad_request", "The Host is missing", "HTTP/1.1 asks for a Host field."});
+    reject({400, "bad_request", "Missing Host header", "HTTP/1.1 requires a Host header."});
     return false;
   }
   const std::string_view target = head.target;
   if (!target.starts_with('/') && !(target == "*" && head.method == Method::options)) {
     reject({400, "bad_request", "The request target is not a path",
-            "The target must begin with '/': '" + head.target + "' does not."});
+            "The request target '" + head.target + "' must start with '/'."});
     return false;
   }
   const BrowserVerdict verdict = judge(head, on_loopback_, server_->hosts);
@@ -279,20 +280,20 @@ void Session::dispatch() {
 void Session::upgrade(const Request& asked) {
   const RequestHead& head = parser_.head();
   if (head.method != Method::get) {
-    return reject({405, "method_not_allowed", "/peer takes only GET",
-                   "/peer is a WebSocket: ask for it with GET and an upgrade."},
+    return reject({405, "method_not_allowed", "/peer only supports GET",
+                   "/peer is a WebSocket endpoint. Send a GET request with a WebSocket upgrade."},
                   {{"Allow", "GET"}});
   }
   const auto problem = websocket_problem(head);
   if (problem) {
-    return reject({426, "upgrade_required", "/peer is a WebSocket", *problem},
+    return reject({426, "upgrade_required", "/peer requires a WebSocket upgrade", *problem},
                   {{"Upgrade", "websocket"}, {"Sec-WebSocket-Version", "13"}});
   }
   std::string request = websocket_request(head);
   request.append(in_.data() + begin_, end_ - begin_);
   if (request.size() > upgrade_bytes_max) {
     return reject({400, "bad_request", "Too much data before the upgrade",
-                   "Wait for the answer to the upgrade before you send frames."});
+                   "Wait for the upgrade response before sending frames."});
   }
   if (server_->refuse_link) {
     if (auto refusal = server_->refuse_link(asked)) return respond(std::move(*refusal));
@@ -333,8 +334,8 @@ void Session::respond(Response answer) {
     write_answer(answer, form, bytes);
     if (!answer.valid_until || Loop::now() < *answer.valid_until) break;
     if (!answer.refresh || refreshes == refreshes_max) {
-      answer = problem_answer(503, "too_slow", "The lease ended before the answer was written",
-                              "The answer is not true any more; try again.");
+      answer = problem_answer(503, "too_slow", "The lease expired before the response was sent",
+                              "The response was out of date before it could be sent. Try again.");
     } else {
       // The function is moved out first, because the assignment destroys the answer that holds it.
       const auto refresh = std::move(answer.refresh);
@@ -399,13 +400,13 @@ void Session::run_out() {
     case Phase::header:
     case Phase::body:
       return reject({408, "too_slow", "The request took too long",
-                     fmt::format("The {} was not there after {} ms.",
+                     fmt::format("The request {} was not received within {} ms.",
                                  phase_ == Phase::header ? "header" : "body",
                                  time_for(phase_) / std::chrono::milliseconds{1})});
     case Phase::answering:
       keep_alive_ = false;
-      return respond(problem_answer(503, "no_answer", "This node found no answer in time",
-                                    "The request may still be carried out; look at /status."));
+      return respond(problem_answer(503, "no_answer", "The node did not respond in time",
+                                    "The request might still take effect. Check /status."));
     case Phase::idle:
     case Phase::greeted:
     case Phase::handshake:

@@ -99,7 +99,7 @@ void Stream::Impl::shake_hands(FairScheduler& scheduler, FairScheduler::Rank ran
   has_other_secret = tls->has_other_secret();
   if (!progress) return done(std::unexpected{progress.error()});
   if (progress->need == Tls::Need::end) {
-    return done(std::unexpected{std::string{"hung up in the TLS handshake"}});
+    return done(std::unexpected{std::string{"closed the connection during the TLS handshake"}});
   }
   caller = tls->caller();
   done(Handshake::done);

@@ -13,10 +13,10 @@ namespace duckduckgoose::store {
 namespace {
 
 constexpr std::string_view held_text =
-    "A record was saved here. If the file `record` is missing, it was lost:\n"
-    "`duckduckgoose reset` lets this node come back as a new one.\n";
+    "A state file was saved here. If the file `record` is missing, it has been lost.\n"
+    "In that case, run `duckduckgoose reset` so that this node can rejoin as a new node.\n";
 constexpr std::string_view cordon_text =
-    "The node of this host must not be the goose, until `duckduckgoose uncordon` is typed.\n";
+    "This node is cordoned: it cannot be the goose until you run `duckduckgoose uncordon`.\n";
 
 }  // namespace
 
@@ -309,11 +309,11 @@ Expected<std::string> Directory::free_name() {
     if (!taken) return std::unexpected(taken.error());
     if (!*taken) return name;
   }
-  return std::unexpected(
-      StoreError{.kind = StoreErrorKind::disk,
-                 .message = "cannot reset the data directory: " + path_ + " keeps the records of " +
-                            std::to_string(resets_max) + " resets already; remove the files " +
-                            path_of(reset_prefix) + "* that nobody needs"});
+  return std::unexpected(StoreError{
+      .kind = StoreErrorKind::disk,
+      .message = "cannot reset the data directory: " + path_ + " already contains " +
+                 std::to_string(resets_max) + " state files from earlier resets; delete any " +
+                 path_of(reset_prefix) + "* files that you no longer need"});
 }
 
 std::string Directory::path_of(std::string_view name) const {
@@ -321,9 +321,10 @@ std::string Directory::path_of(std::string_view name) const {
 }
 
 StoreError Directory::must_stop() const {
-  return {.kind = StoreErrorKind::must_stop,
-          .message = "this process must stop, because an earlier change of its data failed: " +
-                     failed_->message};
+  return {
+      .kind = StoreErrorKind::must_stop,
+      .message = "this process must stop because an earlier write to its data directory failed: " +
+                 failed_->message};
 }
 
 }  // namespace duckduckgoose::store

@@ -8,17 +8,18 @@ namespace {
 
 std::string_view advice(std::error_code error) {
   if (error.value() == EDQUOT)
-    return "free some space there, or raise the quota of the node's user";
+    return "free up disk space, or raise the disk quota of the user that runs the node";
   switch (static_cast<std::errc>(error.value())) {
     case std::errc::no_space_on_device:
-      return "free some space there and start the node again";
+      return "free up disk space and restart the node";
     case std::errc::permission_denied:
     case std::errc::operation_not_permitted:
-      return "give the node's user access to it, or choose another data directory with --data";
+      return "grant access to the user that runs the node, or choose another data directory with "
+             "--data";
     case std::errc::read_only_file_system:
-      return "mount it for writing, or choose another data directory with --data";
+      return "remount the file system read-write, or choose another data directory with --data";
     case std::errc::no_such_file_or_directory:
-      return "look if it was deleted, or if its disk is not mounted, and start the node again";
+      return "check whether it was deleted or its disk is not mounted, then restart the node";
     case std::errc::not_a_directory:
     case std::errc::is_a_directory:
     case std::errc::too_many_symbolic_link_levels:
@@ -26,9 +27,9 @@ std::string_view advice(std::error_code error) {
       return "choose another data directory with --data";
     case std::errc::too_many_files_open:
     case std::errc::too_many_files_open_in_system:
-      return "raise the limit of open files (ulimit -n) and start the node again";
+      return "raise the open file limit (ulimit -n) and restart the node";
     default:
-      return "check the disk (the kernel's log says more) and start the node again";
+      return "check the disk (see the kernel log for details) and restart the node";
   }
 }
 

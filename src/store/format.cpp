@@ -138,7 +138,8 @@ class Reader {
   template <class T>
   void field(std::string_view name, T& value) {
     const auto found = lines_of(name);
-    if (found.size() != 1) return complain(name, found.empty() ? "is missing" : "is there twice");
+    if (found.size() != 1)
+      return complain(name, found.empty() ? "is missing" : "appears more than once");
     if (!parse(found.front(), value)) malformed(name, found.front());
   }
 
@@ -155,7 +156,7 @@ class Reader {
   void option(std::string_view name, std::optional<T>& entry, VisitEntry visit_entry) {
     std::vector<T> entries;
     list(name, entries, visit_entry);
-    if (entries.size() > 1) complain(name, "is there twice");
+    if (entries.size() > 1) complain(name, "appears more than once");
     if (!entries.empty()) entry = std::move(entries.front());
   }
 
@@ -190,11 +191,11 @@ class Reader {
   }
 
   void malformed(std::string_view name, std::string_view value) {
-    complain(name, "has a value that this version does not know: " + abridged(value));
+    complain(name, "has a value that this version does not recognise: " + abridged(value));
   }
 
   void complain(std::string_view name, std::string_view what) {
-    if (complaint_.empty()) complaint_.append("its field ").append(name).append(" ").append(what);
+    if (complaint_.empty()) complaint_.append("field ").append(name).append(" ").append(what);
   }
 
   std::vector<std::string_view> lines_;
@@ -223,10 +224,10 @@ std::expected<std::string_view, Unreadable> unsealed(std::string_view text) {
   const std::string_view last = text.substr(begin);
   if (const std::string_view body = text.substr(0, begin); last == end_line(body)) return body;
   if (!last.starts_with("end ")) {
-    return damaged("it was cut short or overwritten: after " + std::to_string(text.size()) +
-                   " bytes its end line is missing");
+    return damaged("it was truncated or overwritten (no end line after " +
+                   std::to_string(text.size()) + " bytes)");
   }
-  return damaged("its end line is " + abridged(last) + ", but what is before it asks for " +
+  return damaged("checksum mismatch: its end line is " + abridged(last) + ", but should be " +
                  abridged(end_line(text.substr(0, begin))));
 }
 
@@ -235,8 +236,7 @@ std::expected<std::string_view, Unreadable> unsealed(std::string_view text) {
 std::expected<std::vector<std::string_view>, Unreadable> checked(std::string_view text) {
   if (text.empty()) return damaged("it is empty");
   if (text.size() > record_bytes_max) {
-    return damaged("it is longer than the " + std::to_string(record_bytes_max) +
-                   " bytes that a record may have");
+    return damaged("it exceeds the maximum size of " + std::to_string(record_bytes_max) + " bytes");
   }
   const bool is_first_format =  // which has no hot part
       text.starts_with(title) && text.substr(title.size()).starts_with("1\n");
@@ -245,14 +245,14 @@ std::expected<std::vector<std::string_view>, Unreadable> checked(std::string_vie
   if (!body) return std::unexpected(body.error());
   std::vector<std::string_view> lines = lines_in(*body);
   if (lines.size() < 2 || !lines[0].starts_with(title) || !lines[1].starts_with(written_by)) {
-    return damaged("it does not begin as a record does");
+    return damaged("it does not start with a state file header");
   }
   if (is_first_format) return lines;
   const std::string_view cold = text.substr(hot.size());
   const std::string wanted = cold_line(cold);
   if (hot.size() != hot_bytes || lines.back() != wanted.substr(0, wanted.size() - 1)) {
-    return damaged("its first " + std::to_string(hot_bytes) + " bytes end with " +
-                   abridged(lines.back()) + ", but what is after them asks for " +
+    return damaged("checksum mismatch: its first " + std::to_string(hot_bytes) +
+                   " bytes end with " + abridged(lines.back()) + ", but should end with " +
                    abridged(wanted));
   }
   return lines;
@@ -262,7 +262,7 @@ std::expected<std::vector<std::string_view>, Unreadable> checked(std::string_vie
 std::expected<Record, Unreadable> with_saves(Record record, const std::vector<std::uint64_t>& saves,
                                              const std::string& complaint) {
   if (!complaint.empty()) return damaged(complaint);
-  if (saves.size() > record.seen.size()) return damaged("its field seen.saves has too many");
+  if (saves.size() > record.seen.size()) return damaged("field seen.saves has too many entries");
   for (std::size_t at = 0; at < saves.size(); ++at) record.seen[at].saves = saves[at];
   return record;
 }
@@ -305,7 +305,7 @@ std::expected<Record, Unreadable> from_text(std::string_view text) {
   const std::string_view format = lines->at(0).substr(title.size());
   if (format != "1" && format != std::to_string(record_format)) {
     return std::unexpected(Unreadable{Unreadable::Why::unknown_format,
-                                      fmt::format("it has format {}, written by duckduckgoose {}",
+                                      fmt::format("it uses format {} (written by duckduckgoose {})",
                                                   format, lines->at(1).substr(written_by.size()))});
   }
   if (format != "1") {
@@ -319,7 +319,8 @@ std::expected<Record, Unreadable> from_text(std::string_view text) {
   if (format != "1") reader.field(seen_saves, seen_hot);
   visit_cold(reader, record, seen_hot.size());
   auto read = with_saves(std::move(record), seen_hot, reader.complaint());
-  if (read && read->node.id == NodeId{}) return damaged("its field node.id is 0, which is no id");
+  if (read && read->node.id == NodeId{})
+    return damaged("field node.id is 0, which is not a valid id");
   return read;
 }
 

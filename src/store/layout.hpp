@@ -25,10 +25,10 @@ inline constexpr const char* history_name = "history";
 inline constexpr const char* history_new_name = "history.new";
 
 inline constexpr std::string_view to_open = "open the data directory";
-inline constexpr std::string_view to_load = "load the record";
-inline constexpr std::string_view to_save = "save the record, so the node must stop";
+inline constexpr std::string_view to_load = "load the state file";
+inline constexpr std::string_view to_save = "save the state file, so the node must stop";
 inline constexpr std::string_view to_reset = "reset the data directory";
-inline constexpr std::string_view to_cordon = "note that this node is cordoned, or not";
-inline constexpr std::string_view to_note_run = "keep the note of this run";
+inline constexpr std::string_view to_cordon = "save this node's cordon state";
+inline constexpr std::string_view to_note_run = "track this run in the data directory";
 
 }  // namespace duckduckgoose::store

@@ -90,8 +90,8 @@ Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& 
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::in_use,
         .message = "the data directory " + path + " is in use by " + holder(files, directory) +
-                   ": two nodes never share one; stop that node, or give this one "
-                   "another with --data (removing the lock file does not help)"});
+                   ": nodes cannot share a data directory; stop the other node, or choose a "
+                   "different directory with --data (removing the lock file does not help)"});
   };
   // Two locks. The one on the directory stays when somebody removes the lock file. The one on the
   // file may also be seen by other machines, on a network file system.

@@ -17,9 +17,9 @@ std::expected<std::uint64_t, StoreError> random_bits() {
   if (got != ssize_t{sizeof bits}) {
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::disk,
-        .message =
-            "cannot draw random bits: getrandom failed: " + std::generic_category().message(errno) +
-            "; allow the node this system call (Linux 3.17 or newer has it)"});
+        .message = "cannot generate random numbers: getrandom failed: " +
+                   std::generic_category().message(errno) +
+                   "; allow the node to use this system call (requires Linux 3.17 or later)"});
   }
   return bits;
 }

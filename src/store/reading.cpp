@@ -14,8 +14,8 @@ namespace duckduckgoose::store {
 namespace {
 
 std::string over_again(const std::string& path) {
-  return "`duckduckgoose reset --data " + path +
-         "` keeps it aside and lets this node come back as a new one";
+  return "run `duckduckgoose reset --data " + path +
+         "` to set any old state aside and let this node rejoin as a new node";
 }
 
 /// The error for a record that cannot be read. The node must not go on with a doubtful record,
@@ -24,15 +24,15 @@ StoreError unreadable(const Unreadable& why, const std::string& path) {
   const std::string file = path + "/" + record_name;
   if (why.why == Unreadable::Why::damaged) {
     return {.kind = StoreErrorKind::damaged,
-            .message = "the record " + file + " is damaged: " + why.detail +
-                       "; the node does not guess what it said: check the disk, then " +
-                       over_again(path) + " (an older copy of the record would be refused)"};
+            .message = "the state file " + file + " is corrupt: " + why.detail +
+                       "; the node cannot start safely, so check the disk, then " +
+                       over_again(path) + " (an older copy of the state file would be rejected)"};
   }
   return {.kind = StoreErrorKind::unknown_format,
-          .message = "the record " + file + " cannot be read: " + why.detail + ", and this is " +
-                     std::string{program_version} + ", which reads formats 1 to " +
-                     std::to_string(record_format) + "; start that version, or " +
-                     over_again(path)};
+          .message = "cannot read the state file " + file + ": " + why.detail +
+                     ", but this version (" + std::string{program_version} +
+                     ") only reads formats 1 to " + std::to_string(record_format) +
+                     "; use the version that wrote the file, or " + over_again(path)};
 }
 
 /// A record may look damaged because a node writes over its hot part at that moment. That takes
@@ -66,9 +66,9 @@ Expected<Loaded> load_from(Files& files, Handle directory, const std::string& pa
     if (!*marked) return Loaded{};
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::vanished,
-        .message = "the record " + file_path + " is gone, and there was one (" + held_name +
-                   " says so): the node does not start as if it had never voted; put exactly "
-                   "that file back if it was moved, or " +
+        .message = "the state file " + file_path + " is missing, but " + held_name +
+                   " shows that it existed; the node cannot start safely without knowing how it "
+                   "voted. If the file was moved, put that exact file back; otherwise, " +
                    over_again(path)});
   }
   if (!opened) return call_failed(to_load, file_path, "open", opened.error());

@@ -83,21 +83,22 @@ Secret Secret::draw() {
 std::expected<Secret, std::string> Secret::parse(std::string_view text) {
   constexpr std::string_view prefix_in_base64 = "ZHVja2R1Y2tnb29z";
   if (text.starts_with(prefix_in_base64)) {
-    return std::unexpected("is in base64, like the values in a Secret of Kubernetes: decode it");
+    return std::unexpected(
+        "is base64-encoded, like the values in a Kubernetes Secret; decode it first");
   }
   if (!text.starts_with(prefix) && text.contains(prefix)) {
-    return std::unexpected("has more before the secret: a line has the secret alone");
+    return std::unexpected("has extra text before the secret; put the secret on its own line");
   }
   if (!text.starts_with(prefix)) {
-    return std::unexpected("is no secret: those begin with " + std::string{prefix});
+    return std::unexpected("is not a secret: a secret starts with " + std::string{prefix});
   }
   text.remove_prefix(prefix.size());
   if (text.size() != coded_letters) {
-    return std::unexpected(std::string{text.size() < coded_letters ? "is cut off" : "is too long"} +
-                           ": a secret has " + std::to_string(prefix.size() + coded_letters) +
-                           " characters");
+    return std::unexpected(
+        std::string{text.size() < coded_letters ? "is truncated" : "is too long"} +
+        ": a secret has " + std::to_string(prefix.size() + coded_letters) + " characters");
   }
-  constexpr const char* damaged = "was not copied exactly: its checksum is wrong";
+  constexpr const char* damaged = "has an incorrect checksum; the secret was not copied correctly";
   const auto coded = decode(text);
   if (!coded) return std::unexpected(damaged);
   Secret secret;
@@ -154,16 +155,16 @@ std::expected<Secrets, std::string> Secrets::parse(std::string_view bytes) {
       const auto secret = Secret::parse(word);
       if (!secret) {
         const std::string mistake = wire::common_mistake(word);  // shows nothing of the text
-        return std::unexpected("is wrong: line " + std::to_string(number) + " " +
+        return std::unexpected("is invalid: line " + std::to_string(number) + " " +
                                (mistake.empty() ? secret.error() : mistake));
       }
       if (all.size() == secrets_max) {
-        return std::unexpected("has more than " + std::to_string(secrets_max) + " secrets");
+        return std::unexpected("contains more than " + std::to_string(secrets_max) + " secrets");
       }
       all.push_back(*secret);
     }
   }
-  if (all.empty()) return std::unexpected("has no secret in it");
+  if (all.empty()) return std::unexpected("does not contain a secret");
   return Secrets{std::move(all)};
 }
 

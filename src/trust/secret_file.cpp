@@ -20,11 +20,11 @@ constexpr std::string_view missing = "missing ";
 std::string advice(int error, const std::string& path) {
   switch (error) {
     case ENOENT:
-      return "; copy it from a machine of the cluster. If none has it yet, type `duckduckgoose "
-             "secret " +
-             path + "` on one";
+      return "; copy it from another machine in the cluster, or, if no machine has it yet, "
+             "generate it on one of them with `duckduckgoose secret " +
+             path + "`";
     case EACCES:
-      return "; do this as root, or as the owner of the file";
+      return "; run the command as root or as the file's owner";
     default:
       return "";
   }
@@ -50,21 +50,23 @@ std::expected<SecretFile, std::string> read_secret_file(const std::string& path)
   const Descriptor file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)};
   if (!file.is_open() && is_secret_itself(path)) {
     return std::unexpected(
-        "the name of the secret file is a secret itself: write it into a file, and give the path "
-        "of that file");
+        "expected the path of a secret file, but got the secret itself; save the secret to a file "
+        "and specify that file's path");
   }
   struct stat found{};
   if (!file.is_open() || fstat(file.get(), &found) != 0) return failed("read", path, errno);
   if (!S_ISREG(found.st_mode)) {
-    return std::unexpected("cannot read the secret file " + path + ": it is no regular file");
+    return std::unexpected("cannot read the secret file " + path + ": not a regular file");
   }
   if ((found.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    return std::unexpected("the secret file " + path + " can be changed by others, who could let " +
-                           "anybody into the cluster; type: chmod go-w " + path);
+    return std::unexpected(
+        "the secret file " + path +
+        " is writable by other users, who could let anyone into the cluster; run: chmod go-w " +
+        path);
   }
   if (static_cast<std::size_t>(found.st_size) > file_bytes_max) {
     return std::unexpected("the secret file " + path +
-                           " has more than 64 KiB, and a secret is one line");
+                           " is larger than 64 KiB; a secret is only one line");
   }
   std::string text(file_bytes_max, '\0');
   std::size_t size = 0;
@@ -92,18 +94,18 @@ std::expected<Secret, std::string> make_secret_file(const std::string& path) {
   std::error_code error;
   const std::filesystem::path folder = std::filesystem::path{path}.parent_path();
   if (!folder.empty()) std::filesystem::create_directories(folder, error);
-  if (error) return failed("make", path, error.value());
+  if (error) return failed("create", path, error.value());
 
   Descriptor file{open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)};
   const int reason_not_made = errno;
   if (!file.is_open() && reason_not_made == EEXIST) {
     const bool is_empty = std::filesystem::file_size(path, error) == 0;
     return std::unexpected(
-        path + (is_empty ? " is there already, and is empty: delete it first"
-                         : " is there already, and is not overwritten. All machines of a cluster "
-                           "need the same secret: copy this file to the others"));
+        path + (is_empty ? " already exists but is empty; delete it first"
+                         : " already exists and was not overwritten; all machines in a cluster "
+                           "need the same secret, so copy this file to the other machines"));
   }
-  if (!file.is_open()) return failed("make", path, reason_not_made);
+  if (!file.is_open()) return failed("create", path, reason_not_made);
   const Secret secret = Secret::draw();
   const std::string line = secret.text() + "\n";
   if (write(file.get(), line.data(), line.size()) != static_cast<ssize_t>(line.size()) ||

@@ -105,9 +105,9 @@ std::string why_certificate_is_refused(Tls::Impl& it) {
       it.has_other_secret = true;
       return "shows a certificate of another secret";
     case X509_V_ERR_INVALID_PURPOSE:
-      return "shows a certificate that is not for a node";
+      return "presented a certificate that is not a node certificate";
     default:
-      return std::string{"shows a certificate that is refused: "} +
+      return std::string{"presented a certificate that failed verification: "} +
              X509_verify_cert_error_string(reason);
   }
 }
@@ -125,15 +125,16 @@ std::string why_tls_failed(Tls::Impl& it) {
       return "does not trust the first line of our secret file";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
-      return "does not speak TLS 1.3";
+      return "does not support TLS 1.3";
     case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE:
-      return "has no secret";
+      return "has no shared secret";
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
       return "does not speak TLS";
     default: {
       const char* reason = ERR_reason_error_string(error);
-      return std::string{"ended TLS: "} + (reason != nullptr ? reason : "no reason is known");
+      return std::string{"aborted the TLS connection: "} +
+             (reason != nullptr ? reason : "unknown reason");
     }
   }
 }
@@ -157,13 +158,13 @@ std::expected<Tls::Progress, std::string> progress(Tls::Impl& it, int result, st
       return Tls::Progress{.need = end};
     default:
       it.usable = false;
-      if (it.new_keys > new_keys_max) return std::unexpected("took too many new keys");
-      if (it.error == ETIMEDOUT) return std::unexpected("did not answer any more");
+      if (it.new_keys > new_keys_max) return std::unexpected("sent too many TLS key updates");
+      if (it.error == ETIMEDOUT) return std::unexpected("stopped responding");
       if (it.error != 0) {
-        return std::unexpected("broke the connection: " +
+        return std::unexpected("dropped the connection: " +
                                std::generic_category().message(it.error));
       }
-      if (it.ended) return std::unexpected("ended the connection");
+      if (it.ended) return std::unexpected("closed the connection");
       return std::unexpected(why_tls_failed(it));
   }
 }

@@ -102,7 +102,7 @@ class Tls {
 
 /// The advice that is appended to the error message if two machines have different secrets.
 inline constexpr std::string_view advice_about_secret =
-    "; all machines of a cluster need the same secret: copy /etc/duckduckgoose/secret from one of "
-    "them to the machine that has another, and restart the node there";
+    "; all machines in a cluster need the same secret, so copy /etc/duckduckgoose/secret from one "
+    "of them to the machine whose secret differs, then restart that machine's node";
 
 }  // namespace duckduckgoose::trust

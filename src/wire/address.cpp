@@ -33,7 +33,7 @@ bool is_v6(std::string_view host) {
 }
 
 std::unexpected<WireError> refused(std::string_view text, std::string_view rule) {
-  return invalid(wire::quoted(text) + " is no address: " + std::string{rule});
+  return invalid("invalid address " + wire::quoted(text) + ": " + std::string{rule});
 }
 
 }  // namespace
@@ -43,39 +43,39 @@ std::expected<std::uint16_t, WireError> parse_port(std::string_view text) {
   const char* const end = text.data() + text.size();
   const auto [rest, failure] = std::from_chars(text.data(), end, port);
   if (failure != std::errc{} || rest != end || port == 0 || text.starts_with('0')) {
-    return invalid(wire::quoted(text) + " is no port: a whole number from 1 to 65535");
+    return invalid("invalid port " + wire::quoted(text) + ": expected a number from 1 to 65535");
   }
   return port;
 }
 
 std::expected<Address, WireError> parse_address(std::string_view text) {
   if (text.contains("://")) {
-    return refused(text, "it needs no scheme; write HOST:PORT, as in localhost:4001");
+    return refused(text, "expected HOST:PORT without a scheme, such as localhost:4001");
   }
   if (text.contains(' ') && !text.starts_with('[')) {
-    return refused(text, "it has a space; write HOST:PORT, and between two of them a comma");
+    return refused(text, "expected HOST:PORT without spaces; separate addresses with commas");
   }
   const auto colon = text.rfind(':');
   const bool bracketed = text.starts_with('[');
   if (colon == std::string_view::npos || (bracketed && text.back() == ']')) {
-    return refused(text, "it has no port; write HOST:PORT, as in localhost:4001");
+    return refused(text, "missing port; expected HOST:PORT, such as localhost:4001");
   }
   if (colon + 1 == text.size()) {
-    return refused(text, "behind the ':' stands its port, without a blank, as in localhost:4001");
+    return refused(text, "expected a port directly after ':', as in localhost:4001");
   }
   std::string_view host = text.substr(0, colon);
   if (bracketed) {
-    if (!host.ends_with(']')) return refused(text, "']' is missing before the port");
+    if (!host.ends_with(']')) return refused(text, "missing ']' before the port");
     host = host.substr(1, host.size() - 2);
     if (host.size() > host_bytes_max || !is_v6(host))
-      return refused(text, "between '[' and ']' stands an IPv6 address");
+      return refused(text, "expected an IPv6 address between '[' and ']'");
   } else if (host.find(':') != std::string_view::npos) {
     return refused(text,
-                   "between two addresses stands a comma, and an IPv6 address stands in brackets, "
-                   "as in [::1]:4001");
+                   "too many colons; separate addresses with commas, and put an IPv6 address in "
+                   "brackets, as in [::1]:4001");
   } else if (host.empty() || host.size() > host_bytes_max ||
              !std::ranges::all_of(host, is_host_char)) {
-    return refused(text, "a host is 1 to 253 letters, digits, '.', '_' or '-'");
+    return refused(text, "the host must be 1 to 253 letters, digits, '.', '_' or '-'");
   }
   const auto port = parse_port(text.substr(colon + 1));
   if (!port) return refused(text, port.error().reason);
@@ -89,16 +89,16 @@ std::expected<std::vector<Address>, WireError> parse_addresses(std::string_view 
     if (!address) return std::unexpected(address.error());
     *address = to_lower(*address);
     if (std::ranges::find(addresses, *address) != addresses.end()) {
-      return invalid(wire::quoted(item) + " stands twice in the list of addresses");
+      return invalid("address " + wire::quoted(item) + " is listed twice");
     }
     if (addresses.size() == addresses_max) {
-      return invalid("a list of addresses has at most " + std::to_string(addresses_max) +
-                     " of them");
+      return invalid("too many addresses: the limit is " + std::to_string(addresses_max));
     }
     addresses.push_back(std::move(*address));
   }
   if (addresses.empty()) {
-    return invalid(wire::quoted(text) + " names no address; write them as in a:4001,b:4001,c:4001");
+    return invalid("invalid address list " + wire::quoted(text) +
+                   ": expected one or more addresses, such as a:4001,b:4001,c:4001");
   }
   return addresses;
 }

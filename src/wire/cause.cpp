@@ -23,13 +23,13 @@ constexpr std::array<ReleaseWords, 11> release_words{{
     {ReleaseReason::handover, "handed over", "handover"},
     {ReleaseReason::stopped, "was stopped by its operator", "handover"},
     {ReleaseReason::removed, "had to leave the cluster", "removed"},
-    {ReleaseReason::unhealthy, "failed its health command", "unhealthy"},
-    {ReleaseReason::command_failed, "failed at its command, hook or address", "command_failed"},
+    {ReleaseReason::unhealthy, "failed its health check", "unhealthy"},
+    {ReleaseReason::command_failed, "had a command, hook or virtual IP failure", "command_failed"},
     {ReleaseReason::command_ended, "finished its command", "handover"},
-    {ReleaseReason::keeper_silent, "got no answer from its keeper", "unguarded"},
+    {ReleaseReason::keeper_silent, "got no response from its keeper", "unguarded"},
     {ReleaseReason::keeper_dead, "lost its keeper", "unguarded"},
     {ReleaseReason::lease_ran_low, "could not renew its lease in time", "lease_ran_low"},
-    {ReleaseReason::lost_election, "lost its election", "handover"},
+    {ReleaseReason::lost_election, "lost the election", "handover"},
     {ReleaseReason::dead, "died", "proof_of_death"},
 }};
 
@@ -47,20 +47,35 @@ struct Phrases {
   std::string_view why_silent;
 
   [[nodiscard]] std::string name(std::optional<NodeId> id) const {
-    return id ? names.name_of(*id) : "a goose";
+    return id ? names.name_of(*id) : "the previous goose";
   }
 
   [[nodiscard]] bool is_again() const { return goose && cause.previous == goose; }
 
-  /// "; elected by n2, n3". A goose that is elected again is not in this list: the sentence has
-  /// named it already.
-  [[nodiscard]] std::string elected() const {
+  /// "was elected by n2 and n3", to follow the name of the goose. A goose that is re-elected is not
+  /// in this list: the sentence has named it already. Empty: there is no goose, or no electors.
+  [[nodiscard]] std::string was_elected() const {
     if (!goose || cause.electors.empty()) return {};
     std::vector<NodeId> electors = cause.electors;
     if (is_again()) std::erase(electors, *goose);
-    const std::string by = names.names_of(electors);
-    return std::string{is_again() ? "; elected again" : "; elected"} + (by.empty() ? "" : " by ") +
-           by;
+    if (electors.size() == 1 && electors.front() == *goose) return "elected itself";
+    std::string text = is_again() ? "was re-elected" : "was elected";
+    if (electors.empty()) return text;
+    const std::string last = names.name_of(electors.back());
+    electors.pop_back();
+    return text + " by " + (electors.empty() ? last : names.names_of(electors) + " and " + last);
+  }
+
+  /// The result of the election as a clause of its own: "; n2 was elected by n2 and n3".
+  [[nodiscard]] std::string elected() const {
+    const std::string result = was_elected();
+    return result.empty() ? "" : "; " + name(goose) + " " + result;
+  }
+
+  /// The same for a sentence whose subject is the goose: " and was elected by n2 and n3".
+  [[nodiscard]] std::string and_elected() const {
+    const std::string result = was_elected();
+    return result.empty() ? "" : " and " + result;
   }
 
   [[nodiscard]] std::string handover() const {
@@ -77,21 +92,23 @@ struct Phrases {
       return "the cluster was recovered on " + name(cause.previous) +
              (goose ? "" : " and has had no goose since");
     }
-    if (!goose) return "the cluster was founded and has had no goose yet";
-    if (cause.electors.size() <= 1) return names.name_of(*goose) + " founded the cluster";
-    return names.name_of(*goose) + " is the first goose of the cluster" + elected();
+    if (!goose) return "the cluster is new and has not elected a goose yet";
+    if (cause.electors.size() <= 1) return names.name_of(*goose) + " created the cluster";
+    return names.name_of(*goose) + " " + was_elected() + " as the cluster's first goose";
   }
 
   [[nodiscard]] std::string promise_ran_out() const {
-    if (!cause.previous) return "it had heard of no goose since its start" + elected();
-    return "no contact with the goose " + name(cause.previous) + " for " +
+    if (!cause.previous) {
+      return (goose ? name(goose) : "the node") + " found no goose after starting" + and_elected();
+    }
+    return "the previous goose, " + name(cause.previous) + ", did not respond for " +
            format_duration(cause.quiet) +
            (why_silent.empty() ? "" : ": " + std::string{why_silent}) + elected();
   }
 
   [[nodiscard]] std::string lost_majority() const {
-    if (cause.of == 1) return name(cause.previous) + " stood still for too long" + elected();
-    return name(cause.previous) + " heard from only " + std::to_string(cause.heard) + " of " +
+    if (cause.of == 1) return name(cause.previous) + " stalled for too long" + elected();
+    return name(cause.previous) + " could reach only " + std::to_string(cause.heard) + " of " +
            std::to_string(cause.of) + " voters" + elected();
   }
 };
@@ -101,7 +118,7 @@ constexpr std::array<std::string_view, std::variant_size_v<NoGoose>> no_goose_co
     "standing_aside",   "hook_failed", "cleaning_up", "electing"};
 
 std::string text_of(const WaitingToFound& it) {
-  return "this node " + (it.message.empty() ? "waits for a cluster to join" : it.message);
+  return "this node " + (it.message.empty() ? "is waiting to join a cluster" : it.message);
 }
 
 std::string text_of(const NoMajority& it, bool names_voters = true) {
@@ -109,45 +126,49 @@ std::string text_of(const NoMajority& it, bool names_voters = true) {
     return node.name + " (" + node.why + ")";
   };
   return std::to_string(it.unreachable.size()) + " of " + std::to_string(it.voters) +
-         (it.voters == 1 ? " voter" : " voters") + " unreachable" +
+         (it.voters == 1 ? " voter" : " voters") +
+         (it.unreachable.size() == 1 ? " is unreachable" : " are unreachable") +
          (names_voters ? ": " + joined(it.unreachable, with_reason) : "") +
-         (it.may_be_for_ever ? "; if they never come back, stop a voter that is left, run "
-                               "`duckduckgoose recover` on its data, and start it again"
+         (it.may_be_for_ever ? "; if they never come back, stop a surviving voter, run "
+                               "`duckduckgoose recover` on its data directory, and start it again"
                              : "");
 }
 
 std::string text_of(const Promised& it) {
   const std::string left = format_duration(it.left);
   if (it.restarted_ago) {
-    return "this node restarted " + format_duration(*it.restarted_ago) + " ago and may vote in " +
-           left;
+    return "this node restarted " + format_duration(*it.restarted_ago) +
+           " ago and must wait another " + left + " before it can vote";
   }
-  return "this node promised its vote to " + it.to + " for " + left + " more";
+  return "this node has promised its vote to " + it.to + " for another " + left;
 }
 
 std::string text_of(const ForeignCluster& it) {
-  return it.address + " is in another cluster that is also named " + it.cluster + ": " +
-         to_text(it.theirs) + ", this node is in " + to_text(it.mine) +
-         "; stop the nodes of the wrong one, reset them, and start them again";
+  return it.address + " belongs to a different cluster that is also named " + it.cluster + " (ID " +
+         to_text(it.theirs) + "), while this node belongs to " + to_text(it.mine) +
+         "; stop the nodes of the unwanted cluster, reset them, and start them again";
 }
 
-std::string text_of(const DiskFailed& it) { return "the record could not be saved: " + it.what; }
+std::string text_of(const DiskFailed& it) {
+  return "the state file could not be saved: " + it.what;
+}
 
 std::string text_of(const StandingAside& it) {
-  return "this node will not be the goose for " + format_duration(it.left) + ", because " + it.why +
-         "; no other node has taken over";
+  return "this node will not become the goose for another " + format_duration(it.left) +
+         " because " + it.why + "; no other node has taken over";
 }
 
 std::string text_of(const HookFailed& it) {
-  return "the on-duck hook of this node failed (" + it.how +
-         "), so the node does not become the goose until it succeeds";
+  return "the on-duck hook on this node failed (" + it.how +
+         "), so the node cannot become the goose until the hook succeeds";
 }
 
 std::string text_of(const CleaningUp& it) { return "this node " + it.what; }
 
 std::string text_of(const Electing& it) {
-  return it.since_then.empty() ? "the voters elect a goose in term " + std::to_string(it.term.value)
-                               : it.since_then;
+  return it.since_then.empty()
+             ? "the voters are electing a goose in term " + std::to_string(it.term.value)
+             : it.since_then;
 }
 
 }  // namespace
@@ -163,21 +184,21 @@ std::string message_of(const Cause& cause, std::optional<NodeId> goose, const Na
   const Phrases phrases{cause, goose, names, why_silent};
   switch (cause.code) {
     case CauseCode::none_yet:
-      return "no goose was seen yet";
+      return "no goose has been seen yet";
     case CauseCode::founded:
       return phrases.founded();
     case CauseCode::handover:
       return phrases.handover();
     case CauseCode::proof_of_death:
-      return phrases.name(cause.previous) + " died, and its keeper told the voters" +
+      return phrases.name(cause.previous) + " died and its keeper notified the voters" +
              phrases.elected();
     case CauseCode::promise_ran_out:
       return phrases.promise_ran_out();
     case CauseCode::lost_majority:
       return phrases.lost_majority();
     case CauseCode::newer_term:
-      return phrases.name(cause.previous) +
-             " stepped down, because another node had started an election" + phrases.elected();
+      return phrases.name(cause.previous) + " stepped down when another node started an election" +
+             phrases.elected();
   }
   std::unreachable();
 }

@@ -42,7 +42,7 @@ bool is_unit(const Unit& unit, std::string_view name) {
 }
 
 WireError no_duration(std::string_view text, std::string_view why) {
-  return WireError{wire::quoted(text) + " is no duration: " + std::string{why}};
+  return WireError{"invalid duration " + wire::quoted(text) + ": " + std::string{why}};
 }
 
 /// The length of "5" of a unit behind "1.". None: it is no whole number of microseconds.
@@ -65,7 +65,8 @@ std::expected<Duration, WireError> parse_duration(std::string_view text) {
   const auto [rest, failure] = std::from_chars(text.data(), end, count);
   std::string_view name{rest, static_cast<std::size_t>(end - rest)};
   if (failure == std::errc::invalid_argument || text.starts_with('-')) {
-    return std::unexpected(no_duration(text, "it is a number with its unit, as in 250ms or 2s"));
+    return std::unexpected(
+        no_duration(text, "expected a non-negative number with a unit, such as 250ms or 2s"));
   }
   std::string_view digits;
   if (name.starts_with('.')) {
@@ -75,20 +76,20 @@ std::expected<Duration, WireError> parse_duration(std::string_view text) {
   name.remove_prefix(std::min(name.find_first_not_of(' '), name.size()));
   if (name.empty()) {
     return std::unexpected(
-        no_duration(text, "a bare number has no unit; write 250ms, 2s, 5m or 1h"));
+        no_duration(text, "expected a number with a unit, such as 250ms, 2s, 5m or 1h"));
   }
   for (const Unit& unit : units) {
     if (!is_unit(unit, name)) continue;
     const auto more = fraction(digits, unit.length);
-    if (!more) return std::unexpected(no_duration(text, "it is finer than a microsecond"));
+    if (!more) return std::unexpected(no_duration(text, "must be a whole number of microseconds"));
     if (failure != std::errc{} || count > (duration_max - *more) / unit.length) {
-      return std::unexpected(no_duration(text, "more than 366 days"));
+      return std::unexpected(no_duration(text, "the maximum is 366 days"));
     }
     return count * unit.length + *more;
   }
-  return std::unexpected(no_duration(text, "the unit " + wire::quoted(name) +
-                                               " is not known; write one number and us, ms, s, m, "
-                                               "h or d, as in 1.5s"));
+  return std::unexpected(no_duration(
+      text, "unknown unit " + wire::quoted(name) +
+                "; expected a single number followed by us, ms, s, m, h or d, such as 1.5s"));
 }
 
 std::string format_duration(Duration duration) {
@@ -114,7 +115,8 @@ std::string to_text(WallTime time) {
 std::expected<WallTime, WireError> parse_time(std::string_view text) {
   constexpr std::string_view form = "0000-00-00T00:00:00.000Z";
   const auto refused = [&] {
-    return invalid(wire::quoted(text) + " is no time: the form is 2026-11-24T00:06:11.123Z");
+    return invalid("invalid timestamp " + wire::quoted(text) +
+                   ": expected the format 2026-11-24T00:06:11.123Z");
   };
   if (text.size() != form.size()) return refused();
   for (std::size_t i = 0; i < form.size(); ++i) {

@@ -34,7 +34,7 @@ static_assert(json::arity<Welcome>() == 3);
 
 std::optional<std::string> flaw_in(const WelcomeText& text) {
   if (text.fresh == !text.cluster_id && text.fresh == !text.config) return {};
-  return "has cluster_id and config if and only if it is not fresh";
+  return "cluster_id and config must be present if and only if fresh is false";
 }
 
 /// The part of the frame that all messages of the core have in common.
@@ -49,7 +49,7 @@ static_assert(json::arity<Unbound>() == 6);
 
 std::optional<std::string> flaw_in(const EnvelopeText& text) {
   if (!text.config || text.config->stamp == text.stamp) return {};
-  return "stamp and config name different configurations";
+  return "stamp and config refer to different configurations";
 }
 
 constexpr std::array<std::string_view, std::variant_size_v<Body>> body_types{

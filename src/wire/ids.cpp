@@ -26,8 +26,8 @@ bool names_host_of(std::string_view word, std::string_view address) {
 
 std::expected<void, WireError> parse_hex(std::string_view text, std::span<std::uint8_t> bytes) {
   if (text.size() != 2 * bytes.size() || !std::ranges::all_of(text, is_hex_digit)) {
-    return invalid(wire::quoted(text) + " is not " + std::to_string(2 * bytes.size()) +
-                   " lower-case hex digits");
+    return invalid("invalid value " + wire::quoted(text) + ": expected " +
+                   std::to_string(2 * bytes.size()) + " lowercase hex digits");
   }
   const auto value = [](char c) { return c <= '9' ? c - '0' : c - 'a' + 10; };
   for (std::size_t at = 0; at < bytes.size(); ++at) {
@@ -54,7 +54,7 @@ std::string short_text(NodeId id) {
 std::expected<NodeId, WireError> parse_node_id(std::string_view text) {
   const auto bits = parse_hex(text);
   if (!bits) return std::unexpected(bits.error());
-  if (*bits == 0) return invalid("an id is not all zeros");
+  if (*bits == 0) return invalid("an id must not be all zeros");
   return NodeId{*bits};
 }
 
@@ -81,7 +81,7 @@ std::vector<NodeId> nodes_meant(std::string_view word, const std::vector<NodeNam
 std::expected<std::string, WireError> parse_cluster_name(std::string_view text) {
   if (text.empty() || text.size() > cluster_name_bytes_max ||
       !std::ranges::all_of(text, is_host_char)) {
-    return invalid(wire::quoted(text) + " is no cluster name: 1 to " +
+    return invalid("invalid cluster name " + wire::quoted(text) + ": expected 1 to " +
                    std::to_string(cluster_name_bytes_max) + " letters, digits, '.', '_' or '-'");
   }
   return std::string{text};

@@ -181,17 +181,17 @@ std::vector<std::string> items_in(std::string_view list) {
 
 std::string common_mistake(std::string_view value) {
   const bool has_comment = value.starts_with('#') || value.contains(" #") || value.contains("\t#");
-  if (has_comment) return "has a comment in it: write the comment on a line of its own";
+  if (has_comment) return "contains a comment; move the comment to its own line";
   if (value.contains("$") || value.contains("{{") || value.contains('<') ||
       value.starts_with("REPLACE")) {
-    return "has a placeholder in it, which nothing has replaced: write the value itself";
+    return "contains an unexpanded placeholder; replace it with the actual value";
   }
-  if (value.contains(';')) return "has a semicolon in it: between two items stands a comma";
+  if (value.contains(';')) return "contains a semicolon; separate items with commas";
   if (value.find_first_of(quotes) != std::string_view::npos) {
-    return "has a quote in it: write it without quotes";
+    return "contains a quotation mark; remove the quotes";
   }
   if (value.contains('\r'))
-    return "has a line end of Windows in it: save the file with those of Unix";
+    return "contains a Windows line ending; save the file with Unix line endings";
   return {};
 }
 

@@ -35,7 +35,7 @@ enum class Encoding : std::uint8_t {
 /// brackets, as in `['a:4001', 'b:4001']`.
 [[nodiscard]] std::vector<std::string> items_in(std::string_view list);
 
-/// Names a common mistake in a value that a rule has refused: "has a comment behind it: ...".
+/// Names a common mistake in a value that a rule has refused: "contains a comment; ...".
 /// Empty: the value shows no such mistake.
 [[nodiscard]] std::string common_mistake(std::string_view value);
 

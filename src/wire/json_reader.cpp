@@ -65,7 +65,7 @@ std::string key_twice_in(std::string_view json) {
 
 std::expected<boost::json::value, WireError> parse(std::string_view text, std::size_t bytes_max) {
   if (text.size() > bytes_max) {
-    return invalid(fmt::format("{} bytes of JSON, at most {} are read", text.size(), bytes_max));
+    return invalid(fmt::format("JSON is too large: {} bytes (limit {})", text.size(), bytes_max));
   }
   boost::json::parse_options options;
   options.max_depth = depth_max;
@@ -75,15 +75,15 @@ std::expected<boost::json::value, WireError> parse(std::string_view text, std::s
   boost::system::error_code failure;
   const std::size_t read = parser.write_some(text.data(), text.size(), failure);
   if (failure == boost::json::error::too_deep) {
-    return invalid(fmt::format("nested deeper than {} levels", depth_max));
+    return invalid(fmt::format("JSON is nested deeper than {} levels", depth_max));
   }
   if (!failure && read < text.size()) failure = boost::json::error::extra_data;
-  if (failure) return invalid(fmt::format("not JSON at byte {}: {}", read, failure.message()));
+  if (failure) return invalid(fmt::format("invalid JSON at byte {}: {}", read, failure.message()));
   boost::json::value tree = parser.release();
   // If an object has a key twice, Boost keeps the last value, and another reader might take the
   // first. Then the tree has fewer keys than the text.
   if (keys_in(tree) == keys_in_text(text)) return tree;
-  return invalid("the key " + wire::quoted(key_twice_in(text)) + " stands twice in one object");
+  return invalid("duplicate key " + wire::quoted(key_twice_in(text)) + " in a JSON object");
 }
 
 bool Reader::fail(std::string rule) {
@@ -106,16 +106,16 @@ bool Reader::read_integer(const boost::json::value& from, std::uint64_t max, std
     std::uint64_t number = 0;
     const auto [rest, failure] = std::from_chars(text.data(), end, number);
     if (failure != std::errc{} || rest != end)
-      return fail(wire::quoted(text) + " is no whole number");
+      return fail(wire::quoted(text) + " is not a whole number");
     return read_integer(boost::json::value(number), max, to);
   }
-  if (from.is_double()) return fail("must be a whole number below 2^53, without exponent");
+  if (from.is_double()) return fail("must be a whole number below 2^53, without an exponent");
   if (!from.is_number()) return fail("must be a whole number");
   if (from.is_int64() && from.get_int64() < 0) {
-    return fail(std::to_string(from.get_int64()) + " must not be negative");
+    return fail("must not be negative (got " + std::to_string(from.get_int64()) + ")");
   }
   to = from.is_int64() ? static_cast<std::uint64_t>(from.get_int64()) : from.get_uint64();
-  if (to > max) return fail(std::to_string(to) + " is above " + std::to_string(max));
+  if (to > max) return fail(fmt::format("must be at most {} (got {})", max, to));
   return true;
 }
 

@@ -143,7 +143,7 @@ bool Reader::read_member(const boost::json::object& from, std::string key, T& to
   } else if constexpr (is_optional<T>) {
     to.reset();
   } else {
-    good = fail("is missing");
+    good = fail("missing required key");
   }
   if (good) path_.pop_back();
   return good;
@@ -175,10 +175,10 @@ bool Reader::read_as(const boost::json::value& from, std::optional<T>& to) {
 
 template <DescribedEnum E>
 bool Reader::read_as(const boost::json::value& from, E& to) {
-  if (!from.is_string()) return fail("must be a word");
+  if (!from.is_string()) return fail("must be a string");
   const std::string_view word{from.get_string()};
   if (word_value(word, to)) return true;
-  if (!unknown_word<E>) return fail("the word " + wire::quoted(word) + " is not known");
+  if (!unknown_word<E>) return fail("unknown value " + wire::quoted(word));
   to = *unknown_word<E>;
   return true;
 }
@@ -200,7 +200,7 @@ bool Reader::read_as(const boost::json::value& from, std::vector<T>& to) {
 template <class T, std::size_t N>
 bool Reader::read_as(const boost::json::value& from, std::array<T, N>& to) {
   if (!from.is_array() || from.get_array().size() != N) {
-    return fail("must be an array of " + std::to_string(N));
+    return fail("must be an array of length " + std::to_string(N));
   }
   path_.push_back({});
   for (std::size_t i = 0; i < N; ++i) {

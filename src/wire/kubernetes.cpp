@@ -71,7 +71,7 @@ std::expected<Lease, WireError> parse_lease(std::string_view json) {
               .holder = text_at(*tree, "/spec/holderIdentity"),
               .duration = std::chrono::seconds{number_at(*tree, "/spec/leaseDurationSeconds")},
               .strategy = text_at(*tree, "/spec/strategy")};
-  if (lease.version.empty()) return invalid("it has no resourceVersion");
+  if (lease.version.empty()) return invalid("resourceVersion is missing");
   return lease;
 }
 
@@ -97,7 +97,7 @@ std::expected<EndpointSlice, WireError> parse_endpoint_slice(std::string_view js
                       .is_ready = ready != nullptr && ready->is_bool() && ready->get_bool(),
                       .node = text_at(*tree, "/endpoints/0/nodeName"),
                       .pod = text_at(*tree, "/endpoints/0/targetRef/name")};
-  if (slice.version.empty()) return invalid("it has no resourceVersion");
+  if (slice.version.empty()) return invalid("resourceVersion is missing");
   const std::string token = text_at(*tree, "/metadata/annotations/duckduckgoose~1token");
   std::from_chars(token.data(), token.data() + token.size(), slice.token.value);
   for (const boost::json::value& it : items_at(*tree, "/endpoints")) {

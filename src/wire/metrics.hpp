@@ -64,15 +64,17 @@ struct Metric {
 };
 /// The gauges that both a node and a runner with an external store export, so they share alerts.
 inline constexpr Metric name_is_goose{"duckduckgoose_name_is_goose",
-                                      "1: this machine has the service."};
+                                      "1 if this machine is the service's active machine."};
 inline constexpr Metric name_healthy{"duckduckgoose_name_healthy",
-                                     "0: this machine may not do the work of the service."};
-inline constexpr Metric name_running{"duckduckgoose_name_running",
-                                     "1: the service runs here, and its check has succeeded."};
-inline constexpr Metric name_spare{"duckduckgoose_name_spare",
-                                   "1: this machine would take the service."};
+                                     "0 if the service cannot run on this machine."};
+inline constexpr Metric name_running{
+    "duckduckgoose_name_running",
+    "1 if the service is running here and has passed its health check."};
+inline constexpr Metric name_spare{
+    "duckduckgoose_name_spare",
+    "1 if this machine is a spare that is ready to take over the service."};
 inline constexpr Metric name_expects_spare{"duckduckgoose_name_expects_spare",
-                                           "0: the service does not need a ready spare."};
+                                           "0 if the service does not need a ready spare."};
 inline constexpr Metric name_state{"duckduckgoose_name_state",
                                    "The state of the service on this machine; always 1."};
 

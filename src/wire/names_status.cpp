@@ -86,7 +86,7 @@ std::expected<NameStatus, WireError> parse_status_of(std::string_view name, std:
 
 std::optional<std::string> flaw_in(const SharedName& name) {
   if (names::is_name(name.name)) return std::nullopt;
-  return "name: " + wire::quoted(name.name) + " breaks the rule for names";
+  return "name: " + wire::quoted(name.name) + " is not a valid service name";
 }
 
 std::string trouble_with(const SharedName& name) {
@@ -96,15 +96,20 @@ std::string trouble_with(const SharedName& name) {
   const auto text_of = [](std::uint64_t ms) {
     return format_duration(std::chrono::milliseconds{std::min(ms, shown_max)});
   };
-  std::string free = "; free in " + text_of(*name.free_in_ms);
-  if (name.delay_ms) free += ", after its takeover delay of " + text_of(*name.delay_ms);
+  const std::string left = text_of(*name.free_in_ms);
+  const std::string delay = name.delay_ms ? "the takeover delay of " + text_of(*name.delay_ms) : "";
+  const std::string takeover =
+      "; another machine can take over in " + left + (delay.empty() ? "" : ", after " + delay);
   if (name.stopping) {
     return name.stopping->address.value_or(short_text(name.stopping->id)) +
-           " has not confirmed that it has stopped there" + free;
+           " has not confirmed that the service has stopped" + takeover;
   }
-  if (!name.goose) return "no machine has claimed it yet" + free;
-  return "its machine " + name.goose->address.value_or(short_text(name.goose->id)) + " is silent" +
-         free;
+  if (!name.goose) {
+    return "waiting another " + left +
+           (delay.empty() ? " in case a machine is still running it"
+                          : " for " + delay + " to expire");
+  }
+  return name.goose->address.value_or(short_text(name.goose->id)) + " is not responding" + takeover;
 }
 
 }  // namespace duckduckgoose::wire

@@ -44,7 +44,7 @@ std::optional<WireError> misspelt_node(std::string_view json, std::string_view k
   if (has_key(json, key)) return std::nullopt;
   const std::string typed = to_lower(json);
   if (!has_key(typed, "to") && !has_key(typed, "node")) return std::nullopt;
-  return WireError{"names a node, but not with the key " + wire::quoted(key)};
+  return WireError{"the node must be specified with the key " + wire::quoted(key)};
 }
 
 }  // namespace

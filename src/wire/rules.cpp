@@ -31,7 +31,7 @@ Flaw unless(bool holds, fmt::format_string<const Values&...> rule, const Values&
 }
 
 Flaw flaw_in_count(std::string_view key, std::size_t count, std::size_t most) {
-  return unless(count <= most, "{}: {} are more than {}", key, count, most);
+  return unless(count <= most, "{}: must have at most {} entries (got {})", key, most, count);
 }
 
 template <class T>
@@ -43,7 +43,7 @@ Flaw flaw_in_address(std::string_view address) { return flaw_of(parse_address(ad
 
 Flaw flaw_in_promise(Duration promise) {
   return unless(promise >= promise_min && promise <= promise_max,
-                "promise_us: {} is not from 50 ms to 60 s", promise.count());
+                "promise_us: must be between 50ms and 60s (got {}us)", promise.count());
 }
 
 bool is_printable(std::string_view text) {
@@ -52,8 +52,8 @@ bool is_printable(std::string_view text) {
 
 Flaw flaw_in_word(std::string_view key, std::string_view text, std::size_t bytes_max) {
   return unless(!text.empty() && text.size() <= bytes_max && is_printable(text),
-                "{}: {} is not 1 to {} printable ASCII characters without blanks", key,
-                wire::quoted(text), bytes_max);
+                "{}: must be 1 to {} printable ASCII characters without spaces (got {})", key,
+                bytes_max, wire::quoted(text));
 }
 
 /// These texts are shown in terminals, so control characters could do harm there. Those of ASCII
@@ -68,16 +68,17 @@ bool has_control_characters(std::string_view text) {
 }
 
 Flaw flaw_in_because(std::string_view text) {
-  return first_of({unless(!text.empty() && text.size() <= because_bytes_max,
-                          "because: {} bytes are not 1 to {}", text.size(), because_bytes_max),
-                   unless(!has_control_characters(text),
-                          "because: {} has a control character, such as the end of a line",
-                          wire::quoted(text))});
+  return first_of(
+      {unless(!text.empty() && text.size() <= because_bytes_max,
+              "because: must be 1 to {} bytes long (got {})", because_bytes_max, text.size()),
+       unless(!has_control_characters(text),
+              "because: must not contain control characters such as newlines (got {})",
+              wire::quoted(text))});
 }
 
 Flaw flaw_in_voters(std::int64_t voters) {
   return unless(voters % 2 == 1 && std::cmp_less_equal(voters, members_max),
-                "voters: {} is not an odd number up to {}", voters, members_max);
+                "voters must be an odd number between 1 and {} (got {})", members_max, voters);
 }
 
 /// The first flaw that `flaw_in_one` finds in an item.
@@ -91,19 +92,20 @@ Flaw first_flaw(const Items& items, Find flaw_in_one) {
 }
 
 Flaw flaw_in_body(std::string_view body) {
-  return unless(body.size() <= body_bytes_max, "body: {} bytes, at most {}", body.size(),
-                body_bytes_max);
+  return unless(body.size() <= body_bytes_max, "body: must be at most {} bytes (got {})",
+                body_bytes_max, body.size());
 }
 
 Flaw flaw_in_name(const std::string& name) {
   if (names::is_name(name)) return {};
-  return "name: " + wire::quoted(name) + " is not 1 to " + std::to_string(names::name_bytes_max) +
-         " letters, digits, '.', '_' or '-', or does not begin with a letter or a digit";
+  return "invalid service name " + wire::quoted(name) + ": expected 1 to " +
+         std::to_string(names::name_bytes_max) +
+         " letters, digits, '.', '_' or '-', starting with a letter or digit";
 }
 
 Flaw flaw_in_number_of_names(std::string_view key, std::size_t count) {
-  return unless(count <= names::names_max, "{}: {} names are more than {}", key, count,
-                names::names_max);
+  return unless(count <= names::names_max, "{}: must have at most {} services (got {})", key,
+                names::names_max, count);
 }
 
 }  // namespace
@@ -121,14 +123,15 @@ Flaw flaw_in(const Configuration& config) {
   const auto& members = config.members;
   const auto out_of_order =
       std::ranges::adjacent_find(members, std::ranges::greater_equal{}, &Member::id);
-  return first_of({unless(!members.empty() && members.size() <= members_max,
-                          "members: {} are not 1 to {}", members.size(), members_max),
-                   unless(out_of_order == members.end(), "members: the ids do not ascend"),
-                   flaw_in_count("removed", config.removed.size(), Configuration::removed_max),
-                   flaw_in_count("disabled", config.disabled.size(), Configuration::disabled_max),
-                   unless(config.token_base <= integer_max - config.stamp.term.value,
-                          "token_base: a token of this term would not stay below 2^53"),
-                   flaw_in_promise(config.promise)});
+  return first_of(
+      {unless(!members.empty() && members.size() <= members_max,
+              "members: must have 1 to {} entries (got {})", members_max, members.size()),
+       unless(out_of_order == members.end(), "members: must be sorted by id, without duplicates"),
+       flaw_in_count("removed", config.removed.size(), Configuration::removed_max),
+       flaw_in_count("disabled", config.disabled.size(), Configuration::disabled_max),
+       unless(config.token_base <= integer_max - config.stamp.term.value,
+              "token_base: too large; the token for this term must be below 2^53"),
+       flaw_in_promise(config.promise)});
 }
 
 Flaw flaw_in(const Cause& cause) {
@@ -141,7 +144,7 @@ Flaw flaw_in(const VoteRequest& request) { return flaw_in_promise(request.promis
 
 Flaw flaw_in(const ProtocolRange& protocol) {
   return unless(protocol.min >= 1 && protocol.min <= protocol.max,
-                "{} to {} is no range of protocol versions", protocol.min, protocol.max);
+                "invalid protocol version range {} to {}", protocol.min, protocol.max);
 }
 
 Flaw flaw_in(const Founding& founding) {
@@ -149,8 +152,9 @@ Flaw flaw_in(const Founding& founding) {
   const bool ascend =
       std::ranges::adjacent_find(slots, std::ranges::greater_equal{}) == slots.end();
   return first_of({unless(!slots.empty() && slots.size() <= founders_max,
-                          "slots: {} are not 1 to {}", slots.size(), founders_max),
-                   first_flaw(slots, flaw_in_address), unless(ascend, "slots: they do not ascend"),
+                          "slots: must have 1 to {} entries (got {})", founders_max, slots.size()),
+                   first_flaw(slots, flaw_in_address),
+                   unless(ascend, "slots: must be sorted, without duplicates"),
                    flaw_in_promise(founding.promise)});
 }
 
@@ -158,38 +162,40 @@ Flaw flaw_in(const Hello& hello) {
   const auto flaw_in_feature = [](const std::string& name) {
     return flaw_in_word("features", name, feature_bytes_max);
   };
-  return first_of(
-      {flaw_in(hello.protocol), first_flaw(hello.features, flaw_in_feature),
-       unless(hello.features.size() <= features_max, "features: more than {}", features_max),
-       flaw_in_word("version", hello.version, version_bytes_max),
-       flaw_of(parse_cluster_name(hello.cluster)), flaw_in_address(hello.address),
-       unless(!hello.founding || !hello.cluster_id,
-              "founding: only of a node that is in no cluster yet")});
+  return first_of({flaw_in(hello.protocol), first_flaw(hello.features, flaw_in_feature),
+                   unless(hello.features.size() <= features_max,
+                          "features: must have at most {} entries", features_max),
+                   flaw_in_word("version", hello.version, version_bytes_max),
+                   flaw_of(parse_cluster_name(hello.cluster)), flaw_in_address(hello.address),
+                   unless(!hello.founding || !hello.cluster_id,
+                          "founding: only allowed if the node is not in a cluster yet")});
 }
 
 Flaw flaw_in(const Welcome& welcome) {
-  return first_of({flaw_of(parse_cluster_name(welcome.cluster)),
-                   welcome.goose ? flaw_in_address(welcome.goose->address) : Flaw{},
-                   unless(welcome.enrolment || !welcome.goose, "a fresh node knows no goose")});
+  return first_of(
+      {flaw_of(parse_cluster_name(welcome.cluster)),
+       welcome.goose ? flaw_in_address(welcome.goose->address) : Flaw{},
+       unless(welcome.enrolment || !welcome.goose, "goose: not allowed if fresh is true")});
 }
 
 Flaw flaw_in(const Invite& invite) { return flaw_in_address(invite.address); }
 
 Flaw flaw_in(const Call& call) {
   constexpr std::array<std::string_view, 3> methods{"GET", "POST", "DELETE"};
-  return first_of({unless(std::ranges::find(methods, call.method) != methods.end(),
-                          "method: {} is not GET, POST or DELETE", wire::quoted(call.method)),
-                   unless(call.target.starts_with('/') && call.target.size() <= target_bytes_max,
-                          "target: {} is not '/' and up to {} bytes in all",
-                          wire::quoted(call.target), target_bytes_max),
-                   flaw_in_body(call.body)});
+  return first_of(
+      {unless(std::ranges::find(methods, call.method) != methods.end(),
+              "method: must be GET, POST or DELETE (got {})", wire::quoted(call.method)),
+       unless(call.target.starts_with('/') && call.target.size() <= target_bytes_max,
+              "target: must start with '/' and be at most {} bytes (got {})", target_bytes_max,
+              wire::quoted(call.target)),
+       flaw_in_body(call.body)});
 }
 
 Flaw flaw_in(const Reply& reply) {
   constexpr std::uint32_t lowest = 200;
   constexpr std::uint32_t highest = 599;
   return first_of({unless(reply.status >= lowest && reply.status <= highest,
-                          "status: {} is not 200 to 599", reply.status),
+                          "status: must be between 200 and 599 (got {})", reply.status),
                    flaw_in_body(reply.body)});
 }
 
@@ -199,15 +205,17 @@ Flaw flaw_in(const Unknown& unknown) { return flaw_in_word("type", unknown.type,
 
 Flaw flaw_in(const names::Claim& claim) {
   if (auto flaw = flaw_in_name(claim.name)) return flaw;
-  if (claim.is != names::ClaimState::waits && !claim.token) return "token: is missing";
-  return unless(claim.priority > 0, "priority: 0 is not from 1 to 255");
+  if (claim.is != names::ClaimState::waits && !claim.token) return "token: missing required key";
+  return unless(claim.priority > 0, "priority: must be between 1 and 255 (got 0)");
 }
 
 Flaw flaw_in(const names::RenewRequest& question) {
   if (auto flaw = flaw_in_number_of_names("list", question.list.size())) return flaw;
   const auto out_of_order =
       std::ranges::adjacent_find(question.list, std::ranges::greater_equal{}, &names::Claim::name);
-  return out_of_order == question.list.end() ? Flaw{} : Flaw{"list: the names do not ascend"};
+  return out_of_order == question.list.end()
+             ? Flaw{}
+             : Flaw{"list: must be sorted by name, without duplicates"};
 }
 
 Flaw flaw_in(const names::Grant& grant) { return flaw_in_name(grant.name); }
@@ -218,7 +226,7 @@ Flaw flaw_in(const names::RenewResponse& answer) {
   if (answer.promise > Duration{0}) {
     if (auto flaw = flaw_in_promise(answer.promise)) return flaw;
   } else if (answer.lasts < names::grant_of(promise_min)) {
-    return "lasts_us: is less than two promises";
+    return "lasts_us: must be at least twice the minimum promise";
   }
   return first_flaw(answer.end, flaw_in_name);
 }
@@ -252,20 +260,21 @@ Flaw flaw_in(const DisableRequest& request) {
 Flaw flaw_in(const SettingsRequest& request) {
   using std::chrono::milliseconds;
   const auto in_range = [](std::string_view key, std::optional<std::uint64_t> ms, Duration least,
-                           Duration most) {
+                           Duration most, std::string_view range) {
     const auto from = static_cast<std::uint64_t>(least / milliseconds{1});
     const auto to = static_cast<std::uint64_t>(most / milliseconds{1});
-    return unless(!ms || (*ms >= from && *ms <= to), "{}: {} is not from {} to {}", key,
-                  ms.value_or(0), from, to);
+    return unless(!ms || (*ms >= from && *ms <= to), "{} must be between {} (got {}ms)", key, range,
+                  ms.value_or(0));
   };
   constexpr Duration least = std::chrono::seconds{1};
   constexpr Duration most = std::chrono::days{30};
   return first_of(
       {unless(request != SettingsRequest{},
-              "names no setting: promise_ms, voters, replace_after_ms or shrink_after_ms"),
-       in_range("promise_ms", request.promise_ms, promise_min, promise_max),
-       in_range("replace_after_ms", request.replace_after_ms, least, most),
-       in_range("shrink_after_ms", request.shrink_after_ms, least, most),
+              "no setting specified: expected promise_ms, voters, replace_after_ms or "
+              "shrink_after_ms"),
+       in_range("promise", request.promise_ms, promise_min, promise_max, "50ms and 60s"),
+       in_range("replace-after", request.replace_after_ms, least, most, "1s and 30d"),
+       in_range("shrink-after", request.shrink_after_ms, least, most, "1s and 30d"),
        request.voters ? flaw_in_voters(static_cast<std::int64_t>(*request.voters)) : Flaw{}});
 }
 

@@ -43,7 +43,7 @@ static_assert(json::arity<names::RunnerRequest>() == 11);
 
 std::optional<std::string> flaw_in(const RunnerRequestText& text) {
   if (!has_name(text.is) || (text.token && text.cluster_id && text.left_us)) return {};
-  return "has no token, cluster_id and left_us of its turn";
+  return "a runner that holds the lease must send token, cluster_id and left_us";
 }
 
 struct RunnerResponseText {
@@ -67,7 +67,7 @@ std::optional<std::string> flaw_in(const RunnerResponseText& text) {
       has_token == text.cluster_id.has_value()) {
     return {};
   }
-  return "has not all or none of token, lasts_us, promise_us and cluster_id";
+  return "token, lasts_us, promise_us and cluster_id must be all present or all absent";
 }
 
 constexpr std::array<std::string_view, 3> runner_types{"runner", "ask", "report"};

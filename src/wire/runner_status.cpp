@@ -16,7 +16,7 @@ BOOST_DESCRIBE_STRUCT(UnitRecord, (), (port, invocation, enabled, result, exit_s
 
 std::optional<std::string> flaw_in(const RunnerStatus& runner) {
   if (names::is_name(runner.name)) return std::nullopt;
-  return "name: " + wire::quoted(runner.name) + " breaks the rule for names";
+  return "name: " + wire::quoted(runner.name) + " is not a valid service name";
 }
 
 std::string_view word_of(names::ServiceState state) { return json::word(state); }
@@ -70,9 +70,9 @@ std::string failure_in(const UnitRecord& record) {
   if (!record.result || record.result == "success") return {};
   const std::string& status = record.exit_status;
   if (record.result == "signal") return "its runner was killed (signal " + status + ")";
-  if (record.result != "exit-code") return "its runner has failed (" + *record.result + ")";
+  if (record.result != "exit-code") return "its runner failed (" + *record.result + ")";
   const bool are_settings_wrong = status == "2" || status == "78";
-  return (are_settings_wrong ? "its runner refuses its settings" : "its runner has failed") +
+  return (are_settings_wrong ? "its runner rejected the configuration" : "its runner failed") +
          (" (exit code " + status + ")");
 }
 

@@ -95,7 +95,7 @@ std::expected<Status, WireError> parse_status(std::string_view json) {
 std::optional<std::string> flaw_in(const Figures& figures) {
   for (const auto& all : {figures.names, figures.ill_names, figures.foreign_names}) {
     const auto wrong = std::ranges::find_if_not(all, names::is_name);
-    if (wrong != all.end()) return wire::quoted(*wrong) + " breaks the rule for names";
+    if (wrong != all.end()) return wire::quoted(*wrong) + " is not a valid service name";
   }
   return std::nullopt;
 }
@@ -133,6 +133,7 @@ std::string options_text(const std::vector<std::string>& work) {
     if (name.starts_with(vip)) return "--vip " + name.substr(vip.size());
     if (name == "on_goose") return "--on-goose";
     if (name == "on_duck") return "--on-duck";
+    if (name == "health") return "--health";
     return name == "command" ? "a command" : name;
   };
   return joined(work, option_of);

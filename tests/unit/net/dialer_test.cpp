@@ -70,8 +70,8 @@ TEST(Dial, says_that_the_port_is_refused) {
   const auto link = network.dial("localhost:" + port.port());
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::refused);
-  EXPECT_EQ(link.error().text(),
-            "localhost:" + port.port() + " refused the connection: nobody listens there");
+  EXPECT_EQ(link.error().text(), "localhost:" + port.port() +
+                                     " refused the connection: nothing is listening on that port");
 }
 
 TEST(Dial, says_what_is_wrong_with_an_address) {
@@ -89,7 +89,7 @@ TEST(Dial, says_that_the_name_does_not_exist) {
   ASSERT_FALSE(link);
   if (link.error().kind == DialError::Kind::name_unanswered) GTEST_SKIP() << "no name server";
   EXPECT_EQ(link.error().kind, DialError::Kind::not_resolved);
-  EXPECT_TRUE(link.error().text().starts_with("no-such-name.invalid:4001 is not known: "))
+  EXPECT_TRUE(link.error().text().starts_with("no-such-name.invalid:4001 cannot be resolved: "))
       << link.error().text();
 }
 
@@ -101,7 +101,7 @@ TEST(Dial, gives_up_if_the_upgrade_is_not_answered) {
   const auto link = network.dial("127.0.0.1:" + port.port(), limits);
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
-  EXPECT_TRUE(link.error().text().ends_with("did not answer the upgrade in time"))
+  EXPECT_TRUE(link.error().text().ends_with("did not respond to the WebSocket upgrade in time"))
       << link.error().text();
 }
 
@@ -117,7 +117,7 @@ TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
   const auto link = network.dial("127.0.0.1:" + port.port(), limits);
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::no_answer);
-  EXPECT_EQ(link.error().text(), "127.0.0.1:" + port.port() + " does not answer within 50 ms");
+  EXPECT_EQ(link.error().text(), "127.0.0.1:" + port.port() + " did not respond within 50 ms");
 }
 
 // The kernel repeats a lost packet only after a second, but a network may be back earlier.
@@ -149,7 +149,8 @@ TEST(Dial, says_how_the_upgrade_was_refused) {
   const auto link = network.dial(network.address());
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
-  EXPECT_EQ(link.error().text(), network.address() + " answered 414 to the upgrade");
+  EXPECT_EQ(link.error().text(),
+            network.address() + " rejected the WebSocket upgrade with HTTP status 414");
 }
 
 TEST(Dial, may_be_given_up) {

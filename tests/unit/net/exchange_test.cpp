@@ -70,7 +70,8 @@ TEST(Exchange, says_that_no_process_listens) {
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().kind, DialError::Kind::refused);
   EXPECT_EQ(answer.error().text(),
-            "localhost:" + std::to_string(port) + " refused the connection: nobody listens there");
+            "localhost:" + std::to_string(port) +
+                " refused the connection: nothing is listening on that port");
 }
 
 TEST(Exchange, waits_only_so_long) {
@@ -80,7 +81,7 @@ TEST(Exchange, waits_only_so_long) {
   const auto answer = request(at(server), "GET", "/status", "", 50ms);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().kind, DialError::Kind::timeout);
-  EXPECT_EQ(answer.error().text(), at(server) + " gave no whole answer within 50 ms");
+  EXPECT_EQ(answer.error().text(), at(server) + " did not send a complete response within 50 ms");
 }
 
 TEST(Exchange, says_what_is_wrong_with_an_address) {

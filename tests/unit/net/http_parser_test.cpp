@@ -99,7 +99,7 @@ TEST(RequestParser, names_the_limit_that_was_passed) {
   const auto taken = parser.put("GET / HTTP/1.1\r\nX: " + std::string(1024, 'x') + "\r\n\r\n");
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().status, 431U);
-  EXPECT_EQ(taken.error().detail, "At most 1024 bytes of header are taken.");
+  EXPECT_EQ(taken.error().detail, "The request header must not exceed 1024 bytes.");
 }
 
 TEST(RequestParser, refuses_an_announced_body_before_it_comes) {
@@ -115,8 +115,9 @@ TEST(RequestParser, asks_for_the_length_of_a_chunked_body) {
   const auto taken = parser.put("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: y");
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().status, 411U);
-  EXPECT_EQ(taken.error().detail,
-            "Bodies are taken with Content-Length only, not in the transfer coding chunked.");
+  EXPECT_EQ(
+      taken.error().detail,
+      "Transfer-Encoding 'chunked' is not supported. Send the body with a Content-Length header.");
 }
 
 TEST(ResponseParser, takes_a_response_of_known_length) {

@@ -140,12 +140,12 @@ TEST_F(Local, a_server_says_why_it_cannot_listen) {
     return LocalServer::listen(loop_, path, [](auto) {}).error();
   };
   EXPECT_EQ(listen(folder_ + "/no/folder/x"),
-            "cannot listen at " + folder_ + "/no/folder/x: No such file or directory");
+            "cannot listen on " + folder_ + "/no/folder/x: No such file or directory");
   const std::string file = folder_ + "/file";
   ASSERT_EQ(mkdir(file.c_str(), 0700), 0);
-  EXPECT_EQ(listen(file), "cannot listen at " + file + ": Address already in use");
+  EXPECT_EQ(listen(file), "cannot listen on " + file + ": Address already in use");
   const std::string long_path = folder_ + "/" + std::string(108, 'x');
-  EXPECT_EQ(listen(long_path), "cannot listen at " + long_path + ": File name too long");
+  EXPECT_EQ(listen(long_path), "cannot listen on " + long_path + ": File name too long");
 }
 
 TEST_F(Local, the_paths_of_a_node_fit_into_a_socket) {

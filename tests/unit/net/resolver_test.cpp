@@ -80,9 +80,9 @@ TEST(Resolver, gives_up_on_a_dead_name_server_without_delaying_other_names) {
                             }};
   loop.run();
   EXPECT_TRUE(*found);
-  EXPECT_EQ(given_up->error().clause, "no answer about the name within 50 ms");
+  EXPECT_EQ(given_up->error().clause, "DNS lookup timed out after 50 ms");
   EXPECT_EQ(look_up_now("hanging", 1ms, ask_the_dead).error().clause,
-            "no answer about the name within 1 ms");
+            "DNS lookup timed out after 1 ms");
 }
 
 TEST(Resolver, may_be_given_up) {
@@ -111,7 +111,7 @@ TEST(Resolver, starts_a_limited_number_of_threads) {
                                }};
   loop.run();
   ASSERT_TRUE(refused);
-  EXPECT_EQ(refused->error().clause, "too many lookups of names are hanging already");
+  EXPECT_EQ(refused->error().clause, "too many DNS lookups are already pending");
 }
 
 // Otherwise repeated questions for one name with a dead server would take the threads from all
@@ -130,8 +130,8 @@ TEST(Resolver, asks_once_for_a_name_and_answers_all_callers) {
   const PendingLookup later{loop, "hanging", 10s, note, ask_the_dead};
   EXPECT_EQ(lookups_under_way(), 1U);
   loop.run();
-  EXPECT_EQ(order, (std::vector<std::string>{"no answer about the name within 20 ms", "too late",
-                                             "too late"}));
+  EXPECT_EQ(order,
+            (std::vector<std::string>{"DNS lookup timed out after 20 ms", "too late", "too late"}));
 }
 
 /// A name server that answers after its caller has given up.

@@ -39,8 +39,7 @@ TEST(Listen, refuses_a_port_in_use_on_any_of_the_addresses) {
     EXPECT_EQ(second.error().kind, ListenError::Kind::in_use);
     EXPECT_TRUE(second.error().text.contains("localhost:" + std::to_string(first->port())))
         << second.error().text;
-    EXPECT_TRUE(second.error().text.contains("another process listens there"))
-        << second.error().text;
+    EXPECT_TRUE(second.error().text.contains("the port is already in use")) << second.error().text;
   }
 }
 
@@ -69,8 +68,7 @@ TEST(Listen, says_that_this_machine_does_not_have_the_address) {
   const auto server = Server::listen(loop, at("192.0.2.1", 0));
   ASSERT_FALSE(server);
   EXPECT_EQ(server.error().kind, ListenError::Kind::no_such_address);
-  EXPECT_TRUE(server.error().text.contains("this machine has no such address"))
-      << server.error().text;
+  EXPECT_TRUE(server.error().text.contains("not assigned to this machine")) << server.error().text;
 }
 
 TEST(Listen, accepts_no_connection_before_serve) {

@@ -243,7 +243,7 @@ TEST(TlsLink, may_be_refused_by_its_certificate) {
                     loop.stop();
                   }};
   loop.run();
-  EXPECT_EQ(why, address + " takes links only from nodes with its secret");
+  EXPECT_EQ(why, address + " only accepts connections from nodes that have the same shared secret");
 }
 
 TEST(TlsDial, says_that_the_other_side_has_another_secret) {
@@ -274,7 +274,7 @@ TEST(TlsDial, says_that_the_other_side_has_no_secret) {
   TestNetwork network;
   const auto link = network.dial(network.address(), with(node_credentials()));
   ASSERT_FALSE(link);
-  EXPECT_EQ(link.error().text(), network.address() + " has no secret");
+  EXPECT_EQ(link.error().text(), network.address() + " has no shared secret");
   EXPECT_FALSE(link.error().has_other_secret);
 }
 

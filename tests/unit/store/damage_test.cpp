@@ -90,7 +90,7 @@ TEST(Damage, by_two_lines_exchanged_is_refused) {
 
 TEST(Damage, is_said_with_the_path_and_what_to_do) {
   const std::string message = refusal_of("").message;
-  EXPECT_THAT(message, StartsWith("the record /var/lib/duck/record is damaged: it is empty; "));
+  EXPECT_THAT(message, StartsWith("the state file /var/lib/duck/record is corrupt: it is empty; "));
   EXPECT_THAT(message, HasSubstr("`duckduckgoose reset --data /var/lib/duck`"));
   std::string flipped = whole_text();
   flipped[100] ^= 1;
@@ -100,9 +100,9 @@ TEST(Damage, is_said_with_the_path_and_what_to_do) {
   EXPECT_THAT(refusal_of(flipped).message,
               HasSubstr("its first 512 bytes end with \"cold bytes=742 crc64="));
   EXPECT_THAT(refusal_of(whole_text().substr(0, 99)).message,
-              HasSubstr("cut short or overwritten: after 99 bytes its end line is missing"));
+              HasSubstr("truncated or overwritten (no end line after 99 bytes)"));
   EXPECT_THAT(refusal_of(std::string(record_bytes_max + 9, 'x')).message,
-              HasSubstr("longer than the 262144 bytes"));
+              HasSubstr("maximum size of 262144 bytes"));
 }
 
 TEST(Damage, of_a_file_without_end_costs_no_memory) {
@@ -125,10 +125,10 @@ TEST(Damage, is_told_from_another_format) {
   const StoreError refusal = refusal_of(
       sealed("duckduckgoose record format 3\nwritten_by 0.9.0\n", "nothing that format 2 knows\n"));
   EXPECT_EQ(refusal.kind, StoreErrorKind::unknown_format);
-  EXPECT_THAT(
-      refusal.message,
-      HasSubstr("it has format 3, written by duckduckgoose 0.9.0, and this is 0.1.0, which "
-                "reads formats 1 to 2; start that version, or `duckduckgoose reset --data"));
+  EXPECT_THAT(refusal.message,
+              HasSubstr("it uses format 3 (written by duckduckgoose 0.9.0), but this version "
+                        "(0.1.0) only reads formats 1 to 2; use the version that wrote the file, "
+                        "or run `duckduckgoose reset --data"));
 }
 
 TEST(Damage, by_losing_the_record_is_refused) {
@@ -138,7 +138,7 @@ TEST(Damage, by_losing_the_record_is_refused) {
   ASSERT_FALSE(loaded);
   EXPECT_EQ(loaded.error().kind, StoreErrorKind::vanished);
   EXPECT_THAT(loaded.error().message,
-              StartsWith("the record /var/lib/duck/record is gone, and there was one"));
+              StartsWith("the state file /var/lib/duck/record is missing, but record.held shows"));
 }
 
 TEST(Damage, is_not_done_by_a_save_that_was_cut_off) {

@@ -125,7 +125,7 @@ TEST_F(OnDisk, two_never_share_the_directory) {
   EXPECT_EQ(second.error().kind, StoreErrorKind::in_use);
   EXPECT_THAT(second.error().message,
               StartsWith("the data directory " + data_ + " is in use by process " +
-                         std::to_string(getpid()) + ": two nodes never share one; "));
+                         std::to_string(getpid()) + ": nodes cannot share a data directory; "));
   first = std::unexpected(StoreError{});
   EXPECT_TRUE(open());
 }
@@ -230,9 +230,9 @@ TEST_F(OnDisk, a_save_into_a_directory_that_was_removed_fails) {
   const auto saved = directory->save(saved_record(1));
   ASSERT_FALSE(saved);
   EXPECT_EQ(saved.error().message,
-            "cannot save the record, so the node must stop: open of " + data_ +
-                "/record.new failed: No such file or directory; look if it was deleted, or if its "
-                "disk is not mounted, and start the node again");
+            "cannot save the state file, so the node must stop: open of " + data_ +
+                "/record.new failed: No such file or directory; check whether it was deleted or "
+                "its disk is not mounted, then restart the node");
 }
 
 TEST_F(OnDisk, a_file_in_the_place_of_the_directory_is_refused) {
@@ -270,7 +270,7 @@ TEST_F(OnDisk, a_disk_that_is_full_refuses_the_save_and_keeps_the_old_record) {
   ASSERT_FALSE(saved);
   EXPECT_THAT(saved.error().message, HasSubstr("write of " + data_ +
                                                "/record.new failed: No space "
-                                               "left on device; free some space there"));
+                                               "left on device; free up disk space"));
   directory = std::unexpected(StoreError{});
   EXPECT_EQ(open()->load().value(), saved_record(1));
 }

@@ -75,7 +75,7 @@ TEST(FailingCall, is_named_in_a_sentence_that_says_what_to_do) {
     EXPECT_THAT(message, StartsWith("cannot "));
     EXPECT_THAT(message, HasSubstr("/var"));
     EXPECT_THAT(message, AnyOf(HasSubstr("Input/output error"), HasSubstr("No space left")));
-    EXPECT_THAT(message, AnyOf(HasSubstr("check the disk"), HasSubstr("free some space")));
+    EXPECT_THAT(message, AnyOf(HasSubstr("check the disk"), HasSubstr("free up disk space")));
   });
 }
 

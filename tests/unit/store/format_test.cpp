@@ -82,7 +82,7 @@ TEST(Format, has_one_slot_or_none) {
   EXPECT_THAT(text, HasSubstr("\nslot address=\"localhost:4001\"\nknown "));
   EXPECT_EQ(from_text(text), record);
   const std::string line = "slot address=\"b:1\"\n";
-  EXPECT_THAT(complaint(full_body() + line + line), HasSubstr("its field slot is there twice"));
+  EXPECT_THAT(complaint(full_body() + line + line), HasSubstr("field slot appears more than once"));
 }
 
 TEST(Format, is_text_that_harms_no_terminal) {
@@ -105,20 +105,19 @@ TEST(Format, ignores_what_it_does_not_know) {
 }
 
 TEST(Format, refuses_a_field_that_is_missing_or_there_twice) {
-  EXPECT_EQ(complaint(with(full_body(), "term 7\n", "")), "its field term is missing");
+  EXPECT_EQ(complaint(with(full_body(), "term 7\n", "")), "field term is missing");
   EXPECT_EQ(complaint(with(full_body(), "term 7\n", "term 7\nterm 7\n")),
-            "its field term is there twice");
-  EXPECT_THAT(complaint(with(full_body(), "starts=2 ", "")),
-              HasSubstr("its field seen has a value"));
+            "field term appears more than once");
+  EXPECT_THAT(complaint(with(full_body(), "starts=2 ", "")), HasSubstr("field seen has a value"));
   EXPECT_THAT(complaint(with(full_body(), "starts=2 ", "starts=2 starts=2 ")),
-              HasSubstr("its field seen"));
+              HasSubstr("field seen"));
 }
 
 TEST(Format, takes_numbers_exactly_or_not_at_all) {
   for (const char* number : {"", "-1", "+7", "07", "7.0", "7e0", "0x7", "7 ", " 7", "7\r", "seven",
                              "18446744073709551616"}) {
     EXPECT_THAT(complaint(with(full_body(), "term 7\n", std::string("term ") + number + "\n")),
-                HasSubstr("its field term has a value that this version does not know"))
+                HasSubstr("field term has a value that this version does not recognise"))
         << number;
   }
   EXPECT_THAT(complaint(with(full_body(), "max_us 1000000", "max_us 9223372036854775808")),
@@ -143,15 +142,17 @@ TEST(Format, takes_words_exactly_or_not_at_all) {
       {"\"Entenküste\"", "\"Entenküste"},
   };
   for (const auto& [what, instead] : changes) {
-    EXPECT_THAT(complaint(with(full_body(), what, instead)), HasSubstr("its field")) << instead;
+    EXPECT_THAT(complaint(with(full_body(), what, instead)), testing::StartsWith("field "))
+        << instead;
   }
 }
 
 TEST(Format, refuses_what_is_no_record) {
-  EXPECT_EQ(complaint(""), "it does not begin as a record does");
-  EXPECT_EQ(complaint("duckduckgoose record format 2\n"), "it does not begin as a record does");
+  EXPECT_EQ(complaint(""), "it does not start with a state file header");
+  EXPECT_EQ(complaint("duckduckgoose record format 2\n"),
+            "it does not start with a state file header");
   EXPECT_EQ(complaint(with(full_body(), "duckduckgoose", "duckduckduck")),
-            "it does not begin as a record does");
+            "it does not start with a state file header");
 }
 
 TEST(Format, says_which_version_wrote_another_format) {
@@ -161,7 +162,7 @@ TEST(Format, says_which_version_wrote_another_format) {
     ASSERT_FALSE(record);
     EXPECT_EQ(record.error().why, Unreadable::Why::unknown_format);
     EXPECT_EQ(record.error().detail,
-              std::string("it has format ") + format + ", written by duckduckgoose 0.1.0");
+              std::string("it uses format ") + format + " (written by duckduckgoose 0.1.0)");
   }
 }
 
@@ -263,12 +264,12 @@ TEST(Format, fits_its_first_sector_to_the_byte) {
 
 TEST(Format, refuses_saves_that_do_not_fit_its_peers) {
   EXPECT_EQ(complaint(with(full_body(), "seen.saves 9", "seen.saves 9 9")),
-            "its field seen.saves has too many");
+            "field seen.saves has too many entries");
   EXPECT_THAT(complaint(with(full_body(), "seen.saves 9", "seen.saves none")),
-              HasSubstr("its field seen has a value"));
+              HasSubstr("field seen has a value"));
   for (const char* text : {"", " 9", "9 ", "9  9", "9,9", "nobody", "none 9", "-9"}) {
     EXPECT_THAT(complaint(with(full_body(), "seen.saves 9", std::string("seen.saves ") + text)),
-                HasSubstr("its field seen.saves has a value"))
+                HasSubstr("field seen.saves has a value"))
         << text;
   }
 }

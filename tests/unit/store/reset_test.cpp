@@ -92,7 +92,7 @@ TEST(Reset, of_a_directory_with_too_many_kept_records_is_refused) {
   }
   const auto refused = reset(disk);
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().message, HasSubstr("remove the files /var/lib/duck/record.reset-*"));
+  EXPECT_THAT(refused.error().message, HasSubstr("delete any /var/lib/duck/record.reset-*"));
 }
 
 }  // namespace

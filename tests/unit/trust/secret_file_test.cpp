@@ -55,8 +55,8 @@ TEST_F(SecretFileTest, is_never_overwritten) {
   ASSERT_TRUE(made) << made.error();
   EXPECT_EQ(make_secret_file(path()).error(),
             path() +
-                " is there already, and is not overwritten. All machines of a "
-                "cluster need the same secret: copy this file to the others");
+                " already exists and was not overwritten; all machines in a cluster need the same "
+                "secret, so copy this file to the other machines");
   EXPECT_EQ(read_secret_file(path())->secrets.first(), *made);
 }
 
@@ -97,26 +97,26 @@ TEST_F(SecretFileTest, that_others_can_write_is_refused) {
   for (const mode_t mode : {0620U, 0602U}) {
     const auto read = read_secret_file(put(Secret::draw().text(), mode));
     ASSERT_FALSE(read);
-    EXPECT_THAT(read.error(), HasSubstr("type: chmod go-w " + path()));
+    EXPECT_THAT(read.error(), HasSubstr("run: chmod go-w " + path()));
   }
 }
 
 TEST_F(SecretFileTest, that_is_missing_empty_or_no_file_is_named_in_the_error) {
   EXPECT_EQ(read_secret_file(path()).error(),
             "cannot read the secret file " + path() +
-                ": No such file or directory; copy it from a machine of the cluster. If none has "
-                "it yet, type `duckduckgoose secret " +
-                path() + "` on one");
+                ": No such file or directory; copy it from another machine in the cluster, or, if "
+                "no machine has it yet, generate it on one of them with `duckduckgoose secret " +
+                path() + "`");
   EXPECT_EQ(read_secret_file(put("")).error(),
-            "the secret file " + path() + " has no secret in it");
+            "the secret file " + path() + " does not contain a secret");
   EXPECT_THAT(read_secret_file(put("missing /etc/the secret")).error(),
               HasSubstr("cannot read the secret file /etc/the secret: No such file"));
-  EXPECT_THAT(read_secret_file(folder_).error(), HasSubstr("no regular file"));
+  EXPECT_THAT(read_secret_file(folder_).error(), HasSubstr("not a regular file"));
   EXPECT_THAT(read_secret_file(put(Secret::draw().text() + std::string(70'000, '\n'))).error(),
-              HasSubstr("more than 64 KiB"));
+              HasSubstr("larger than 64 KiB"));
   const std::string pipe = folder_ + "/pipe";
   ASSERT_EQ(mkfifo(pipe.c_str(), 0600), 0);
-  EXPECT_THAT(read_secret_file(pipe).error(), HasSubstr("no regular file"));
+  EXPECT_THAT(read_secret_file(pipe).error(), HasSubstr("not a regular file"));
 }
 
 }  // namespace

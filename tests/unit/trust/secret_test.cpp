@@ -83,7 +83,7 @@ TEST(Secrets, are_read_if_two_stand_on_one_line) {
   ASSERT_TRUE(secrets) << secrets.error();
   EXPECT_EQ(secrets->all(), (std::vector{first, second, third}));
   EXPECT_EQ(Secrets::parse(first.text() + second.text().substr(0, 30)).error(),
-            "is wrong: line 1 is cut off: a secret has 70 characters");
+            "is invalid: line 1 is truncated: a secret has 70 characters");
 }
 
 TEST(Secrets, are_read_from_files_that_were_saved_on_windows) {
@@ -100,25 +100,25 @@ TEST(Secrets, are_read_from_files_that_were_saved_on_windows) {
 
 TEST(Secrets, with_a_common_mistake_are_refused_with_its_name) {
   const std::string text = Secret::draw().text();
-  EXPECT_THAT(Secrets::parse(text + " # since May").error(), HasSubstr("line of its own"));
-  EXPECT_THAT(Secrets::parse("ZHVja2R1Y2tnb29zZV9hYWFh").error(), HasSubstr("in base64"));
+  EXPECT_THAT(Secrets::parse(text + " # since May").error(), HasSubstr("its own line"));
+  EXPECT_THAT(Secrets::parse("ZHVja2R1Y2tnb29zZV9hYWFh").error(), HasSubstr("base64-encoded"));
   EXPECT_THAT(Secrets::parse("<secret>").error(), HasSubstr("placeholder"));
 }
 
 TEST(Secrets, of_a_text_that_is_empty_or_half_written_are_refused) {
   const std::string line = Secret::draw().text() + "\n";
-  EXPECT_EQ(Secrets::parse("").error(), "has no secret in it");
-  EXPECT_EQ(Secrets::parse("# nothing\n").error(), "has no secret in it");
+  EXPECT_EQ(Secrets::parse("").error(), "does not contain a secret");
+  EXPECT_EQ(Secrets::parse("# nothing\n").error(), "does not contain a secret");
   EXPECT_EQ(Secrets::parse(line + line.substr(0, 30)).error(),
-            "is wrong: line 2 is cut off: a secret has 70 characters");
-  EXPECT_THAT(Secrets::parse(line + "hello").error(), HasSubstr("line 2 is no secret"));
+            "is invalid: line 2 is truncated: a secret has 70 characters");
+  EXPECT_THAT(Secrets::parse(line + "hello").error(), HasSubstr("line 2 is not a secret"));
 }
 
 TEST(Secrets, are_limited_in_number) {
   std::string text;
   for (std::size_t i = 0; i < Secrets::secrets_max; ++i) text += Secret::draw().text() + "\n";
   EXPECT_TRUE(Secrets::parse(text));
-  EXPECT_EQ(Secrets::parse(text + Secret::draw().text()).error(), "has more than 16 secrets");
+  EXPECT_EQ(Secrets::parse(text + Secret::draw().text()).error(), "contains more than 16 secrets");
 }
 
 }  // namespace

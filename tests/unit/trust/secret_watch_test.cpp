@@ -60,7 +60,7 @@ TEST_F(SecretWatchTest, reports_each_change_once) {
   put(second.text() + "\n" + first.text());
   EXPECT_EQ(next(watch)->all(), (std::vector{second, first}));
   put("");
-  EXPECT_THAT(next(watch).error(), HasSubstr("has no secret in it"));
+  EXPECT_THAT(next(watch).error(), HasSubstr("does not contain a secret"));
   std::filesystem::remove(path_);
   EXPECT_THAT(next(watch).error(), HasSubstr("No such file"));
   put(first.text());

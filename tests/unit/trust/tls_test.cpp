@@ -130,7 +130,7 @@ TEST(Tls, operator_is_accepted_as_client_but_not_as_server) {
   EXPECT_EQ(asking.client_error, "");
   EXPECT_EQ(asking.server.caller(), (Caller{.role = Role::operator_, .key = secret.name()}));
   const Meeting pretending{node({secret}), person};
-  EXPECT_EQ(pretending.client_error, "shows a certificate that is not for a node");
+  EXPECT_EQ(pretending.client_error, "presented a certificate that is not a node certificate");
 }
 
 TEST(Tls, node_of_another_secret_is_refused) {
@@ -221,7 +221,7 @@ TEST(Tls, too_many_new_keys_end_the_connection) {
   std::array<char, 10> into{};
   for (int call = 0; call < 100 && error.empty(); ++call)
     error = error_of(handshake.server.read(into));
-  EXPECT_EQ(error, "took too many new keys");
+  EXPECT_EQ(error, "sent too many TLS key updates");
 }
 
 TEST(Tls, one_call_reads_a_limited_number_of_records) {
@@ -271,7 +271,7 @@ TEST(Tls, expensive_client_hello_is_refused) {
 TEST(Tls, client_that_speaks_only_older_versions_is_refused) {
   Handshake handshake;
   SSL_set_max_proto_version(handshake.client.ssl(), TLS1_2_VERSION);
-  EXPECT_EQ(handshake.shake_hands(), "does not speak TLS 1.3");
+  EXPECT_EQ(handshake.shake_hands(), "does not support TLS 1.3");
 }
 
 TEST(Tls, certificate_signed_by_a_stranger_is_refused) {
@@ -291,7 +291,8 @@ TEST(Tls, certificate_signed_by_a_nodes_certificate_is_refused) {
   SSL_use_certificate(handshake.client.ssl(), forged.certificate.get());
   SSL_use_PrivateKey(handshake.client.ssl(), forged.key.get());
   SSL_add1_chain_cert(handshake.client.ssl(), given.certificate.get());
-  EXPECT_THAT(handshake.shake_hands(), HasSubstr("shows a certificate that is refused: "));
+  EXPECT_THAT(handshake.shake_hands(),
+              HasSubstr("presented a certificate that failed verification: "));
 }
 
 TEST(Tls, error_says_that_the_other_side_speaks_no_tls) {
@@ -311,8 +312,8 @@ TEST(Tls, closed_connection_differs_from_a_lost_one) {
   EXPECT_EQ(finished.server.read(into)->need, Tls::Need::end);
   Meeting lost{node({secret}), node({secret})};
   lost.sockets.client.close();
-  EXPECT_EQ(error_of(lost.server.read(into)), "ended the connection");
-  EXPECT_EQ(error_of(lost.server.write(into)), "broke the connection: Broken pipe");
+  EXPECT_EQ(error_of(lost.server.read(into)), "closed the connection");
+  EXPECT_EQ(error_of(lost.server.write(into)), "dropped the connection: Broken pipe");
 }
 
 [[noreturn]] void meet_with_configuration(const std::string& path) {

@@ -30,42 +30,41 @@ TEST(Addresses, are_read_as_they_were_written) {
 }
 
 TEST(Addresses, every_refusal_names_the_text_and_the_rule) {
-  const std::string no_port =
-      " is no address: it has no port; write HOST:PORT, as in localhost:4001";
+  const std::string no_port = ": missing port; expected HOST:PORT, such as localhost:4001";
   for (const std::string text : {"", "localhost", "10.0.0.7", "[::1]"}) {
-    EXPECT_EQ(address_refusal(text), "\"" + text + "\"" + no_port);
+    EXPECT_EQ(address_refusal(text), "invalid address \"" + text + "\"" + no_port);
   }
   EXPECT_EQ(address_refusal("::1:4001"),
-            "\"::1:4001\" is no address: between two addresses stands a comma, and an IPv6 address "
-            "stands in brackets, as in [::1]:4001");
+            "invalid address \"::1:4001\": too many colons; separate addresses with commas, and "
+            "put an IPv6 address in brackets, as in [::1]:4001");
   EXPECT_EQ(address_refusal("a:"),
-            "\"a:\" is no address: behind the ':' stands its port, without a blank, as in "
+            "invalid address \"a:\": expected a port directly after ':', as in "
             "localhost:4001");
   EXPECT_EQ(address_refusal("[::1:4001"),
-            "\"[::1:4001\" is no address: ']' is missing before the port");
+            "invalid address \"[::1:4001\": missing ']' before the port");
   for (const std::string text : {"[]:1", "[localhost]:1", "[10.0.0.7]:1", "[::1%]:1", "[::g]:1",
                                  "[::1%a b]:1", "[1:2:3:4:5:6:7:8:9]:1"}) {
     EXPECT_EQ(address_refusal(text),
-              "\"" + text + "\" is no address: between '[' and ']' stands an IPv6 address");
+              "invalid address \"" + text + "\": expected an IPv6 address between '[' and ']'");
   }
   for (const std::string text : {":4001", "a/b:1", "http//a:1", "\xc3\xa4:1"}) {
-    EXPECT_EQ(
-        address_refusal(text),
-        "\"" + text + "\" is no address: a host is 1 to 253 letters, digits, '.', '_' or '-'");
+    EXPECT_EQ(address_refusal(text),
+              "invalid address \"" + text +
+                  "\": the host must be 1 to 253 letters, digits, '.', '_' or '-'");
   }
   for (const std::string text : {"a b", "a:1 b:1", "local host:1", " a:1"}) {
-    EXPECT_EQ(address_refusal(text), "\"" + text +
-                                         "\" is no address: it has a space; write HOST:PORT, and "
-                                         "between two of them a comma");
+    EXPECT_EQ(address_refusal(text),
+              "invalid address \"" + text +
+                  "\": expected HOST:PORT without spaces; separate addresses with commas");
   }
   for (const std::string text : {"http://a", "http://a:1", "https://[::1]:1/"}) {
-    EXPECT_EQ(address_refusal(text), "\"" + text +
-                                         "\" is no address: it needs no scheme; write HOST:PORT, "
-                                         "as in localhost:4001");
+    EXPECT_EQ(address_refusal(text),
+              "invalid address \"" + text +
+                  "\": expected HOST:PORT without a scheme, such as localhost:4001");
   }
   for (const std::string port : {"0", "65536", "99999999999", "-1", "+1", "01", "http"}) {
-    EXPECT_EQ(address_refusal("a:" + port), "\"a:" + port + "\" is no address: \"" + port +
-                                                "\" is no port: a whole number from 1 to 65535");
+    EXPECT_EQ(address_refusal("a:" + port), "invalid address \"a:" + port + "\": invalid port \"" +
+                                                port + "\": expected a number from 1 to 65535");
   }
 }
 
@@ -95,20 +94,19 @@ TEST(AddressLists, have_hosts_in_small_letters) {
 TEST(AddressLists, every_refusal_names_the_item) {
   for (const std::string text : {"", ",", "[]"}) {
     EXPECT_EQ(parse_addresses(text).error().reason,
-              "\"" + text + "\" names no address; write them as in a:4001,b:4001,c:4001");
+              "invalid address list \"" + text +
+                  "\": expected one or more addresses, such as a:4001,b:4001,c:4001");
   }
-  EXPECT_NE(parse_addresses("a:1, b").error().reason.find("\"b\" is no address"),
+  EXPECT_NE(parse_addresses("a:1, b").error().reason.find("invalid address \"b\""),
             std::string::npos);
-  EXPECT_EQ(parse_addresses("a:1,b:2,A:1").error().reason,
-            "\"A:1\" stands twice in the list of addresses");
+  EXPECT_EQ(parse_addresses("a:1,b:2,A:1").error().reason, "address \"A:1\" is listed twice");
 }
 
 TEST(AddressLists, are_bounded) {
   std::string text = "a:1";
   for (std::size_t i = 2; i <= addresses_max; ++i) text += ",a:" + std::to_string(i);
   EXPECT_TRUE(parse_addresses(text));
-  EXPECT_EQ(parse_addresses(text + ",b:1").error().reason,
-            "a list of addresses has at most 64 of them");
+  EXPECT_EQ(parse_addresses(text + ",b:1").error().reason, "too many addresses: the limit is 64");
 }
 
 }  // namespace

@@ -34,13 +34,13 @@ TEST(Cause, a_handover_names_its_reason) {
   EXPECT_EQ(told(handover(ReleaseReason::removed)),
             "removed: B had to leave the cluster and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::unhealthy)),
-            "unhealthy: B failed its health command and handed over to A");
+            "unhealthy: B failed its health check and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::command_failed)),
-            "command_failed: B failed at its command, hook or address and handed over to A");
+            "command_failed: B had a command, hook or virtual IP failure and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::command_ended)),
             "handover: B finished its command and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::keeper_silent)),
-            "unguarded: B got no answer from its keeper and handed over to A");
+            "unguarded: B got no response from its keeper and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::keeper_dead)),
             "unguarded: B lost its keeper and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::lease_ran_low)),
@@ -52,26 +52,27 @@ TEST(Cause, without_a_goose_says_why_the_last_one_ended) {
             "handover: B was stopped by its operator");
   EXPECT_EQ(told(handover(ReleaseReason::handover), std::nullopt), "handover: B handed over");
   EXPECT_EQ(told({.code = CauseCode::founded}, std::nullopt),
-            "founded: the cluster was founded and has had no goose yet");
+            "founded: the cluster is new and has not elected a goose yet");
   EXPECT_EQ(
       told({.code = CauseCode::lost_majority, .previous = a, .heard = 1, .of = 3}, std::nullopt),
-      "lost_majority: A heard from only 1 of 3 voters");
+      "lost_majority: A could reach only 1 of 3 voters");
 }
 
 TEST(Cause, an_election_names_the_voters) {
   EXPECT_EQ(
       told(
           {.code = CauseCode::promise_ran_out, .previous = b, .quiet = 1004ms, .electors = {a, c}}),
-      "promise_ran_out: no contact with the goose B for 1.0 s; elected by A, C");
+      "promise_ran_out: the previous goose, B, did not respond for 1.0 s; A was elected by A and "
+      "C");
   EXPECT_EQ(told({.code = CauseCode::lost_majority,
                   .previous = b,
                   .heard = 1,
                   .of = 3,
                   .electors = {a, c}}),
-            "lost_majority: B heard from only 1 of 3 voters; elected by A, C");
+            "lost_majority: B could reach only 1 of 3 voters; A was elected by A and C");
   EXPECT_EQ(told({.code = CauseCode::founded, .electors = {a, b, c}}),
-            "founded: A is the first goose of the cluster; elected by A, B, C");
-  EXPECT_EQ(told({.code = CauseCode::founded, .electors = {a}}), "founded: A founded the cluster");
+            "founded: A was elected by A, B and C as the cluster's first goose");
+  EXPECT_EQ(told({.code = CauseCode::founded, .electors = {a}}), "founded: A created the cluster");
 }
 
 TEST(Cause, of_a_recovered_cluster_does_not_call_it_founded) {
@@ -88,23 +89,26 @@ TEST(Cause, of_the_same_goose_again_names_it_once) {
             "lease_ran_low: B could not renew its lease in time, and no other node took over");
   cause = {
       .code = CauseCode::lost_majority, .previous = b, .heard = 1, .of = 3, .electors = {b, c}};
-  EXPECT_EQ(told(cause, b), "lost_majority: B heard from only 1 of 3 voters; elected again by C");
+  EXPECT_EQ(told(cause, b),
+            "lost_majority: B could reach only 1 of 3 voters; B was re-elected by C");
   cause.electors = {b};
-  EXPECT_EQ(told(cause, b), "lost_majority: B heard from only 1 of 3 voters; elected again");
+  EXPECT_EQ(told(cause, b), "lost_majority: B could reach only 1 of 3 voters; B was re-elected");
 }
 
 TEST(Cause, other_reasons) {
-  EXPECT_EQ(told({}, std::nullopt), "none_yet: no goose was seen yet");
+  EXPECT_EQ(told({}, std::nullopt), "none_yet: no goose has been seen yet");
   EXPECT_EQ(told({.code = CauseCode::proof_of_death,
                   .previous = b,
                   .release = ReleaseReason::dead,
                   .electors = {a, c}}),
-            "proof_of_death: B died, and its keeper told the voters; elected by A, C");
-  EXPECT_EQ(told({.code = CauseCode::newer_term, .previous = b, .electors = {a, c}}),
-            "newer_term: B stepped down, because another node had started an election; elected "
-            "by A, C");
+            "proof_of_death: B died and its keeper notified the voters; A was elected by A and C");
+  EXPECT_EQ(
+      told({.code = CauseCode::newer_term, .previous = b, .electors = {a, c}}),
+      "newer_term: B stepped down when another node started an election; A was elected by A and C");
   EXPECT_EQ(told({.code = CauseCode::promise_ran_out, .quiet = 500ms, .electors = {a}}),
-            "promise_ran_out: it had heard of no goose since its start; elected by A");
+            "promise_ran_out: A found no goose after starting and elected itself");
+  EXPECT_EQ(told({.code = CauseCode::promise_ran_out, .quiet = 500ms, .electors = {a, c}}),
+            "promise_ran_out: A found no goose after starting and was elected by A and C");
 }
 
 std::string told(const NoGoose& why) { return std::string{code_of(why)} + ": " + message_of(why); }
@@ -113,41 +117,43 @@ TEST(NoGoose, says_what_is_missing) {
   EXPECT_EQ(
       told(WaitingToFound{"waits for a node of cluster default: localhost:4001 (refused)"}),
       "waiting_to_found: this node waits for a node of cluster default: localhost:4001 (refused)");
-  EXPECT_EQ(told(WaitingToFound{}), "waiting_to_found: this node waits for a cluster to join");
+  EXPECT_EQ(told(WaitingToFound{}), "waiting_to_found: this node is waiting to join a cluster");
   EXPECT_EQ(told(NoMajority{3, {{"B", "refused"}, {"C", "no answer for 5 s"}}}),
-            "no_majority: 2 of 3 voters unreachable: B (refused), C (no answer for 5 s)");
+            "no_majority: 2 of 3 voters are unreachable: B (refused), C (no answer for 5 s)");
   EXPECT_EQ(told(NoMajority{1, {{"B", "refused"}}}),
-            "no_majority: 1 of 1 voter unreachable: B (refused)");
-  EXPECT_EQ(told(NoMajority{3, {{"B", "refused"}, {"C", "refused"}}, true}),
-            "no_majority: 2 of 3 voters unreachable: B (refused), C (refused); if they never come "
-            "back, stop a voter that is left, run `duckduckgoose recover` on its data, and start "
-            "it again");
+            "no_majority: 1 of 1 voter is unreachable: B (refused)");
+  EXPECT_EQ(
+      told(NoMajority{3, {{"B", "refused"}, {"C", "refused"}}, true}),
+      "no_majority: 2 of 3 voters are unreachable: B (refused), C (refused); if they never come "
+      "back, stop a surviving voter, run `duckduckgoose recover` on its data directory, and start "
+      "it again");
 }
 
 TEST(NoGoose, says_how_long_a_promise_still_binds) {
-  EXPECT_EQ(told(Promised{.left = 700ms, .restarted_ago = Duration{300ms}}),
-            "promised: this node restarted 300 ms ago and may vote in 700 ms");
+  EXPECT_EQ(
+      told(Promised{.left = 700ms, .restarted_ago = Duration{300ms}}),
+      "promised: this node restarted 300 ms ago and must wait another 700 ms before it can vote");
   EXPECT_EQ(told(Promised{.left = 700ms, .to = "B"}),
-            "promised: this node promised its vote to B for 700 ms more");
+            "promised: this node has promised its vote to B for another 700 ms");
 }
 
 TEST(NoGoose, other_reasons) {
   EXPECT_EQ(told(ForeignCluster{"localhost:4002", "default", ClusterId{1}, ClusterId{2}}),
-            "foreign_cluster: localhost:4002 is in another cluster that is also named default: "
-            "0000000000000001, this node is in 0000000000000002; stop the nodes of the wrong one, "
-            "reset them, and start them again");
+            "foreign_cluster: localhost:4002 belongs to a different cluster that is also named "
+            "default (ID 0000000000000001), while this node belongs to 0000000000000002; stop the "
+            "nodes of the unwanted cluster, reset them, and start them again");
   EXPECT_EQ(told(DiskFailed{"fsync of record.new: No space left on device"}),
-            "disk_failed: the record could not be saved: fsync of record.new: No space left on "
+            "disk_failed: the state file could not be saved: fsync of record.new: No space left on "
             "device");
   EXPECT_EQ(told(StandingAside{42s, "its command fails again and again"}),
-            "standing_aside: this node will not be the goose for 42 s, because its command fails "
-            "again and again; no other node has taken over");
+            "standing_aside: this node will not become the goose for another 42 s because its "
+            "command fails again and again; no other node has taken over");
   EXPECT_EQ(told(HookFailed{"exit code 2"}),
-            "hook_failed: the on-duck hook of this node failed (exit code 2), so the node does not "
-            "become the goose until it succeeds");
+            "hook_failed: the on-duck hook on this node failed (exit code 2), so the node cannot "
+            "become the goose until the hook succeeds");
   EXPECT_EQ(told(CleaningUp{"runs its on-duck hook before it may become the goose"}),
             "cleaning_up: this node runs its on-duck hook before it may become the goose");
-  EXPECT_EQ(told(Electing{Term{8}}), "electing: the voters elect a goose in term 8");
+  EXPECT_EQ(told(Electing{Term{8}}), "electing: the voters are electing a goose in term 8");
   EXPECT_EQ(told(Electing{Term{8}, "no contact with the goose B for 5 s"}),
             "electing: no contact with the goose B for 5 s");
 }

@@ -27,9 +27,9 @@ TEST(Durations, may_have_a_point_a_blank_and_capital_letters) {
   EXPECT_EQ(parse_duration("0.05 S"), Duration{50ms});
   EXPECT_EQ(parse_duration("1.25h"), Duration{75min});
   EXPECT_EQ(parse_duration("1.0000005 s").error().reason,
-            "\"1.0000005 s\" is no duration: it is finer than a microsecond");
+            "invalid duration \"1.0000005 s\": must be a whole number of microseconds");
   EXPECT_EQ(parse_duration("2.0005us").error().reason,
-            "\"2.0005us\" is no duration: it is finer than a microsecond");
+            "invalid duration \"2.0005us\": must be a whole number of microseconds");
   EXPECT_EQ(parse_duration("2.000us"), Duration{2us});
   EXPECT_EQ(parse_duration("5 min"), Duration{5min});
   EXPECT_EQ(parse_duration("2sec"), Duration{2s});
@@ -44,9 +44,9 @@ TEST(Durations, are_read_as_they_were_written) {
 
 TEST(Durations, a_bare_number_is_refused_with_the_rule) {
   EXPECT_EQ(duration_refusal("250"),
-            "\"250\" is no duration: a bare number has no unit; write 250ms, 2s, 5m or 1h");
+            "invalid duration \"250\": expected a number with a unit, such as 250ms, 2s, 5m or 1h");
   EXPECT_EQ(duration_refusal("0"),
-            "\"0\" is no duration: a bare number has no unit; write 250ms, 2s, 5m or 1h");
+            "invalid duration \"0\": expected a number with a unit, such as 250ms, 2s, 5m or 1h");
 }
 
 TEST(Durations, have_units_as_people_write_them) {
@@ -58,16 +58,15 @@ TEST(Durations, have_units_as_people_write_them) {
 }
 
 TEST(Durations, anything_else_is_refused) {
-  const std::string no_number = " is no duration: it is a number with its unit, as in 250ms or 2s";
+  const std::string no_number = ": expected a non-negative number with a unit, such as 250ms or 2s";
   for (const std::string text : {"", "ms", "-2s", "-0s", " 2s", "+2s", "s2", ".5s"}) {
-    EXPECT_EQ(duration_refusal(text), "\"" + text + "\"" + no_number);
+    EXPECT_EQ(duration_refusal(text), "invalid duration \"" + text + "\"" + no_number);
   }
-  EXPECT_EQ(
-      duration_refusal("2x"),
-      "\"2x\" is no duration: the unit \"x\" is not known; write one number and us, ms, s, m, h "
-      "or d, as in 1.5s");
+  EXPECT_EQ(duration_refusal("2x"),
+            "invalid duration \"2x\": unknown unit \"x\"; expected a single number followed by us, "
+            "ms, s, m, h or d, such as 1.5s");
   for (const std::string_view text : {"1,5s", "1.5.s", "2s ", "2ss", "1e3ms", "2w", "2s2ms"}) {
-    EXPECT_NE(duration_refusal(text).find("is not known"), std::string::npos)
+    EXPECT_NE(duration_refusal(text).find("unknown unit"), std::string::npos)
         << duration_refusal(text);
   }
 }
@@ -75,7 +74,7 @@ TEST(Durations, anything_else_is_refused) {
 TEST(Durations, a_number_that_is_too_large_is_refused) {
   for (const std::string text : {"8785h", "8784.1h", "9223372036854775807h",
                                  "9223372036854775808us", "99999999999999999999999ms"}) {
-    EXPECT_EQ(duration_refusal(text), "\"" + text + "\" is no duration: more than 366 days");
+    EXPECT_EQ(duration_refusal(text), "invalid duration \"" + text + "\": the maximum is 366 days");
   }
 }
 
@@ -113,7 +112,8 @@ TEST(Times, anything_else_is_refused) {
         "2026-11-24T00:06:11.12aZ", "+026-11-24T00:06:11.123Z"}) {
     ASSERT_FALSE(parse_time(text)) << text;
     EXPECT_EQ(parse_time(text).error().reason,
-              "\"" + std::string{text} + "\" is no time: the form is 2026-11-24T00:06:11.123Z");
+              "invalid timestamp \"" + std::string{text} +
+                  "\": expected the format 2026-11-24T00:06:11.123Z");
   }
 }
 

@@ -167,7 +167,8 @@ TEST(Frame, the_longest_list_of_names_fits_into_a_frame) {
   EXPECT_LT(text.size(), frame_bytes_max / 4);
   EXPECT_EQ(decoded<names::RenewRequest>(text), question);
   question.list.push_back({"y", names::ClaimState::waits});
-  EXPECT_EQ(decode_frame(encode(question)).error().reason, "list: 257 names are more than 256");
+  EXPECT_EQ(decode_frame(encode(question)).error().reason,
+            "list: must have at most 256 services (got 257)");
 }
 
 TEST(Frame, sender_of_a_message_is_known_from_the_link) {

@@ -26,11 +26,11 @@ TEST(Ids, anything_else_is_refused) {
         "0x3c1a7be204d856", " f3c1a7be204d856", "-f3c1a7be204d856"}) {
     ASSERT_FALSE(parse_node_id(text)) << text;
     EXPECT_EQ(parse_node_id(text).error().reason,
-              "\"" + std::string{text} + "\" is not 16 lower-case hex digits");
+              "invalid value \"" + std::string{text} + "\": expected 16 lowercase hex digits");
   }
   const std::string_view none = "0000000000000000";
   ASSERT_FALSE(parse_node_id(none));
-  EXPECT_EQ(parse_node_id(none).error().reason, "an id is not all zeros");
+  EXPECT_EQ(parse_node_id(none).error().reason, "an id must not be all zeros");
 }
 
 TEST(NodesMeant, are_found_by_address_host_or_id) {
@@ -59,7 +59,7 @@ TEST(ClusterName, is_short_and_plain) {
     EXPECT_FALSE(parse_cluster_name(text)) << text;
   }
   EXPECT_EQ(parse_cluster_name("a b").error().reason,
-            "\"a b\" is no cluster name: 1 to 64 letters, digits, '.', '_' or '-'");
+            "invalid cluster name \"a b\": expected 1 to 64 letters, digits, '.', '_' or '-'");
   EXPECT_FALSE(parse_cluster_name(std::string(65, 'x')));
 }
 

@@ -66,14 +66,14 @@ TEST(Lists, have_anything_between_their_items_that_no_item_has) {
 
 TEST(Mistakes, are_named_with_what_to_write) {
   for (const char* typed : {"3 # machines", "3\t# machines", "# machines"}) {
-    EXPECT_THAT(common_mistake(typed), HasSubstr("comment on a line of its own"));
+    EXPECT_THAT(common_mistake(typed), HasSubstr("comment to its own line"));
   }
   for (const char* typed : {"$HOSTNAME:4001", "${NAME}", "{{ name }}", "<host>:4001",
                             "REPLACE: the line that `x` has written"}) {
     EXPECT_THAT(common_mistake(typed), HasSubstr("placeholder")) << typed;
   }
   EXPECT_THAT(common_mistake("a:1;b:2"), HasSubstr("comma"));
-  EXPECT_THAT(common_mistake("\"a:1"), HasSubstr("without quotes"));
+  EXPECT_THAT(common_mistake("\"a:1"), HasSubstr("remove the quotes"));
   EXPECT_THAT(common_mistake("mail\r"), HasSubstr("Windows"));
   EXPECT_EQ(common_mistake("a#1:4001"), "");
 }

@@ -54,7 +54,7 @@ TEST(Names, that_break_the_rule_are_refused) {
   const auto read =
       parse_names(R"({"names":[{"name":"x; reboot","goose":null,"runners":1,"waiting":[]}]})");
   ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().reason, R"(names[0]: name: "x; reboot" breaks the rule for names)");
+  EXPECT_EQ(read.error().reason, R"(names[0]: name: "x; reboot" is not a valid service name)");
 }
 
 TEST(Names, without_a_machine_have_no_goose) {
@@ -64,16 +64,20 @@ TEST(Names, without_a_machine_have_no_goose) {
 
 TEST(Names, are_in_trouble_while_no_machine_surely_has_them) {
   EXPECT_EQ(trouble_with(mail()), "");
-  EXPECT_EQ(trouble_with(report()), "its machine c:4001 is silent; free in 1.1 s");
+  EXPECT_EQ(trouble_with(report()),
+            "c:4001 is not responding; another machine can take over in 1.1 s");
   EXPECT_EQ(trouble_with({.name = "web", .free_in_ms = 900}),
-            "no machine has claimed it yet; free in 900 ms");
+            "waiting another 900 ms in case a machine is still running it");
+  EXPECT_EQ(trouble_with({.name = "web", .free_in_ms = 900, .delay_ms = 20'000}),
+            "waiting another 900 ms for the takeover delay of 20 s to expire");
   EXPECT_EQ(trouble_with({.name = "web"}), "") << "it is given away in a moment";
   const SharedName stuck{.name = "web", .cause = "the goose is old", .free_in_ms = 900};
   EXPECT_EQ(trouble_with(stuck), "the goose is old") << "time changes nothing";
   SharedName strange = report();
   strange.goose->address.reset();
   strange.free_in_ms = ~std::uint64_t{0};
-  EXPECT_EQ(trouble_with(strange), "its machine c1b2c3d4 is silent; free in 60 min");
+  EXPECT_EQ(trouble_with(strange),
+            "c1b2c3d4 is not responding; another machine can take over in 60 min");
 }
 
 TEST(NamePath, has_a_name_and_the_rest) {

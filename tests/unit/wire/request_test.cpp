@@ -7,15 +7,17 @@ namespace duckduckgoose::wire {
 namespace {
 
 using ::testing::EndsWith;
+using ::testing::HasSubstr;
 
 TEST(InviteRequest, names_an_address) {
   EXPECT_EQ(to_json(InviteRequest{"localhost:4002"}), R"({"address":"localhost:4002"})");
   EXPECT_EQ(parse_request<InviteRequest>(R"({"address":"localhost:4002"})"),
             InviteRequest{"localhost:4002"});
-  EXPECT_EQ(parse_request<InviteRequest>("{}").error().reason, "address: is missing");
-  EXPECT_EQ(parse_request<InviteRequest>("").error().reason, "not JSON at byte 0: incomplete JSON");
+  EXPECT_EQ(parse_request<InviteRequest>("{}").error().reason, "address: missing required key");
+  EXPECT_EQ(parse_request<InviteRequest>("").error().reason,
+            "invalid JSON at byte 0: incomplete JSON");
   EXPECT_EQ(parse_request<InviteRequest>(R"({"address":"here"})").error().reason,
-            "\"here\" is no address: it has no port; write HOST:PORT, as in localhost:4001");
+            "invalid address \"here\": missing port; expected HOST:PORT, such as localhost:4001");
 }
 
 TEST(HandoverRequest, names_a_node_or_leaves_the_choice_to_the_goose) {
@@ -27,7 +29,7 @@ TEST(HandoverRequest, names_a_node_or_leaves_the_choice_to_the_goose) {
   EXPECT_EQ(parse_request<HandoverRequest>(to_json(request)), request);
   EXPECT_EQ(parse_request<HandoverRequest>(R"({"to":7})").error().reason, "to: must be a string");
   EXPECT_EQ(parse_request<HandoverRequest>(R"({"to":""})").error().reason,
-            "to: \"\" is not 1 to 261 printable ASCII characters without blanks");
+            "to: must be 1 to 261 printable ASCII characters without spaces (got \"\")");
 }
 
 // {"node":"n2"} means n2. If that was ignored, the goose would hand over to another node.
@@ -35,7 +37,7 @@ TEST(HandoverRequest, is_refused_if_another_key_names_the_node) {
   for (const char* json :
        {R"({"node":"n2"})", R"({"To" : "n2"})", R"({"node":"n2","because":"x"})"}) {
     EXPECT_EQ(parse_request<HandoverRequest>(json).error().reason,
-              R"(names a node, but not with the key "to")");
+              R"(the node must be specified with the key "to")");
   }
   for (const char* json :
        {R"({"to":"n2","mood":"good"})", R"({"reason":"x"})", R"({"because":"node"})", "{}"}) {
@@ -50,10 +52,10 @@ TEST(HandoverRequest, may_say_why_in_one_line) {
   const auto reason = [](const std::string& because) {
     return parse_request<HandoverRequest>(R"({"because":")" + because + "\"}").error().reason;
   };
-  EXPECT_EQ(reason(""), "because: 0 bytes are not 1 to 200");
-  EXPECT_EQ(reason(std::string(201, 'x')), "because: 201 bytes are not 1 to 200");
+  EXPECT_EQ(reason(""), "because: must be 1 to 200 bytes long (got 0)");
+  EXPECT_EQ(reason(std::string(201, 'x')), "because: must be 1 to 200 bytes long (got 201)");
   for (const char* text : {R"(a\nb)", R"(\u001b[2J)", R"(\u007f)", R"(\u009b2J)"}) {
-    EXPECT_THAT(reason(text), EndsWith("has a control character, such as the end of a line"));
+    EXPECT_THAT(reason(text), HasSubstr("must not contain control characters"));
   }
 }
 
@@ -65,7 +67,7 @@ TEST(CordonRequest, names_a_node_or_means_the_asked_one) {
   EXPECT_EQ(to_json(request), R"({"node":"localhost:4002"})");
   EXPECT_EQ(parse_request<CordonRequest>(to_json(request)), request);
   EXPECT_EQ(parse_request<CordonRequest>(R"({"node":""})").error().reason,
-            "node: \"\" is not 1 to 261 printable ASCII characters without blanks");
+            "node: must be 1 to 261 printable ASCII characters without spaces (got \"\")");
 }
 
 TEST(DeathRequest, names_a_start_of_a_node_and_shows_the_proof) {
@@ -80,8 +82,8 @@ TEST(DeathRequest, names_a_start_of_a_node_and_shows_the_proof) {
         .error()
         .reason;
   };
-  EXPECT_EQ(reason("dead"), "proof: \"dead\" is not 64 lower-case hex digits");
-  EXPECT_THAT(reason("DEAD" + zeros), EndsWith("is not 64 lower-case hex digits"));
+  EXPECT_EQ(reason("dead"), "proof: invalid value \"dead\": expected 64 lowercase hex digits");
+  EXPECT_THAT(reason("DEAD" + zeros), EndsWith("expected 64 lowercase hex digits"));
 }
 
 TEST(SettingsRequest, names_some_settings) {
@@ -95,20 +97,23 @@ TEST(SettingsRequest, is_refused_with_the_rule) {
   const auto reason = [](std::string_view json) {
     return parse_request<SettingsRequest>(json).error().reason;
   };
-  EXPECT_EQ(reason("{}"),
-            "names no setting: promise_ms, voters, replace_after_ms or shrink_after_ms");
-  EXPECT_EQ(reason(R"({"promise":500})"),
-            "names no setting: promise_ms, voters, replace_after_ms or shrink_after_ms");
-  EXPECT_EQ(reason(R"({"promise_ms":49})"), "promise_ms: 49 is not from 50 to 60000");
-  EXPECT_EQ(reason(R"({"promise_ms":60001})"), "promise_ms: 60001 is not from 50 to 60000");
+  EXPECT_EQ(
+      reason("{}"),
+      "no setting specified: expected promise_ms, voters, replace_after_ms or shrink_after_ms");
+  EXPECT_EQ(
+      reason(R"({"promise":500})"),
+      "no setting specified: expected promise_ms, voters, replace_after_ms or shrink_after_ms");
+  EXPECT_EQ(reason(R"({"promise_ms":49})"), "promise must be between 50ms and 60s (got 49ms)");
+  EXPECT_EQ(reason(R"({"promise_ms":60001})"),
+            "promise must be between 50ms and 60s (got 60001ms)");
   EXPECT_EQ(reason(R"({"replace_after_ms":999})"),
-            "replace_after_ms: 999 is not from 1000 to 2592000000");
+            "replace-after must be between 1s and 30d (got 999ms)");
   EXPECT_EQ(reason(R"({"shrink_after_ms":2592000001})"),
-            "shrink_after_ms: 2592000001 is not from 1000 to 2592000000");
-  EXPECT_EQ(reason(R"({"voters":4})"), "voters: 4 is not an odd number up to 63");
-  EXPECT_EQ(reason(R"({"voters":65})"), "voters: 65 is not an odd number up to 63");
-  EXPECT_EQ(reason(R"({"voters":"three"})"), "voters: \"three\" is no whole number");
-  EXPECT_EQ(reason(R"({"voters":"4"})"), "voters: 4 is not an odd number up to 63");
+            "shrink-after must be between 1s and 30d (got 2592000001ms)");
+  EXPECT_EQ(reason(R"({"voters":4})"), "voters must be an odd number between 1 and 63 (got 4)");
+  EXPECT_EQ(reason(R"({"voters":65})"), "voters must be an odd number between 1 and 63 (got 65)");
+  EXPECT_EQ(reason(R"({"voters":"three"})"), "voters: \"three\" is not a whole number");
+  EXPECT_EQ(reason(R"({"voters":"4"})"), "voters must be an odd number between 1 and 63 (got 4)");
   EXPECT_EQ(reason(R"({"voters":true})"), "voters: must be a whole number");
 }
 

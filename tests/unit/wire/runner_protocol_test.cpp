@@ -11,15 +11,15 @@ std::string why_refused(std::string_view text) {
 }
 
 TEST(Line, refuses_what_breaks_a_rule_and_names_it) {
-  EXPECT_EQ(why_refused(""), "not JSON at byte 0: incomplete JSON");
+  EXPECT_EQ(why_refused(""), "invalid JSON at byte 0: incomplete JSON");
   EXPECT_EQ(why_refused("[]"), "a line must be an object");
-  EXPECT_EQ(why_refused("{}"), "type: is missing");
+  EXPECT_EQ(why_refused("{}"), "type: missing required key");
   EXPECT_EQ(why_refused(std::string(line_bytes_max + 1, ' ')),
-            "4097 bytes of JSON, at most 4096 are read");
+            "JSON is too large: 4097 bytes (limit 4096)");
   EXPECT_EQ(why_refused(R"({"type":"ask","number":1,"is":"flies"})"),
-            "is: the word \"flies\" is not known");
+            "is: unknown value \"flies\"");
   EXPECT_EQ(why_refused(R"({"type":"ask","number":1,"is":"runs","token":5})"),
-            "has no token, cluster_id and left_us of its turn");
+            "a runner that holds the lease must send token, cluster_id and left_us");
   const auto hello = [](std::string_view protocol, std::string_view name,
                         std::string_view priority) {
     std::string text = R"({"type":"runner","version":"1","run":"630dcd2966c4336691125448bbb25b4f")";
@@ -27,9 +27,9 @@ TEST(Line, refuses_what_breaks_a_rule_and_names_it) {
     return why_refused(text.append(R"(","priority":)").append(priority).append("}"));
   };
   EXPECT_EQ(hello("[1,1]", "mail", "255"), "accepted");
-  EXPECT_EQ(hello("[2,1]", "mail", "100"), "2 to 1 is no range of protocol versions");
-  EXPECT_EQ(hello("[1,1]", "-mail", "100").substr(0, 16), "name: \"-mail\" is");
-  EXPECT_EQ(hello("[1,1]", "mail", "0"), "priority: 0 is not from 1 to 255");
+  EXPECT_EQ(hello("[2,1]", "mail", "100"), "invalid protocol version range 2 to 1");
+  EXPECT_TRUE(hello("[1,1]", "-mail", "100").starts_with("invalid service name \"-mail\": "));
+  EXPECT_EQ(hello("[1,1]", "mail", "0"), "priority: must be between 1 and 255 (got 0)");
 }
 
 TEST(Line, of_a_report_leaves_out_the_notes_that_do_not_fit) {
@@ -71,7 +71,7 @@ TEST(Line, has_no_token_without_a_time_and_a_cluster) {
   const auto line = decode_node_message(R"({"type":"answer","number":1,"token":5})");
   ASSERT_FALSE(line);
   EXPECT_EQ(line.error().reason,
-            "has not all or none of token, lasts_us, promise_us and cluster_id");
+            "token, lasts_us, promise_us and cluster_id must be all present or all absent");
 }
 
 TEST(Line, names_a_cluster_as_every_other_place_does) {

@@ -83,8 +83,8 @@ def mutants(frame):
 
 
 def beyond_a_schema(reason):
-    return re.search("different configurations|do not ascend|no range of protocol|a token of this",
-                     reason)
+    return re.search("different configurations|must be sorted|invalid protocol version range|"
+                     "the token for this term", reason)
 
 
 class Schema(unittest.TestCase):

@@ -146,7 +146,7 @@ TEST(Status, of_a_newer_program_is_read_without_its_new_words) {
 TEST(Status, with_an_unknown_mode_is_refused) {
   std::string json = example_json;
   json.replace(json.find("\"goose\""), 7, "\"swan\"");
-  EXPECT_EQ(parse_status(json).error().reason, "mode: the word \"swan\" is not known");
+  EXPECT_EQ(parse_status(json).error().reason, "mode: unknown value \"swan\"");
 }
 
 TEST(Status, error_names_the_place_in_the_json) {
@@ -156,17 +156,17 @@ TEST(Status, error_names_the_place_in_the_json) {
     const auto status = parse_status(json);
     return status ? "accepted" : status.error().reason;
   };
-  EXPECT_EQ(reason("\"sequence\"", "\"sequenze\""), "sequence: is missing");
+  EXPECT_EQ(reason("\"sequence\"", "\"sequenze\""), "sequence: missing required key");
   EXPECT_EQ(reason("\"heard_ms\":12", "\"heard_ms\":-12"),
-            "members[1].heard_ms: -12 must not be negative");
+            "members[1].heard_ms: must not be negative (got -12)");
   EXPECT_EQ(reason("[\"localhost:4002\"", "[4002"), "peers[0]: must be a string");
   EXPECT_EQ(reason("\"version\":4", "\"version\":4.5"),
-            "config.version: must be a whole number below 2^53, without exponent");
-  EXPECT_EQ(
-      reason("2026-11-23T23", "2026-11-23 23"),
-      "started: \"2026-11-23 23:58:02.004Z\" is no time: the form is 2026-11-24T00:06:11.123Z");
+            "config.version: must be a whole number below 2^53, without an exponent");
+  EXPECT_EQ(reason("2026-11-23T23", "2026-11-23 23"),
+            "started: invalid timestamp \"2026-11-23 23:58:02.004Z\": expected the format "
+            "2026-11-24T00:06:11.123Z");
   EXPECT_EQ(reason("\"healthy\":true", "\"healthy\":1"), "healthy: must be true or false");
-  EXPECT_EQ(parse_status("").error().reason, "not JSON at byte 0: incomplete JSON");
+  EXPECT_EQ(parse_status("").error().reason, "invalid JSON at byte 0: incomplete JSON");
 }
 
 TEST(Status, has_a_word_for_each_mode_and_role) {
