@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A duck in another language: a node of a cluster, written with docs/protocol.md alone.
+"""An example node in Python, written using only docs/protocol.md.
 
 usage: duck.py --port PORT --data DIR --join HOST:PORT[,HOST:PORT...] [--cluster NAME]
                [--certificate FILE] [--voter]
@@ -66,7 +66,7 @@ class Port(WebSocketServerProtocol):
             length = int(self.request_headers.get("Content-Length", 0))
             self.body = await self.reader.readexactly(min(length, FRAME_BYTES_MAX))
         except (EOFError, ValueError) as error:
-            raise websockets.InvalidMessage("this is no HTTP request") from error
+            raise websockets.InvalidMessage("invalid HTTP request") from error
         return self.path, self.request_headers
 
     async def process_request(self, path, _headers):
@@ -110,7 +110,7 @@ class Duck:
             try:
                 self.record.save()
             except OSError as error:  # no more messages may be sent
-                say(f"the disk refuses: {error}")
+                say(f"cannot save the state file: {error}")
                 os._exit(os.EX_IOERR)
         out, self.rules.out = self.rules.out, []
         for to, kind, body, with_config in out:
@@ -147,7 +147,7 @@ class Duck:
         await socket.send(json.dumps(self.hello(to)))
         theirs = json.loads(await asyncio.wait_for(socket.recv(), 5))
         if theirs.get("type") != "hello":
-            return await socket.close(1002, "the first frame is no hello")
+            return await socket.close(1002, "the first frame must be a hello")
         link = Link(socket, number, theirs, dialled)
         why = self.why_not(link)
         if why:
@@ -161,7 +161,7 @@ class Duck:
         theirs, mine = link.theirs, self.record
         low, high = theirs["protocol"]
         if low > 1 or high < 1:
-            return (f"no common protocol version: this node speaks 1, you {low} to {high}; "
+            return (f"no common protocol version: this node speaks 1, yours {low} to {high}; "
                     "upgrade this node first")
         if link.who["id"] == mine.id:
             return "this node has the same id"
@@ -182,7 +182,7 @@ class Duck:
                 self.targets.append(frame["address"])
             elif frame["type"] == "welcome" and not frame["fresh"]:
                 self.consider(frame)
-            return await link.socket.close(1000, "that was all")
+            return await link.socket.close(1000, "done")
         welcome = {"type": "welcome", "cluster": self.record.cluster, "fresh": False,
                    "cluster_id": self.record.cluster_id, "config": self.rules.config}
         goose = self.rules.goose and self.rules.member(self.rules.goose["id"])
@@ -199,7 +199,7 @@ class Duck:
         if welcome["cluster"] != self.record.cluster or self.record.cluster_id:
             return
         if config["term"] > 0 or is_one_of_it:  # otherwise it never had a goose
-            say(f"joins cluster {welcome['cluster']} ({welcome['cluster_id']})")
+            say(f"joining cluster {welcome['cluster']} ({welcome['cluster_id']})")
             self.step(self.rules.enrol, welcome["cluster"], welcome["cluster_id"], config)
 
     async def serve(self, link):
@@ -265,7 +265,7 @@ class Duck:
             self.step(self.rules.receive, link.who, frame)
         elif kind == "call":  # this goose accepts no requests
             problem = {"type": "unknown_node", "title": "No such target", "status": 404,
-                       "detail": f"This goose takes no {frame['target']}."}
+                       "detail": f"This goose does not support {frame['target']}."}
             await link.socket.send(json.dumps({"type": "reply", "id": frame["id"], "status": 404,
                                                "body": json.dumps(problem)}))
         elif kind not in ("unsupported", "welcome", "invite", "reply"):
@@ -429,18 +429,18 @@ async def quietly(coroutine):
 async def close_late(socket):
     """Closes a link late, so that no message on its way is lost."""
     await asyncio.sleep(2)
-    await socket.close(4000, "the other link between us is used")
+    await socket.close(4000, "duplicate connection; keeping the other one")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--port", type=int, required=True)
-    parser.add_argument("--data", required=True, help="a directory of its own")
-    parser.add_argument("--join", required=True, help="HOST:PORT,... of nodes of the cluster")
+    parser.add_argument("--data", required=True, help="data directory, not shared with other nodes")
+    parser.add_argument("--join", required=True, help="nodes to join through, as HOST:PORT,...")
     parser.add_argument("--cluster", default="default")
-    parser.add_argument("--certificate", help="a file with what `duckduckgoose secret --for node` "
-                                              "prints; needed where the cluster has a secret")
-    parser.add_argument("--voter", action="store_true", help="vote, and be the goose if elected")
+    parser.add_argument("--certificate", help="file from `duckduckgoose secret --for node`; "
+                                              "required if the cluster has a shared secret")
+    parser.add_argument("--voter", action="store_true", help="vote, and stand for election")
     asyncio.run(Duck(parser.parse_args()).run())
 
 

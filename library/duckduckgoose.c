@@ -174,8 +174,8 @@ static void must_end(struct rules* r, int64_t now, const char* why) {
 static void lapse(struct rules* r, int64_t now) {
   if (r->until == 0) return;
   if (!r->begun && now >= r->last) r->wants = 0;  // The next ddg_wait() wants it again.
-  if (!r->wants) must_end(r, now, "this program does not call ddg_wait()");
-  if (r->until != 0 && now >= r->until - r->reserve) must_end(r, now, "no node answers in time");
+  if (!r->wants) must_end(r, now, "this program did not call ddg_wait() in time");
+  if (r->until != 0 && now >= r->until - r->reserve) must_end(r, now, "the lease was not renewed");
   if (r->begun && now >= over_at(r)) r->ask_at = NEVER;
 }
 
@@ -211,7 +211,7 @@ static void read_line(struct rules* r, int64_t now, const char* line) {
   }
   if (r->until == 0 || token != r->token || r->asked_at >= r->until) return;
   if (until > r->until) r->until = until;
-  if (is_true(line, "end")) must_end(r, now, "another machine gets the name");
+  if (is_true(line, "end")) must_end(r, now, "the service is moving to another machine");
 }
 
 // ---- An election: the rules, their line to the node, and their timer.
@@ -358,7 +358,7 @@ static void dial(ddg_election* e, int64_t now) {
   e->place = e->is_refused = 0;
   try_later(e, now);
   if (e->rules.until == 0) {
-    snprintf(e->rules.why, line_max, "no node answers at %s: start it with `duckduckgoose`",
+    snprintf(e->rules.why, line_max, "no node is listening on %s; start one with `duckduckgoose`",
              e->places[0]);
   }
 }
@@ -373,7 +373,7 @@ static void hear(ddg_election* e, int64_t now, const char* line) {
   e->place = 0;
   const char* const versions = value_of(line, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
-  if (!is_known) strcpy(e->rules.why, "the node of this machine is too new for this program");
+  if (!is_known) strcpy(e->rules.why, "the local node is too new for this program's library");
   e->is_refused = !is_known || copy_text(line, "refused", e->rules.why);
   if (e->is_refused) {
     e->rules.has_news = 1;
@@ -445,7 +445,7 @@ static void in_child(void) {
   for (ddg_election* e = elections; e != NULL; e = e->next) {
     hang_up(e, NEVER);
     end_turn(&e->rules);
-    strcpy(e->rules.why, "the parent of this process has joined: join only after the fork");
+    strcpy(e->rules.why, "the parent process joined this election; join after forking instead");
     e->good_until = e->kills = 0;
     e->is_inherited = 1;
     // ddg_fd() keeps its number, but gets a new file: the child must not read the parent's news.
@@ -495,20 +495,20 @@ static int find_places(ddg_election* e, const char* where) {
 
 // Takes over the name and the options. Returns the rule that they break. NULL: they are right.
 static const char* configure(ddg_election* e, const char* name, const ddg_options* its) {
-  if (name == NULL) return "there is no name, and DUCK_NAME is not set";
+  if (name == NULL) return "no service name was given, and DUCK_NAME is not set";
   if (!is_name(name)) {
-    return "a name has 1 to 64 letters, digits, '.', '_' and '-', with a letter or digit first";
+    return "a name must be 1 to 64 letters, digits, '.', '_' or '-', with a letter or digit first";
   }
-  if (its->priority < 0 || its->priority > 255) return "the priority is from 1 to 255";
-  if (its->stop_ms < 0) return "the time to stop must not be negative";
+  if (its->priority < 0 || its->priority > 255) return "priority must be between 1 and 255";
+  if (its->stop_ms < 0) return "the stop time must not be negative";
   if (memcmp(its->reserved, usual.reserved, sizeof usual.reserved) != 0) return "reserved is not 0";
   strcpy(e->rules.name, name);
   e->rules.priority = its->priority != 0 ? its->priority : 100;
   e->rules.alone = its->alone;
   e->rules.stop = (its->stop_ms != 0 ? its->stop_ms : 8000) * MS;
   if (find_places(e, its->where)) return NULL;
-  return "`where`, or else DUCK_PORT, is the port of the node on this machine, such as 4001, "
-         "without a host; or the path of its socket, which begins with / and has up to 107 bytes";
+  return "`where` (or DUCK_PORT) must be the local node's port without a host, such as 4001, "
+         "or the absolute path of its socket (at most 107 bytes)";
 }
 
 // The timer that kills this process. 0: the system gives none.
@@ -661,7 +661,7 @@ void ddg_wake(ddg_election* e) {
 
 size_t ddg_why(ddg_election* e, char* text, size_t size) {
   if (e == NULL) return (size_t)snprintf(text, size, "%s", join_error != NULL ? join_error : "");
-  const char* why = "the name has not come yet: even a free one takes a moment, so give a timeout";
+  const char* why = "service not acquired yet; even a free one takes a moment, so use a timeout";
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
   const int length = snprintf(text, size, "%s", why);
@@ -699,7 +699,7 @@ static ddg_election* holder_of(const char* name) {
 void ddg_memory_move(const char* name) {
   lock();
   ddg_election* const holder = holder_of(name);
-  if (holder != NULL) must_end(&holder->rules, now_us(), "another program gets the name");
+  if (holder != NULL) must_end(&holder->rules, now_us(), "another program is taking over");
   if (holder != NULL) settle(holder);
   unlock();
 }

@@ -72,7 +72,8 @@ class Election {
     if (shared_->election != nullptr) return;
     const int error = errno;
     const std::string rule = error == EINVAL ? ": " + text(ddg_why) : "";
-    throw std::system_error{error, std::generic_category(), "cannot wait for " + whole + rule};
+    throw std::system_error{error, std::generic_category(),
+                            "cannot join the election for " + whole + rule};
   }
   ~Election() {
     is_destroyed_ = true;

@@ -178,7 +178,7 @@ class Election:
         if not pointer:
             error = ctypes.get_errno()
             why = _text(_library.ddg_why, None) if error == errno.EINVAL else os.strerror(error)
-            raise OSError(error, f"cannot wait for {name!r}: {why}")
+            raise OSError(error, f"cannot join the election for {name!r}: {why}")
         self._handle: Optional[_Handle] = _Handle(pointer)  # None: the election is closed.
         self.turn: Optional[Turn] = None
         self._name = name
@@ -211,7 +211,7 @@ class Election:
                     self._is_woken = False
                     return None
                 if timeout is None and self._process != os.getpid():
-                    raise RuntimeError(f"no turn can ever come: {self.why()}")
+                    raise RuntimeError(f"this process can never get a turn: {self.why()}")
                 if fd < 0:
                     fd = self._duplicate_fd()
                 else:

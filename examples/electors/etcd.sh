@@ -16,7 +16,7 @@ call() {
   cause=$(printf '%s\n' "$error" | sed -n 's/\\"//g; s/.*"error":"\([^"]*\)".*/\1/p' | tail -n 1)
   cause=$(printf %s "${cause:-$error}" | tr '\n' ' ' | sed 's/.* desc = //')
   case $cause in
-  *TransientFailure) cause='no connection: check address, port and certificates' ;;
+  *TransientFailure) cause='cannot connect; check the address, port and certificates' ;;
   esac
   printf 'etcd at %s (ETCDCTL_ENDPOINTS): %s\n' "${ETCDCTL_ENDPOINTS:-127.0.0.1:2379}" "$cause" >&2
   return 1

@@ -34,11 +34,11 @@ ask() {
     psql -XqAtw -v ON_ERROR_STOP=1 -v VERBOSITY=terse -v name="$DUCK_NAME" -v old="$old" \
     -v new="$new" 2>&1 >&3); } 3>&1 && exit
   code=$?
-  standby='is the synchronous standby away? See pg_stat_replication'
+  standby='the synchronous standby might be down; see pg_stat_replication'
   case $code:$error in
-  124:*) error="no answer from ${PGHOST:-${PGHOSTADDR:-the server}} in $1 ms${new:+: $standby}" ;;
-  3:*'lock timeout'*) error="another session keeps the record locked: $standby" ;;
-  3:*'"duckduckgoose" does not exist'*) error="the table does not exist in this database: $table" ;;
+  124:*) error="no response from ${PGHOST:-${PGHOSTADDR:-the server}} in $1 ms${new:+: $standby}" ;;
+  3:*'lock timeout'*) error="the lease record is locked by another session: $standby" ;;
+  3:*'"duckduckgoose" does not exist'*) error="table not found in this database; run: $table" ;;
   esac
   printf '%s\n' "$(printf %s "$error" | tr -s '\n\t' '  ')" >&2
   [ "$code" != 3 ] || exit 3

@@ -26,7 +26,7 @@ call() {
 fail() {
   cause=$(printf %s "$body" | tr '\n' ' ' |
     sed -n 's|.*<Code>\([^<]*\)</Code> *\(<Message>\([^<]*\)\)\{0,1\}.*| \1 \3|p')
-  printf '%s: the answer of the store is %s%s\n' "$object" "$code" "$cause" >&2
+  printf '%s: the store returned HTTP %s%s\n' "$object" "$code" "$cause" >&2
   exit 1
 }
 get() {

@@ -12,8 +12,8 @@
 using namespace std::chrono_literals;
 
 struct Server {
-  void lead(std::uint64_t token) { std::cout << "leads with token " << token << std::endl; }
-  void follow() { std::cout << "follows" << std::endl; }
+  void lead(std::uint64_t token) { std::cout << "leading with token " << token << std::endl; }
+  void follow() { std::cout << "following" << std::endl; }
 };
 
 int main() {

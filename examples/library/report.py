@@ -4,7 +4,7 @@ import duckduckgoose
 
 
 def write_report(token: int) -> None:
-    print("writes the report with token", token, flush=True)
+    print("writing the report with token", token, flush=True)
 
 
 with duckduckgoose.join("report") as report, report.wait() as turn:

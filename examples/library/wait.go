@@ -67,13 +67,13 @@ func (h *holder) hear(it told) {
 	if h.killer == nil && (it.Token > h.token || it.Cluster != h.cluster) {
 		h.token, h.cluster, h.until = it.Token, it.Cluster, until
 		h.killer = time.AfterFunc(time.Until(until), func() { os.Exit(1) })
-		fmt.Println("begins with token", h.token)
+		fmt.Println("starting with token", h.token)
 	} else if h.killer != nil && it.Token == h.token && until.After(h.until) {
 		h.until = until
 		h.killer.Reset(time.Until(until))
 	}
 	if it.End && h.killer != nil {
-		fmt.Println("ends") // Everything that the work started must have stopped by now.
+		fmt.Println("stopped") // Everything that the work started must have stopped by now.
 		h.killer.Stop()
 		h.killer = nil
 		h.ask()

@@ -82,7 +82,7 @@ function connect(index = 0) {
 
 // Put your program's work here.
 const work = {
-  begin(token) { console.log(`begins with token ${token}`); },
-  end() { console.log("ends"); },
+  begin(token) { console.log(`starting with token ${token}`); },
+  end() { console.log("stopped"); },
 };
 connect();

@@ -8,7 +8,7 @@
 #include "duckduckgoose.hpp"
 
 void send_one_mail(std::uint64_t token) {
-  std::cout << "sends a mail with token " << token << std::endl;
+  std::cout << "sending mail with token " << token << std::endl;
   std::this_thread::sleep_for(std::chrono::milliseconds{100});
 }
 

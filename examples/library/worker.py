@@ -6,7 +6,7 @@ import duckduckgoose
 
 
 def send_one_mail(token: int) -> None:
-    print("sends a mail with token", token, flush=True)
+    print("sending mail with token", token, flush=True)
     time.sleep(0.1)
 
 

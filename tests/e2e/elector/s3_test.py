@@ -94,7 +94,7 @@ class S3Script(unittest.TestCase):
         for self.bucket.error in (403, "SignatureDoesNotMatch"), (404, "NoSuchBucket"):
             done = self.call("read")
             self.assertEqual((done.returncode, done.stdout), (1, ""))
-            self.assertIn("/bucket/mail: the answer of the store is %d %s" % self.bucket.error,
+            self.assertIn("/bucket/mail: the store returned HTTP %d %s" % self.bucket.error,
                           done.stderr)
         self.bucket.error = (404, "NoSuchKey")
         done = self.call("read")

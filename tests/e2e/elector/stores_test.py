@@ -220,7 +220,7 @@ class Postgresql(Store, postgres.ServerTest):
             self.assertEqual(self.read(), held_record("a", 1))
         harness.until("only one session is left", lambda: self.sessions() == 1, 10)
         self.assertEqual(self.sessions("wait_event = 'SyncRep'"), 1)
-        self.assert_fails(done, "is the synchronous standby away?")
+        self.assert_fails(done, "the synchronous standby might be down")
         self.start_standby()
         harness.until("the write arrives", lambda: self.read() == held_record("a", 2))
 
@@ -243,7 +243,7 @@ class Postgresql(Store, postgres.ServerTest):
 
     def test_says_how_to_make_the_table(self):
         self.sql("DROP TABLE duckduckgoose")
-        self.assert_fails(self.call("read"), "does not exist in this database: CREATE TABLE")
+        self.assert_fails(self.call("read"), "not found in this database; run: CREATE TABLE")
 
 
 @needs("weed", "curl")

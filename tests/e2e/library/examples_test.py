@@ -42,13 +42,13 @@ class Examples(WorkersTest):
         command = re.search(r"^g\+\+ .*(?= -o worker$)", PAGE, re.MULTILINE)[0]
         program = pathlib.Path(self.folder, "worker")
         subprocess.run(f"{command} -o {program}", shell=True, check=True, cwd=ROOT)
-        self.assertEqual(self.check_turns([program], "sends a mail"), 0)
+        self.assertEqual(self.check_turns([program], "sending mail"), 0)
 
     def test_event_loop(self):
-        self.check_turns(self.compiled("event_loop"), "leads with token")
+        self.check_turns(self.compiled("event_loop"), "leading with token")
 
     def test_worker_in_python(self):
-        self.check_turns(self.script("worker.py"), "sends a mail")
+        self.check_turns(self.script("worker.py"), "sending mail")
 
     def test_test(self):
         program = self.worker(self.node(), *self.compiled("lost_name"))
@@ -57,15 +57,15 @@ class Examples(WorkersTest):
     def test_report(self):
         program = self.worker(self.first(), *self.script("report.py"))
         self.assertEqual(program.wait(), 0, program.words())
-        program.until_line("writes the report with token")
+        program.until_line("writing the report with token")
 
     def check_client(self, *command):
         """One without the library. It gives the name to another machine, and gets it back."""
         nodes = self.cluster(3)
         client = self.worker(nodes[1], *command, "mail")
-        client.until_line("begins with token")
+        client.until_line("starting with token")
         other = self.worker(nodes[2], *self.script("worker.py"))
-        for to, start, times in (other, "sends a mail", 1), (client, "begins with token", 2):
+        for to, start, times in (other, "sending mail", 1), (client, "starting with token", 2):
             harness.until("another one waits",
                           lambda: self.ask(nodes[0], "/names")["names"][0]["waiting"])
             self.assertEqual(nodes[0].command("handover", "--name", "mail")[0], 0)

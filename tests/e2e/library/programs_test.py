@@ -74,9 +74,9 @@ class Capitals(WorkersTest):
             self.start(node, name).until_line("begin")
         for command in "status", "wait", "history", "handover":
             self.assert_refused(node.command(command, "--name", "Report"), harness.USAGE,
-                                "type report")
+                                "did you mean report?")
         self.assert_refused(node.command("status", "--name", "sendmail"), harness.TRY_AGAIN,
-                            "type sendMail")
+                            "did you mean sendMail?")
 
 
 if __name__ == "__main__":

@@ -188,7 +188,7 @@ class Waits(MemoryTest):
                 mail.wait()
             except RuntimeError as error:
                 print(error)
-            """), "join only after the fork$")
+            """), "join after forking instead$")
 
     @unittest.skipUnless(importlib.util.find_spec("eventlet"), "there is no eventlet")
     def test_let_other_green_threads_run(self):
@@ -247,7 +247,7 @@ class Errors(unittest.TestCase):
                                     ("1 to 64 letters", "mail\0two", {}),
                                     ("without a host", "mail", {"where": "a:4001"}),
                                     ("priority", "mail", {"priority": 2**32 + 1}),
-                                    ("time to stop", "mail", {"stop_time": -1})):
+                                    ("stop time", "mail", {"stop_time": -1})):
             with self.subTest(rule), self.assertRaisesRegex(OSError, rule):
                 duckduckgoose.join(name, **{"where": "memory"} | options)
 

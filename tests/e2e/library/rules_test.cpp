@@ -73,7 +73,7 @@ TEST_F(LibraryAlone, has_a_quarter_of_a_promise_to_end_its_work_if_no_node_answe
   rules_lapse(its.get(), 1729 * ms);
   EXPECT_EQ(rules_good_until(its.get()), 0) << "for ever";
   EXPECT_EQ(rules_over_at(its.get()), 1979 * ms);
-  EXPECT_STREQ(rules_why(its.get()), "no node answers in time");
+  EXPECT_STREQ(rules_why(its.get()), "the lease was not renewed");
 }
 
 TEST_F(LibraryAlone, has_its_own_time_to_end_its_work_if_the_name_moves) {

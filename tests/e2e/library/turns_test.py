@@ -44,7 +44,8 @@ class Turns(WorkersTest):
         first, second = self.two()
         self.move()
         self.assertGreater(token_of(second), token_of(first))
-        self.assertEqual(first.until_line("end"), "end True another machine gets the name")
+        self.assertEqual(first.until_line("end"),
+                         "end True the service is moving to another machine")
         harness.until("the first one waits again",
                       lambda: self.ask(self.machines[0], "/names")["names"][0]["waiting"])
         self.move()
@@ -53,7 +54,7 @@ class Turns(WorkersTest):
     def test_end_by_the_kernel_if_the_program_does_not_stop_in_its_time(self):
         first, second = self.two("stubborn", stop_time=6.5)
         answer = self.ask(self.machines[0], "/names/mail/handover", b"{}")
-        self.assertIn("which may take 6.5 s", answer["detail"])
+        self.assertIn("which can take up to 6.5 s", answer["detail"])
         self.assertEqual(first.wait(), -signal.SIGKILL)
         self.assertGreater(token_of(second), token_of(first))
 
@@ -72,7 +73,7 @@ class Turns(WorkersTest):
     def test_end_in_time_when_the_node_stays_away(self):
         first, second = self.two()
         self.machines[1].kill()
-        self.assertEqual(first.until_line("end"), "end True no node answers in time")
+        self.assertEqual(first.until_line("end"), "end True the lease was not renewed")
         second.until_line("begin")
         self.assertTrue(first.runs())
 
@@ -86,13 +87,13 @@ class Turns(WorkersTest):
         first, second = self.two("alone")
         first.kill()
         second.until_line("begin")
-        self.assert_says(self.machines[1], "mail is not on this machine any more: its command has")
+        self.assert_says(self.machines[1], "mail is no longer on this machine: it has stopped")
 
     def test_end_in_time_with_a_program_that_may_have_started_others(self):
         first, second = self.two()
         first.kill()
         second.until_line("begin")
-        self.assert_says(self.machines[1], "mail is not on this machine any more: its runner did")
+        self.assert_says(self.machines[1], "mail is no longer on this machine: its runner did")
 
     def test_are_not_inherited(self):
         first, _ = self.two("forks")
@@ -108,7 +109,7 @@ class Turns(WorkersTest):
     def test_come_to_a_program_that_begins_to_wait_later_than_its_stop_time(self):
         node = self.machines[1]
         late = self.start(node, "blocks", "sleeps", stop_time=1)
-        self.assert_says(node, "mail is not on this machine any more")
+        self.assert_says(node, "mail is no longer on this machine")
         late.signal(signal.SIGUSR1)
         late.until_line("begin")
 
@@ -132,9 +133,9 @@ class Turns(WorkersTest):
         first.until_line("begin")
         place = self.machines[1].address
         other = self.start(self.machines[2], "follows")
-        self.assertIn(f"goose {place} {place} has had mail for ", other.until_line("goose"))
+        self.assertIn(f"goose {place} mail has been on {place} for ", other.until_line("goose"))
         beside = self.start(self.machines[1], "follows")
-        self.assertIn("another program of this machine", beside.until_line("goose"))
+        self.assertIn("another program on this machine", beside.until_line("goose"))
 
 
 if __name__ == "__main__":
