@@ -11,8 +11,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }} has no goose"
-          description: "`duckduckgoose status` says why, on any of its nodes."
+          summary: "{{ $labels.job }} has no goose (leader)"
+          description: "Run `duckduckgoose status` on any node to find the cause."
 
       # `up` covers targets that are not responding, but does not say which targets are nodes.
       - alert: DuckDuckGooseNoNode
@@ -21,8 +21,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No node of {{ $labels.job }} answers"
-          description: "The nodes have ended, or Prometheus cannot reach them."
+          summary: "No node in {{ $labels.job }} is responding"
+          description: "The nodes are down, or Prometheus cannot reach them."
 
       # Only nodes with --vip export this metric.
       - alert: DuckDuckGooseNoAddress
@@ -31,8 +31,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No machine of {{ $labels.job }} has the address of --vip"
-          description: "The goose has no --vip, or cannot set the address: its log says so."
+          summary: "No machine in {{ $labels.job }} has the virtual IP"
+          description: "The goose was started without --vip or cannot add the address. Check its log."
 
       - alert: DuckDuckGooseAddressTrouble
         expr: max by (job, instance) (duckduckgoose_vip_trouble) == 1
@@ -40,8 +40,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Clients of {{ $labels.job }} may not reach the goose at its address"
-          description: "`duckduckgoose status` on {{ $labels.instance }} says why."
+          summary: "The virtual IP of {{ $labels.job }} might be unreachable"
+          description: "Run `duckduckgoose status` on {{ $labels.instance }} to find the cause."
 
       # Only the goose is connected to every node, so it has the best view of the configured work.
       - alert: DuckDuckGooseNobodyWorks
@@ -50,8 +50,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Nobody does the work of {{ $labels.job }}"
-          description: "The goose was started without it: `duckduckgoose status` says what it lacks."
+          summary: "The workload of {{ $labels.job }} is not running"
+          description: >-
+            The goose was started without the workload. Run `duckduckgoose status` to see what is
+            missing.
 
       # Nodes are scraped at different times, so after a move every node might report 0 once.
       # Runners from older releases do not report whether their service is running. For those,
@@ -64,8 +66,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.name }} runs nowhere in {{ $labels.job }}"
-          description: "`duckduckgoose status --name {{ $labels.name }}` says why, on any of its nodes."
+          summary: "{{ $labels.name }} is not running on any machine in {{ $labels.job }}"
+          description: "Run `duckduckgoose status --name {{ $labels.name }}` on any node to find the cause."
 
       # A service that fails immediately on every start is counted as only one failure, but it
       # remains in the `failing` state.
@@ -79,7 +81,9 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.name }} keeps failing in {{ $labels.job }}"
-          description: "`journalctl -u duckduckgoose@{{ $labels.name }}` says how, where it runs."
+          description: >-
+            Run `journalctl -u duckduckgoose@{{ $labels.name }}` on the active machine to see the
+            errors.
 
       # Excludes single-node clusters, which cannot have a spare. Includes runners that use an
       # external store, which have no cluster.
@@ -93,8 +97,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "No other machine of {{ $labels.job }} would take {{ $labels.name }}"
-          description: "`duckduckgoose status --all` says why."
+          summary: "{{ $labels.name }} has no spare machine in {{ $labels.job }}"
+          description: "Run `duckduckgoose status --all` to see why no other machine can take over."
 
       - alert: DuckDuckGooseServiceDiffers
         expr: >-
@@ -104,8 +108,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The machines of {{ $labels.job }} differ in the addresses or the kind of {{ $labels.name }}"
-          description: "`duckduckgoose status --all` says how."
+          summary: >-
+            {{ $labels.name }} has different virtual IPs or service types across the machines in
+            {{ $labels.job }}
+          description: "Run `duckduckgoose status --all` to see the differences."
 
       - alert: DuckDuckGooseNameTrouble
         expr: max by (job, instance, name) (duckduckgoose_name_healthy) == 0
@@ -113,8 +119,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} cannot do the work of {{ $labels.name }} in {{ $labels.job }}"
-          description: "`duckduckgoose status --name {{ $labels.name }}` on {{ $labels.instance }} says why."
+          summary: "{{ $labels.instance }} cannot run {{ $labels.name }} in {{ $labels.job }}"
+          description: >-
+            Run `duckduckgoose status --name {{ $labels.name }}` on {{ $labels.instance }} to find
+            the cause.
 
       # The next three alerts apply to runners that use an external store and --probe-port.
       - alert: DuckDuckGooseNoRunner
@@ -123,8 +131,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No runner of {{ $labels.job }} answers"
-          description: "The runners have ended, Kubernetes backs off, or Prometheus cannot reach them."
+          summary: "No runner in {{ $labels.job }} is responding"
+          description: "The runners are down or in CrashLoopBackOff, or Prometheus cannot reach them."
 
       # Kubernetes restarts a runner that the store rejects, so this metric has gaps.
       - alert: DuckDuckGooseStoreRefuses
@@ -133,8 +141,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The store of {{ $labels.name }} refuses {{ $labels.instance }} in {{ $labels.job }}"
-          description: "A token, a right or the Lease is missing: its log and /readyz say which."
+          summary: >-
+            The external store for {{ $labels.name }} is rejecting requests from
+            {{ $labels.instance }} in {{ $labels.job }}
+          description: "A token, a permission or the Lease is missing. Check the runner's log or /readyz."
 
       - alert: DuckDuckGooseStoreAway
         expr: max by (job, instance, name) (duckduckgoose_store_up + duckduckgoose_store_refuses) == 0
@@ -142,8 +152,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The store of {{ $labels.name }} does not work for {{ $labels.instance }} in {{ $labels.job }}"
-          description: "The command ends when its lease does. The log of the runner says why."
+          summary: >-
+            {{ $labels.instance }} in {{ $labels.job }} cannot use the external store for
+            {{ $labels.name }}
+          description: "The command will stop when its lease expires. Check the runner's log for the cause."
 
       - alert: DuckDuckGooseNoFailureTolerated
         expr: max by (job) (duckduckgoose_failures_tolerated and duckduckgoose_is_goose == 1) == 0
@@ -151,8 +163,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }} has no goose any more if one more voter fails"
-          description: "`duckduckgoose status` shows which voters are missing."
+          summary: "{{ $labels.job }} will lose its quorum if one more voter fails"
+          description: "Run `duckduckgoose status` to see which voters are missing."
 
       # The threshold is 3.5 because increase() extrapolates 3 changes to slightly more than 3.
       - alert: DuckDuckGooseChangesOften
@@ -162,8 +174,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }} has changed its goose more than 3 times in 10 minutes"
-          description: "The label `cause` of duckduckgoose_goose_changes_total says why."
+          summary: "The goose of {{ $labels.job }} has changed more than 3 times in 10 minutes"
+          description: "See the `cause` label of duckduckgoose_goose_changes_total for the reasons."
 
       - alert: DuckDuckGooseLeaseRunsLow
         expr: >-
@@ -172,10 +184,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}, the goose of {{ $labels.job }}, may soon lose its lease"
+          summary: "{{ $labels.instance }}, the goose of {{ $labels.job }}, is at risk of losing its lease"
           description: >-
-            At one renewal of a hundred only {{ $value | humanizeDuration }} were left: the network,
-            the machine or its disk is slow.
+            1% of lease renewals had only {{ $value | humanizeDuration }} or less to spare. The
+            network, the machine or its disk is slow.
 
       # For a short time after a handover, both the old and the new goose appear in the metrics.
       - alert: DuckDuckGooseTwoClusters
@@ -184,8 +196,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }} has {{ $value }} geese, each in a cluster of its own"
-          description: "A node was recovered although the others live, or was started alone."
+          summary: "{{ $labels.job }} has split into {{ $value }} clusters, each with its own goose"
+          description: >-
+            A node was recovered while the others were still running, or was started as a
+            single-node cluster.
 
       # Two geese with different tokens are not a conflict: the old goose was scraped before the new
       # one took over.
@@ -195,5 +209,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }} has {{ $value }} geese with the token {{ $labels.token }}"
-          description: "A node is scraped at two addresses, or a machine was copied: stop one."
+          summary: >-
+            {{ $labels.job }} has {{ $value }} geese with the same fencing token
+            ({{ $labels.token }})
+          description: >-
+            Either Prometheus is scraping one node at two addresses, or a machine was cloned. Remove
+            the duplicate.

@@ -32,7 +32,7 @@ spec:
               podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: mail}}}
       initContainers:  # Copies the binary into the pod, so your image needs no changes.
         - name: duckduckgoose
-          image: "REPLACE: the image of duckduckgoose"
+          image: "REPLACE: the duckduckgoose image"
           args: [copy-to, /program]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
           resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 64Mi}}
@@ -40,7 +40,7 @@ spec:
       containers:
         - name: application
           image: "REPLACE: your image"
-          command: [/usr/bin/duckduckgoose, run, --, "REPLACE: your command, one word each"]
+          command: [/usr/bin/duckduckgoose, run, --, "REPLACE: your command, one item per argument"]
           env:
             - {name: DUCK_ELECTOR, value: "kubernetes:mail"}
             # The first start takes this long, and so does a failover when a machine dies. In return, your

@@ -8,7 +8,7 @@ kind: Secret
 metadata: {name: duck}
 type: Opaque
 stringData:
-  secret: "REPLACE: the line that `duckduckgoose secret FILE` has written into FILE"
+  secret: "REPLACE: the line that `duckduckgoose secret FILE` writes to FILE"
 ---
 apiVersion: v1
 kind: Service
@@ -62,7 +62,7 @@ spec:
               labelSelector: {matchLabels: {app: duck}}
       initContainers:  # Copies the binary into the pod, so your image needs no changes.
         - name: duckduckgoose
-          image: "REPLACE: the image of duckduckgoose"
+          image: "REPLACE: the duckduckgoose image"
           args: [copy-to, /program]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
           resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 64Mi}}
@@ -70,7 +70,7 @@ spec:
       containers:
         - name: application
           image: "REPLACE: your image"
-          command: [/usr/bin/duckduckgoose, run, --, "REPLACE: your command, one word each"]
+          command: [/usr/bin/duckduckgoose, run, --, "REPLACE: your command, one item per argument"]
           env:
             - {name: DUCK_JOIN, value: "duck-0.duck:4001,duck-1.duck:4001,duck-2.duck:4001"}
             - {name: DUCK_EXPECT, value: "3"}

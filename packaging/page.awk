@@ -31,7 +31,7 @@ END {
     before = substr(text, 1, RSTART - 1)
     if (to != "") words = "[" words "](" to ")"
     else if (sub(/!$/, "", before)) words = ""  # a picture
-    else if (index(words, target) == 0) words = words " (`" target "` in the sources)"
+    else if (index(words, target) == 0) words = words " (`" target "` in the source tree)"
     printf "%s%s", before, words
     text = substr(text, RSTART + RLENGTH)
   }

@@ -42,18 +42,18 @@ ApiError error_of(const net::ClientResponse& response, const Attempt& attempt) {
   switch (response.status) {
     case 401:
       return {exit_code::unauthorised,
-              "the API server refuses the token of this pod; if this lasts, delete the pod"};
+              "the API server rejected this pod's token; if this persists, delete the pod"};
     case 403:
       return {exit_code::unauthorised,
-              fmt::format("this pod may not {} the {}: its service account needs a Role with the "
-                          "verbs {} for it: {}",
+              fmt::format("this pod is not allowed to {} {}; its service account needs a Role that "
+                          "grants {} on that object (API server: {})",
                           attempt.verb, attempt.object, attempt.rights, message)};
     case 404:
       return {exit_code::configuration,
-              "there is no " + attempt.object + ": apply the manifest that has it"};
+              attempt.object + " does not exist; apply the manifest that defines it"};
     default:
-      return {exit_code::try_again, fmt::format("the API server does not {} the {}: {}",
-                                                attempt.verb, attempt.object, message)};
+      return {exit_code::try_again,
+              fmt::format("cannot {} {} (API server: {})", attempt.verb, attempt.object, message)};
   }
 }
 
@@ -87,8 +87,8 @@ std::expected<std::string, ApiError> ApiClient::read_account() {
   };
   if (!access_.server) {
     return fail(
-        "this is no pod of Kubernetes: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT do not "
-        "name its API server");
+        "this process is not running in a Kubernetes pod: KUBERNETES_SERVICE_HOST and "
+        "KUBERNETES_SERVICE_PORT are unset or invalid");
   }
   const std::string token_file = access_.account + "/token";
   const std::string authority_file = access_.account + "/ca.crt";
@@ -99,7 +99,7 @@ std::expected<std::string, ApiError> ApiClient::read_account() {
     authority_ = std::move(authority);
   }
   if (!token.empty() && credentials_) return token;
-  return fail("this pod has no service account: there is no " +
+  return fail("this pod has no service account: cannot read " +
               (token.empty() ? token_file : authority_file));
 }
 

@@ -75,13 +75,12 @@ std::expected<elector::ReadResult, ApiError> LeaseClient::result_of(
   const auto lease = wire::parse_lease(response.body);
   if (!lease) {
     return std::unexpected{ApiError{
-        exit_code::try_again, "the API server answers with no Lease: " + lease.error().reason}};
+        exit_code::try_again, "the API server returned an invalid Lease: " + lease.error().reason}};
   }
   if (!lease->strategy.empty()) {
-    return std::unexpected{
-        ApiError{exit_code::configuration, "Kubernetes itself chooses the holder of the Lease " +
-                                               lease_.text() +
-                                               ": remove its spec.strategy, or use another Lease"}};
+    return std::unexpected{ApiError{
+        exit_code::configuration, "Kubernetes itself chooses the holder of Lease " + lease_.text() +
+                                      "; remove its spec.strategy, or use a different Lease"}};
   }
   return elector::ReadResult{.version = lease->version, .record = record_in(*lease)};
 }
@@ -114,7 +113,7 @@ void LeaseClient::create(const LeaseRecord& record, OnEnd on_end) {
               if (response->status == 201 || exists) return on_end(std::nullopt);
               if (response->status != 403) return on_end(error_of(*response, attempt("create")));
               ApiError error = missing();
-              error.message += ", or add the verbs update and create to the Role of this pod";
+              error.message += ", or add the verbs update and create to this pod's Role";
               on_end(std::move(error));
             });
 }
@@ -124,15 +123,14 @@ void LeaseClient::watch(std::function<void()> on_change, std::function<void(ApiE
                              "?watch=1&timeoutSeconds=50&fieldSelector=metadata.name%3D" +
                              lease_.name;
   const auto on_part = [on_change](std::string_view /*events*/) { on_change(); };
-  api_.send(
-      {.target = target, .on_part = on_part},
-      [this, began = net::Loop::now(), on_change = std::move(on_change),
-       on_failure = std::move(on_failure)](const ApiClient::Result& response) {
-        if (!response) return on_failure(response.error());
-        if (response->status != 200) return on_failure(error_of(*response, attempt("watch")));
-        if (net::Loop::now() - began >= seconds{1}) return watch(on_change, on_failure);
-        on_failure({exit_code::try_again, "the API server does not report changes of the Lease"});
-      });
+  api_.send({.target = target, .on_part = on_part},
+            [this, began = net::Loop::now(), on_change = std::move(on_change),
+             on_failure = std::move(on_failure)](const ApiClient::Result& response) {
+              if (!response) return on_failure(response.error());
+              if (response->status != 200) return on_failure(error_of(*response, attempt("watch")));
+              if (net::Loop::now() - began >= seconds{1}) return watch(on_change, on_failure);
+              on_failure({exit_code::try_again, "the API server closed the watch on the Lease"});
+            });
 }
 
 Attempt LeaseClient::attempt(std::string_view verb) const {

@@ -47,8 +47,8 @@ std::expected<void, ApiError> swap_lease(const ApiAccess& access, const ObjectNa
   const std::size_t version = before.rfind(version_key);
   const auto record = elector::parse_record(after);
   if (version == std::string_view::npos || !record) {
-    return std::unexpected{
-        ApiError{exit_code::usage, "OLD is what `read` has printed, and NEW is a record"}};
+    return std::unexpected{ApiError{
+        exit_code::usage, "OLD must be the output of `read`, and NEW must be a lease record"}};
   }
   BlockingClient it{access, lease};
   std::optional<ApiError> error;

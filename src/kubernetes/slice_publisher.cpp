@@ -56,7 +56,8 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   if (response.status == 404) return create(response.own_address);
   if (response.status != 200) return fail(error_in(response, "get").message);
   auto found = wire::parse_endpoint_slice(response.body);
-  if (!found) return fail("the API server answers with no EndpointSlice: " + found.error().reason);
+  if (!found)
+    return fail("the API server returned an invalid EndpointSlice: " + found.error().reason);
   if (found->token == written_token_) stored_token_ = written_token_;
   // Another program might fill in a field that this pod does not know. Removing it would start a
   // fight over the EndpointSlice.
@@ -73,8 +74,8 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   const bool was_published = std::exchange(is_published_, *found == wanted);
   if (is_published_) {
     if (!was_published && wanted.is_ready) {
-      log_.info("endpoint", "the EndpointSlice " + settings_.service.text() + " has this pod, " +
-                                response.own_address);
+      log_.info("endpoint", "EndpointSlice " + settings_.service.text() +
+                                " now points to this pod at " + response.own_address);
     }
     writes_ = 0;
     read_after(check_interval);
@@ -82,8 +83,8 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   }
   if (found->token > wanted.token) {
     return fail(
-        "its EndpointSlice has a higher token. If no other pod runs the command, type `kubectl "
-        "delete endpointslice " +
+        "its EndpointSlice has a higher fencing token; if no other pod is running the command, run "
+        "`kubectl delete endpointslice " +
         settings_.service.name + "`");
   }
   written_token_ = wanted.token;
@@ -166,10 +167,10 @@ void SlicePublisher::retry_withdrawal(const ApiError& error) {
 void SlicePublisher::end_withdrawal(const std::string& failure) {
   if (!on_withdrawn_) return;
   if (!failure.empty()) {
-    log_.warn("endpoint",
-              "cannot remove this pod from EndpointSlice " + settings_.service.text() + ": " +
-                  failure +
-                  "; if no other pod takes over, delete it, or clients might reach the wrong pod");
+    log_.warn("endpoint", "cannot remove this pod from EndpointSlice " + settings_.service.text() +
+                              ": " + failure +
+                              "; if no other pod takes over, delete the EndpointSlice, or clients "
+                              "might reach the wrong pod");
   }
   std::exchange(on_withdrawn_, nullptr)();
 }
@@ -179,7 +180,7 @@ void SlicePublisher::fail(const std::string& why) {
   read_after(is_published_ ? check_interval : retry_interval);
   if (is_published_) return;
   std::string trouble =
-      "the Service " + settings_.service.text() + " may not lead to this pod: " + why;
+      "Kubernetes Service " + settings_.service.text() + " might not route to this pod: " + why;
   log_.repeat(LogLevel::warn, "endpoint", "endpoint", trouble);
   set_trouble(std::move(trouble));
 }

@@ -85,10 +85,10 @@ void Log::write(LogLevel level, std::string_view event, std::string_view message
 
 std::string Log::loss_line(std::uint64_t count) const {
   const std::string lines = std::to_string(count);
-  return line_of(format_,
-                 text_of(LogLevel::warn, "log",
-                         lines + " lines are missing here: standard error was not read in time",
-                         {{"count", lines}}));
+  return line_of(format_, text_of(LogLevel::warn, "log",
+                                  "dropped " + lines +
+                                      " log lines because standard error was not read fast enough",
+                                  {{"count", lines}}));
 }
 
 std::string Log::text_of(LogLevel level, std::string_view event, std::string_view message,
@@ -144,9 +144,8 @@ void Log::write(const LogThrottle::Due& due) {
   const auto& [level, event, message] = due.line;
   if (due.left_out == 0) return write(level, event, message);
   const std::string number = std::to_string(due.left_out);
-  const std::string lines = due.left_out == 1 ? " line" : " lines";
-  write(level, event, message + " (" + number + lines + " like this left out)",
-        {{"left_out", number}});
+  const std::string lines = due.left_out == 1 ? " similar message" : " similar messages";
+  write(level, event, message + " (" + number + lines + " suppressed)", {{"left_out", number}});
 }
 
 }  // namespace duckduckgoose

@@ -55,7 +55,7 @@ struct Job {
   std::string time = duckduckgoose::to_text(*killed_after);
   time.insert(time.find_first_not_of("0123456789"), " ");
   return "it was killed after " + time +
-         ", so what it started to stop may still run; give it more time: DUCK_STOP_TIMEOUT";
+         ", so whatever it was stopping might still be running; increase DUCK_STOP_TIMEOUT";
 }
 
 }  // namespace duckduckgoose::os

@@ -70,17 +70,17 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   const bool is_understood =
       hello.versions.min <= hello_.versions.max && hello_.versions.min <= hello.versions.max;
   if (!is_understood) {
-    return listener_.on_end({exit_code::protocol, "the node of this machine is of version " +
-                                                      hello.version +
-                                                      ", and this runner does not understand it: "
-                                                      "start the runner again"});
+    return listener_.on_end(
+        {exit_code::protocol, "the local node is running version " + hello.version +
+                                  ", which is incompatible with this runner; restart the runner"});
   }
   node_hello_ = hello;
   reported_ = {};  // this start of the node knows of no trouble
   refusal_ = hello.refused.value_or("");
   if (refusal_.empty() && hello_.delay > Duration{0} && !hello.delays) {
     refusal_ =
-        "it is of an older release, which ignores DUCK_TAKEOVER_DELAY. Restart it with this one";
+        "the node is running an older version that ignores DUCK_TAKEOVER_DELAY; restart the node "
+        "to upgrade it";
   }
   if (refusal_.empty()) {
     ask();
@@ -255,13 +255,13 @@ keeper::Proof NameLeaseSource::death_proof() const {
 
 std::string NameLeaseSource::trouble() const {
   const std::string& name = settings_.name;
-  if (has_lease()) return node_.is_here() ? "" : "the node of this machine does not answer";
+  if (has_lease()) return node_.is_here() ? "" : "the local node is not responding";
   if (!refusal_.empty()) {
-    return "the node of this machine does not give " + name + " to this runner: " + refusal_;
+    return "the local node cannot assign " + name + " to this runner: " + refusal_;
   }
   return node_.is_here() ? ""
-                         : "waits for the node of this machine (" + settings_.node +
-                               "): start it with " + settings_.how_to_start_node;
+                         : "waiting for the local node (" + settings_.node + "); start it with " +
+                               settings_.how_to_start_node;
 }
 
 /// The node shows the report in `status`, because people ask the cluster first.
@@ -289,9 +289,9 @@ std::vector<std::string> NameLeaseSource::variables() const {
     variables.push_back("DUCK_ID=" + wire::to_text(node_hello_->id));
     variables.push_back("DUCK_CLUSTER=" + node_hello_->cluster);
   }
-  variables.push_back("DUCK_CAUSE=" +
-                      (runner_.is_late() ? "no other machine claims " + settings_.name
-                                         : "the last machine has given " + settings_.name + " up"));
+  variables.push_back("DUCK_CAUSE=" + (runner_.is_late()
+                                           ? "no other machine holds a lease on " + settings_.name
+                                           : "the previous machine released " + settings_.name));
   return variables;
 }
 
@@ -301,22 +301,22 @@ std::string NameLeaseSource::why_it_ends(ReleaseReason why) const {
     case ReleaseReason::removed:
       return "its runner was stopped";
     case ReleaseReason::unhealthy:
-      return "its health command failed";
+      return "its health check failed";
     case ReleaseReason::command_failed:
       return "its command failed";
     case ReleaseReason::command_ended:
-      return "its command has ended";
+      return "its command exited";
     case ReleaseReason::keeper_silent:
     case ReleaseReason::keeper_dead:
-      return "its keeper did not answer";
+      return "its keeper stopped responding";
     case ReleaseReason::lease_ran_low:
     case ReleaseReason::lost_election:
-      return "this machine heard too late that " + settings_.name + " was still on it";
+      return "the lease on " + settings_.name + " was not renewed in time";
     case ReleaseReason::handover:
     case ReleaseReason::dead:
       break;
   }
-  return settings_.name + " moves to another machine";
+  return settings_.name + " is moving to another machine";
 }
 
 }  // namespace duckduckgoose::runner

@@ -14,7 +14,7 @@ constexpr std::size_t probe_connections_max = 64;
 
 net::Response no_such_path() {
   return net::problem_answer(404, "not_found", "No such path",
-                             "A runner has /healthz, /readyz and /metrics.");
+                             "A runner serves only /healthz, /readyz and /metrics.");
 }
 
 net::Response verdict(const std::string& good, std::string_view type, const std::string& why_not) {
@@ -37,8 +37,8 @@ std::expected<void, net::ListenError> ProbeServer::listen(net::Loop& loop, std::
 
 net::Response ProbeServer::answer(const net::Request& request) const {
   if (request.method != net::Method::get && request.method != net::Method::head) {
-    net::Response refusal = net::problem_answer(
-        405, "method_not_allowed", "The path takes other methods", "A runner takes GET and HEAD.");
+    net::Response refusal = net::problem_answer(405, "method_not_allowed", "Method not allowed",
+                                                "A runner accepts only GET and HEAD.");
     refusal.headers.emplace_back("Allow", "GET, HEAD");
     return refusal;
   }
@@ -57,7 +57,7 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   const auto gauge = [&](const wire::Metric& metric, bool value) {
     out.gauge(metric).add(value, {{"name", name_}});
   };
-  out.gauge("duckduckgoose_build_info", "The version of the program; always 1.")
+  out.gauge("duckduckgoose_build_info", "Version of the running binary; always 1.")
       .add(1, {{"version", store::program_version}});
   gauge(wire::name_is_goose, it.has_lease);
   gauge(wire::name_healthy, !it.has_trouble);
@@ -65,10 +65,14 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   gauge(wire::name_spare, !it.has_lease && it.why_unready.empty());
   gauge(wire::name_expects_spare, it.expects_spare);
   out.gauge(wire::name_state).add(1, {{"name", name_}, {"state", wire::word_of(it.state)}});
-  out.counter("duckduckgoose_name_failures_total", "How often the command has failed here.")
+  out.counter("duckduckgoose_name_failures_total",
+              "Number of times the command has failed on this machine.")
       .add(it.failures, {{"name", name_}});
-  gauge({"duckduckgoose_store_up", "1: the store answers, and takes writes."}, it.store_works);
-  gauge({"duckduckgoose_store_refuses", "1: a token, a right or the Lease is missing."},
+  gauge({"duckduckgoose_store_up", "1 if the external store is responding and accepting writes."},
+        it.store_works);
+  gauge({"duckduckgoose_store_refuses",
+         "1 if the external store is rejecting requests because a token, a permission or the Lease "
+         "is missing."},
         it.store_refuses);
   return std::move(out).finish();
 }

@@ -43,7 +43,7 @@ void ReadyCheck::run() {
   static_cast<void>(channel_.send(os::request_of(std::to_string(++number_), {})));
   timer_ = loop_.timer_at(now + settings_.timeout + report_timeout, [this] {
     run();
-    set_verdict("its process does not answer");
+    set_verdict("its helper process is not responding");
   });
 }
 

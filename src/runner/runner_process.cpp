@@ -64,10 +64,9 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
 
 void RunnerProcess::start() {
   log_.info("start", "duckduckgoose " + std::string{store::program_version} +
-                         " runs the command of " + settings_.name +
-                         " while that service is on this machine");
+                         " is starting the runner for service " + settings_.name);
   log_.info("containment",
-            "processes that it starts are contained by " +
+            "containment for child processes: " +
                 std::string{os::to_text(settings_.job->programs.containment.level())});
   if (const auto port =
           settings_.external_store ? settings_.external_store->probe_port : std::nullopt) {
@@ -82,7 +81,7 @@ void RunnerProcess::start() {
 /// Locks the folder of this name. If another runner of the same name runs on this machine, this one
 /// does nothing before that one has ended: its hooks would disturb the work of the other.
 void RunnerProcess::lock_directory() {
-  std::string error = "there is no folder";
+  std::string error = "no runtime directory is available";
   for (const std::string& folder : settings_.marker_directories) {
     auto opened = store::Directory::open(files_, folder);
     if (opened) {
@@ -110,7 +109,7 @@ void RunnerProcess::begin() {
   if (!settings_.start_socket.empty()) {
     start_socket_.emplace(loop_, settings_.start_socket, [this] { return may_start_unit(); });
     const std::string why = start_socket_->listen();
-    if (!why.empty()) log_.warn("name", why + ", so the unit needs the network to start");
+    if (!why.empty()) log_.warn("name", why + "; the unit will need network access to start");
   }
   if (!settings_.active_socket.empty()) {
     active_socket_.emplace(loop_, settings_.active_socket, [this] { report_state(); });
@@ -119,7 +118,7 @@ void RunnerProcess::begin() {
   if (settings_.ready) {
     const auto on_dead = [this] {
       stop(ReleaseReason::stopped,
-           {exit_code::try_again, "the process that runs DUCK_READY is dead"});
+           {exit_code::try_again, "the helper process that runs DUCK_READY has died"});
     };
     ready_check_.emplace(
         loop_, *settings_.ready,
@@ -173,13 +172,13 @@ supervise::LogVocabulary RunnerProcess::words() const {
   const std::string& name = settings_.name;
   return {.self = "this runner",
           .owner = name,
-          .begin = "take " + name,
-          .stays_away = "this machine does not take " + name,
-          .nobody_else = "no other machine waits for " + name,
-          .has_started = "its runner starts",
-          .was_late = "this machine could not keep " + name,
-          .last_hook = settings_.uses_library ? "the call to the library in the command"
-                                              : settings_.last_hook};
+          .begin = "start " + name,
+          .stays_away = "this machine will not run " + name,
+          .nobody_else = "no other machine can take over " + name,
+          .has_started = "its runner is starting",
+          .was_late = "this machine could not renew its lease on " + name,
+          .last_hook =
+              settings_.uses_library ? "the library call in the command" : settings_.last_hook};
 }
 
 std::vector<std::string> RunnerProcess::environment() const {
@@ -266,9 +265,9 @@ void RunnerProcess::publish_state() {
 void RunnerProcess::report_state() {
   if (!driver_) {
     if (directory_) return;
-    return show(
-        "another runner for " + settings_.name + " runs on this machine: this one waits for it",
-        "");
+    return show("another runner for " + settings_.name +
+                    " is running on this machine; waiting for it to exit",
+                "");
   }
   if (is_stop_seen() && !lease_source_->has_lease()) lease_source_->set_owes_stop(false);
   const names::Report report = report_of(facts());
@@ -299,7 +298,7 @@ RunnerFacts RunnerProcess::facts() const {
 
 ProbeState RunnerProcess::probe_state() const {
   if (driver_) return probe_state_of(facts());
-  return {.why_unready = "another runner for " + settings_.name + " runs on this machine"};
+  return {.why_unready = "another runner for " + settings_.name + " is running on this machine"};
 }
 
 /// The first sentence tells the service manager that this service is ready. The log does not get
@@ -315,7 +314,8 @@ void RunnerProcess::show(const std::string& sentence, const std::string& detail)
 }
 
 void RunnerProcess::on_keeper_silent() {
-  log_.warn("keeper", "the keeper does not answer, so this runner ends its work itself");
+  log_.warn("keeper",
+            "the keeper is not responding, so this runner is stopping the service itself");
   if (driver_) driver_->fall_back(ReleaseReason::keeper_silent);
   lease_source_->give_back(ReleaseReason::keeper_silent, {});
   on_lease_changed();  // without a keeper this machine does not want the name
@@ -323,16 +323,16 @@ void RunnerProcess::on_keeper_silent() {
 
 void RunnerProcess::on_keeper_dead() {
   log_.error("keeper",
-             "the keeper is dead, so this runner gives " + settings_.name + " back and stops");
+             "the keeper died, so this runner is releasing " + settings_.name + " and exiting");
   if (driver_) driver_->fall_back(ReleaseReason::keeper_dead);
   stop(ReleaseReason::keeper_dead,
-       {exit_code::try_again, "the keeper is dead, so this runner has stopped"});
+       {exit_code::try_again, "this runner stopped because its keeper died"});
 }
 
 void RunnerProcess::stop(ReleaseReason why, ProcessExit exit) {
   if (std::exchange(is_stopping_, true)) return;
   exit_ = std::move(exit);
-  log_.info("stop", "this runner stops");
+  log_.info("stop", "stopping the runner");
   release_deadline_ = Instant::max();
   if (driver_) driver_->stay_duck();
   lease_source_->stop(why);
@@ -367,7 +367,7 @@ void RunnerProcess::resume_stopping() {
     std::string why = why_unit_may_run(settings_);
     if (why.empty()) {
       why = settings_.last_hook + " failed (" + *hook +
-            "), so what it undoes may still be there: check this machine";
+            "), so the service might not have stopped completely; check this machine";
     }
     return end({exit_code::try_again, why});
   }

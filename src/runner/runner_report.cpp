@@ -11,20 +11,21 @@ namespace {
 /// Why the work of the service may not be done here, as a sentence. Empty: no reason is known.
 std::string trouble_of(const RunnerFacts& facts, Instant now) {
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
-  const std::string stays_away = "this machine does not take " + facts.settings.name;
+  const std::string stays_away = "this machine will not run " + facts.settings.name;
   if (facts.lease_source.has_lease()) {
     if (facts.lease_source.stop_has_failed()) {
       if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
     }
     if (const auto* const kept = supervisor.aside().kept(now)) return kept->why();
   } else if (facts.waits_for_library) {
-    return "its command has not called ddg_join() yet. If it does not use the library, give it "
-           "hooks, even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
+    return "the command has not called ddg_join() yet; if it does not use the library, configure "
+           "hooks, even if they do nothing: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
   } else if (const auto& hook = supervisor.last_hook().failure()) {
     if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
-    const std::string fails = facts.settings.last_hook + " fails (" + *hook + "), so ";
+    const std::string fails = facts.settings.last_hook + " is failing (" + *hook + "), so ";
     if (!facts.lease_source.owes_stop()) return fails + stays_away;
-    return fails + facts.settings.name + " may still run here, and no other machine gets it";
+    return fails + facts.settings.name +
+           " might still be running here and no other machine can take over";
   } else if (const auto* const aside = supervisor.aside().moved(now)) {
     return stays_away + " for 1 min, because " + aside->why();
   } else if (supervisor.is_warm() && !supervisor.service().crash_loop(now).empty()) {
@@ -37,14 +38,15 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
 std::string why_not_ready(const RunnerFacts& facts) {
   if (!facts.ready_check || facts.ready_check->is_ready()) return {};
   const auto& verdict = facts.ready_check->verdict();
-  return verdict ? "its DUCK_READY fails: " + *verdict : "its DUCK_READY has not ended yet";
+  return verdict ? "the readiness check (DUCK_READY) is failing: " + *verdict
+                 : "the readiness check (DUCK_READY) has not finished yet";
 }
 
 supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   using enum names::ServiceState;
   if (facts.lease_source.stop_has_failed()) {
     const std::string why = why_unit_may_run(facts.settings);
-    return {stopping, why.empty() ? facts.settings.last_hook + " has failed" : why};
+    return {stopping, why.empty() ? facts.settings.last_hook + " failed" : why};
   }
   const auto lease = facts.lease_source.lease();
   if (lease && lease->end && !facts.driver.supervisor().service().is_active()) return {stopping};
@@ -57,18 +59,18 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
                                    Instant now) {
   using enum names::ServiceState;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
-  if (facts.is_stopping) return {aside, "its runner stops"};
+  if (facts.is_stopping) return {aside, "its runner is stopping"};
   const bool is_aside = supervisor.aside().refuses_lease(now);
   const std::string not_ready = why_not_ready(facts);
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
   if (!supervisor.is_clean()) return {aside, "its runner " + facts.driver.cleanup_text()};
-  if (is_aside) return {aside, "the keeper of its runner does not answer"};
+  if (is_aside) return {aside, "its runner's keeper is not responding"};
   if (!not_ready.empty()) {
     return {aside, not_ready + supervise::output_hint(facts.ready_check->last_line())};
   }
   const supervise::RecentFailure failure = supervisor.aside().distrust();
   if (now >= failure.until) return {waiting};
-  return {waiting, "it has failed here within the last 10 min: " + failure.why()};
+  return {waiting, "it failed on this machine in the last 10 min: " + failure.why()};
 }
 
 /// Why the runner is not healthy. Kubernetes then restarts its container, which people can see. A
@@ -131,7 +133,8 @@ std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   if (facts.lease_source.has_lease()) {
     const auto lease = facts.lease_source.lease();
     if (facts.lease_source.owes_stop() && lease && net::Loop::now() >= lease->until) {
-      return facts.settings.name + " has left this machine, and stops within its takeover delay";
+      return facts.settings.name +
+             " has lost its lease on this machine and will stop within its takeover delay";
     }
     const std::string& but = source_trouble.empty() ? trouble : source_trouble;
     return facts.settings.name + " is on this machine" + (but.empty() ? "" : ", but " + but);
@@ -144,7 +147,7 @@ std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   if (!trouble.empty()) return trouble;
   const std::string not_ready = why_not_ready(facts);
   if (not_ready.empty()) return facts.lease_source.waits_for();
-  return "this machine does not take " + facts.settings.name + ", because " + not_ready;
+  return "this machine will not run " + facts.settings.name + ", because " + not_ready;
 }
 
 ProbeState probe_state_of(const RunnerFacts& facts) {

@@ -53,7 +53,7 @@ StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& se
                      [this] {
                        listener_.on_end(
                            {exit_code::try_again,
-                            "the processes that ask " + store_settings_.place + " are dead"});
+                            "the helper processes for " + store_settings_.place + " have died"});
                      }})} {}
 
 void StoreLeaseSource::start(std::string_view last_run) {
@@ -199,26 +199,28 @@ std::string StoreLeaseSource::trouble() const {
   if (std::string refusal = store_->refusal(); !refusal.empty()) return refusal;
   const std::string& place = store_settings_.place;
   if (!is_answered_) {
-    return has_lease() ? place + " does not answer" : "waits for an answer from " + place;
+    return has_lease() ? place + " is not responding" : "waiting for a response from " + place;
   }
   if (!poller_->are_writes_lost()) return {};
   const bool is_script = place.starts_with("script:");
-  return place + " does not replace the record, although no other machine writes it" +
-         (is_script ? ": type `duckduckgoose try-elector " + place + "`" : "");
+  return place +
+         " is not updating the lease record, even though no other machine is writing to it" +
+         (is_script ? "; run `duckduckgoose try-elector " + place + "`" : "");
 }
 
 /// The first start ever takes one wait, and people ask why.
 std::string StoreLeaseSource::waits_for() const {
   const std::string& name = settings_.name;
   const auto& read_result = elector_ ? elector_->seen() : std::nullopt;
-  if (!read_result || !read_result->record) return "waits for " + name;
+  if (!read_result || !read_result->record) return "waiting for " + name;
   const elector::LeaseRecord& record = *read_result->record;
   if (!record.holder.empty()) {
-    return "waits for " + name + ", which is on " + std::string{elector::machine_of(record.holder)};
+    return "waiting for " + name + ", which is on " +
+           std::string{elector::machine_of(record.holder)};
   }
-  if (record.wait == Duration{0} || !record.heir.empty()) return "waits for " + name;
-  return "the record of " + name + " is new, so this machine waits for " +
-         wire::format_duration(record.wait) + ": an earlier holder may still run";
+  if (record.wait == Duration{0} || !record.heir.empty()) return "waiting for " + name;
+  return "the lease record for " + name + " is new, so this machine is waiting " +
+         wire::format_duration(record.wait) + " in case a previous holder is still running";
 }
 
 std::vector<std::string> StoreLeaseSource::variables() const {
@@ -226,7 +228,7 @@ std::vector<std::string> StoreLeaseSource::variables() const {
   const auto& record = elector_->seen()->record;
   const std::string cause = record ? elector::cause_of(*record) : "";
   return {"DUCK_TOKEN=" + std::to_string(elector_->token().value),
-          "DUCK_CAUSE=" + (cause.empty() ? "no machine had it before" : cause)};
+          "DUCK_CAUSE=" + (cause.empty() ? "no machine held the lease before" : cause)};
 }
 
 std::string StoreLeaseSource::why_it_ends(ReleaseReason why) const {

@@ -41,7 +41,8 @@ std::string why_work_remains(const Unit& unit, const UnitProperties& state) {
   const std::string word = shell_word(unit.id());
   if (has_stop_command(state)) return advice("failed", "run `systemctl reset-failed " + word + "`");
   if (value_of(state, "LoadState") != "masked") {
-    return advice("lost its ExecStop=", "restore its file and run `systemctl daemon-reload`");
+    return advice("no longer has an ExecStop=",
+                  "restore its file and run `systemctl daemon-reload`");
   }
   const bool is_runtime = value_of(state, "UnitFileState") == "masked-runtime";
   // For an instance, it might be the template that is masked.

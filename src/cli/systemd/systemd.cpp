@@ -101,8 +101,8 @@ bool queue_job(const std::string& job, const std::string& unit) {
   const SystemctlResult reply = systemctl(job + " --no-block " + shell_word(unit) + " 2>&1");
   if (reply.is_ok) return true;
   const std::string why =
-      reply.is_late ? "systemd does not answer" : reply.output.substr(0, reply.output.find('\n'));
-  print_error(fmt::format("`systemctl {} {}` has failed: {}", job, unit, why));
+      reply.is_late ? "systemd is not responding" : reply.output.substr(0, reply.output.find('\n'));
+  print_error(fmt::format("`systemctl {} {}` failed: {}", job, unit, why));
   return false;
 }
 

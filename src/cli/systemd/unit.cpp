@@ -44,24 +44,24 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
   const std::string parts =
       chosen(unit, "ConsistsOf", [&stem](const auto& it) { return it.starts_with(stem); });
   if (!parts.empty()) {
-    return id + " has no process that goes on: write UNIT=" + parts.substr(0, parts.find(' '));
+    return id + " has no long-running process; use UNIT=" + parts.substr(0, parts.find(' '));
   }
   if (value_of(unit, "RemainAfterExit") != "yes") {
     return id +
-           " has no process that goes on: write CMD= and a program that stays, or HOLD=yes and "
-           "`duckduckgoose only` for a job. If it starts work elsewhere, such as a container, give "
-           "it RemainAfterExit=yes and an ExecStop=";
+           " has no long-running process; use CMD= with a program that keeps running, or use "
+           "HOLD=yes and `duckduckgoose only` for a one-off job. If the unit starts work "
+           "elsewhere, such as in a container, give it RemainAfterExit=yes and an ExecStop=";
   }
   if (!unit.contains("ExecStop")) {
     return id +
-           " has no process that goes on, and no ExecStop=, so nothing would end its work: give it "
-           "an ExecStop=, or write CMD= and a program that stays";
+           " has no long-running process and no ExecStop=, so its work cannot be stopped; give it "
+           "an ExecStop=, or use CMD= with a program that keeps running";
   }
   if (has_delay) return {};
   return id +
-         " has no process that could be killed, so the next machine has to wait for its ExecStop=: "
-         "write DUCK_TAKEOVER_DELAY=30s (--takeover-delay), with more time than its start and its "
-         "stop need together";
+         " has no process to kill, so the next machine must wait for its ExecStop= to finish; set "
+         "DUCK_TAKEOVER_DELAY (--takeover-delay) to longer than the unit takes to start and stop, "
+         "for example DUCK_TAKEOVER_DELAY=30s";
 }
 
 bool is_after(const UnitProperties& unit, const UnitProperties& other) {
@@ -82,9 +82,9 @@ bool are_guarded_in_order(std::span<const UnitProperties> units, const std::stri
 std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
   if (std::ranges::count(services_of(unit), name) > 0) return why_shared(unit, name);
   return fmt::format(
-      "systemd would start {} also without {}: make the link "
-      "/etc/systemd/system-generators/duckduckgoose to {}. If there is one, "
-      "`journalctl -b -g duckduckgoose` says why it has failed",
+      "systemd could start {} even when {} is not on this machine; create the symlink "
+      "/etc/systemd/system-generators/duckduckgoose, pointing to {}. If it already exists, run "
+      "`journalctl -b -g duckduckgoose` to see why the generator failed",
       value_of(unit, "Id"), name, own_program());
 }
 
@@ -115,8 +115,8 @@ Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
   if (access(os::Cgroup::of_unit("system.slice", "cgroup.kill").path().c_str(), mode) == 0)
     return {};
   return refuse(exit_code::configuration,
-                "UNIT= needs systemd, Linux 5.14, and control groups of version 2, to end {} in "
-                "time: write CMD= and the program",
+                "UNIT= requires systemd, Linux 5.14 or later and cgroup v2 to stop {} in time; "
+                "use CMD= to run the program directly",
                 joined(request.units));
 }
 
@@ -124,7 +124,7 @@ Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
 Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request) {
   const std::string& place = request.place;
   auto found = ask_systemd_for_all(request.units);
-  if (!found) return refuse(exit_code::try_again, "systemd does not answer (`systemctl show`)");
+  if (!found) return refuse(exit_code::try_again, "systemd is not responding to `systemctl show`");
   for (const UnitProperties& it : *found) {
     if (unstoppable_unit(it, request.name)) continue;
     const std::string why_not = why_no_unit_for_names(it, request.has_delay);
@@ -133,8 +133,8 @@ Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request) {
     // Refusing before the drop-in file is written leaves nothing to clean up.
     if (request.is_option && !others.empty() &&
         !others.back().ends_with(drop_in_of(request.name))) {
-      return refuse(exit_code::configuration, "{}: {} belongs to another service ({})", place,
-                    value_of(it, "Id"), joined(others));
+      return refuse(exit_code::configuration, "{}: {} already belongs to another service ({})",
+                    place, value_of(it, "Id"), joined(others));
     }
   }
   return *std::move(found);
@@ -181,11 +181,11 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
   const std::string id = value_of(unit, "Id");
   const std::string state = value_of(unit, "LoadState");
   if (state == "not-found") {
-    return "systemd knows no " + id +
-           ": `systemctl list-units --all` names those that it knows. One of a user has to become "
-           "one of the system: move its file to /etc/systemd/system, with User=";
+    return "systemd unit " + id +
+           " not found; run `systemctl list-units --all` to list the units. A user unit must be "
+           "converted to a system unit: move its file to /etc/systemd/system and add User=";
   }
-  if (state != "loaded") return id + " is " + state + ": `systemctl status " + id + "` says more";
+  if (state != "loaded") return id + " is " + state + "; see `systemctl status " + id + "`";
   if (is_oneshot(unit)) {
     if (std::string why = why_no_oneshot(unit, has_delay); !why.empty()) return why;
   }
@@ -195,14 +195,14 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
     if (std::ranges::find(needed, it) == needed.end()) continue;
     // systemd refuses to start a unit that requires a masked one.
     return fmt::format(
-        "{0} is started by {1}, and does not start without it: write CMD= and the "
-        "program, or a unit of your own that does not require {1}",
+        "{0} is triggered by {1} and cannot start without it; use CMD= to run the program "
+        "directly, or write your own unit that does not require {1}",
         id, it);
   }
   if (!starter.empty()) {
-    return id + " is started by " + starter +
-           ", and not by its runner: type `systemctl mask --now " + starter +
-           "`, or write CMD= and the program";
+    return id + " is triggered by " + starter +
+           ", but only its runner should start it; run `systemctl mask --now " + starter +
+           "`, or use CMD= to run the program directly";
   }
   return {};
 }
@@ -212,10 +212,9 @@ std::string why_not_in_order(std::span<const UnitProperties> units) {
     const std::string id = value_of(units[i], "Id");
     for (const UnitProperties& later : units.subspan(i + 1)) {
       const std::string other = value_of(later, "Id");
-      if (other == id) return id + " is named twice, by two of its names: leave one out";
+      if (other == id) return id + " is listed twice under different names; remove one";
       if (is_after(units[i], later)) {
-        return fmt::format("systemd starts {0} after {1} (After=): write {1} before {0}", id,
-                           other);
+        return fmt::format("systemd starts {0} after {1} (After=); list {1} before {0}", id, other);
       }
     }
   }

@@ -94,7 +94,7 @@ int end_by_killing(const Unit& unit, const TurnLog& log, bool refuses_starts) {
 }  // namespace
 
 int report_silent_systemd() {
-  print_error("systemd does not answer (`systemctl show`)");
+  print_error("systemd is not responding to `systemctl show`");
   return exit_code::try_again;
 }
 

@@ -222,7 +222,7 @@ class UnitFollower {
   [[nodiscard]] std::string failure_of(const FollowedUnit& it) const {
     if (!it.has_start_job) return {};
     const std::string result = value_of(it.state, "Result");
-    if (result != "success") return "has ended: " + result;
+    if (result != "success") return "failed with result " + result;
     const std::string conditions = "\n" + value_of(it.state, "ExecCondition");
     const bool has_passed_all = conditions.substr(conditions.rfind('\n')).contains(guard_mark) &&
                                 TurnLog{name_}.has(TurnLog::permitted, it.unit.id());

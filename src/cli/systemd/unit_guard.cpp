@@ -42,9 +42,10 @@ std::optional<bool> may_start(const std::string& name) {
   if (started.is_open()) flock(started.get(), LOCK_UN);  // `unit end` waits for the lock
   const auto answer = runner::ask_for_start(start_socket_of(name));
   if (answer == false) {
-    print_error(fmt::format(
-        "this unit starts only on the machine that has {0}: `duckduckgoose status --name {0}`",
-        name));
+    print_error(
+        fmt::format("this unit can start only on the active machine for service {0}; see "
+                    "`duckduckgoose status --name {0}`",
+                    name));
   }
   return answer;
 }
@@ -97,7 +98,7 @@ bool write_drop_in(const std::filesystem::path& path, const std::string& name,
   std::error_code ignored;  // then the file cannot be opened
   std::filesystem::create_directories(path.parent_path(), ignored);
   std::ofstream file{path};
-  file << "# Made from " << origin << "\n[Unit]\n";
+  file << "# Generated from " << origin << "\n[Unit]\n";
   // At a shutdown systemd stops all units by itself, in the reverse order of After=.
   for (const std::string& it : earlier_units) file << "After=" << it << '\n';
   // With another CollectMode= systemd would forget that a stop has failed. The runner starts the
@@ -109,7 +110,7 @@ bool write_drop_in(const std::filesystem::path& path, const std::string& name,
   file.close();
   if (file) return true;
   print_error(os::last_error("writing " + path.string()) +
-              ", so systemd would start that unit also without " + name);
+              ", so systemd could start that unit even when " + name + " is not on this machine");
   unlink(path.c_str());
   return false;
 }

@@ -67,24 +67,23 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
   const std::string id = value_of(unit, "Id");
   const std::string state = value_of(unit, "UnitFileState");
   if (state == "enabled" || (state == "generated" && !starters.empty())) {
-    return "is enabled: type `systemctl disable --now " + shell_word(id) + "`";
+    return "is enabled; run `systemctl disable --now " + shell_word(id) + "`";
   }
   constexpr std::string_view postgresql = "postgresql@";
   if (state == "enabled-runtime" && id.starts_with(postgresql)) {
     std::string cluster = id.substr(postgresql.size(), id.rfind('.') - postgresql.size());
     if (const auto dash = cluster.find('-'); dash != std::string::npos) cluster[dash] = '/';
     return "is enabled by /etc/postgresql/" + cluster +
-           "/start.conf: write manual there, and type `systemctl daemon-reload`";
+           "/start.conf; change that file to `manual` and run `systemctl daemon-reload`";
   }
   if (state == "enabled-runtime") {
     return fmt::format(
-        "is enabled for {} by a link below /run/systemd: type `systemctl disable --runtime --now "
-        "{}`, or switch off the generator that makes the link",
+        "is enabled for {} by a symlink in /run/systemd; run `systemctl disable --runtime --now "
+        "{}`, or disable the generator that creates the symlink",
         few_of(words_of(unit, {"WantedBy", "RequiredBy"}), named_units_max), shell_word(id));
   }
   if (starters.empty()) return {};
-  return "is started at boot by " + few_of(starters, named_units_max) +
-         ": take it out of their dependencies";
+  return "is started at boot by " + few_of(starters, named_units_max) + "; remove that dependency";
 }
 
 /// A warning if work of the unit may outlive its turn. Empty: nothing is known of such work.
@@ -106,7 +105,7 @@ void add_notes_on_copies(const std::string& name, const UnitProperties& unit,
   for (const std::string& other : services_of(unit)) {
     if (other == name) continue;
     notes.push_back(fmt::format(
-        "{0} is also named by the service {1}, so it would run twice if a runner for {1} started "
+        "{0} is also listed in the service {1}, so it would run twice if a runner for {1} started "
         "on another machine; if {2}/{1} is a backup copy, move it elsewhere",
         value_of(unit, "Id"), other, os::names_folder));
   }
@@ -153,14 +152,14 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   std::vector<std::string> notes;
   if (const std::string how = how_to_disable(unit, starters); !how.empty()) {
     notes.push_back(id + " " + how +
-                    ". Otherwise a boot starts it beside the machine that has the service, after a "
-                    "typo in names.d or "
-                    "without duckduckgoose");
+                    ". Otherwise, if names.d has a typo or duckduckgoose is removed, the unit will "
+                    "start at boot while it is also running on the active machine");
   }
   if (!others.empty()) {
-    notes.push_back(id + " pulls in " + few_of(others, named_units_max) +
-                    ". They stay when the service moves, and may start on machines that only wait: "
-                    "make sure that they may run on all machines at once");
+    notes.push_back(
+        id + " pulls in " + few_of(others, named_units_max) +
+        ". Dependencies keep running when the service moves and might also start on spares, so "
+        "make sure that they can safely run on all machines at the same time");
   }
   return notes;
 }
@@ -171,10 +170,11 @@ std::string note_on_main_process(const UnitProperties& unit, const std::string& 
     if (!line.starts_with("0::") || fmt::format("{}/", line).contains("/" + id + "/")) continue;
     const bool has_session = unit.contains("PAMName");
     return fmt::format(
-        "the main process of {} is in another control group ({}), so it is not killed in time, and "
-        "may run beside the next machine: {}",
+        "the main process of {} is in a different control group ({}), so it cannot be killed in "
+        "time and might still be running after another machine takes over; {}",
         id, line.substr(line.rfind('/') + 1),
-        has_session ? "take PAMName= out of the unit" : "let it stay in the group of its unit");
+        has_session ? "remove PAMName= from the unit"
+                    : "keep the process in the unit's control group");
   }
   return {};
 }
@@ -184,12 +184,12 @@ std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
   if (std::string why = why_no_unit_for_names(state, true); !why.empty()) return why;
   if (!belongs_to_name(state)) {
     return unit.name +
-           " is in no file of names.d any more, so systemd would start it on any machine: write it "
-           "there again, or disable this runner";
+           " is no longer listed in any file in names.d, so systemd could start it on any machine; "
+           "add it back, or disable this runner";
   }
   if (is_oneshot(state) == unit.is_oneshot) return {};
   return unit.name +
-         " has got another Type= or RemainAfterExit=, so it has to be ended in another way: "
+         " has changed its Type= or RemainAfterExit=, which affects how it must be stopped; "
          "restart this runner";
 }
 
@@ -198,7 +198,7 @@ UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
   try {
     thread_ = std::jthread{[this](const std::stop_token& stop) { watch(stop); }};
   } catch (const std::system_error& error) {
-    on_dependencies_.push_back(joined(names_of(units_)) + " cannot be checked: " + error.what());
+    on_dependencies_.push_back("cannot check " + joined(names_of(units_)) + ": " + error.what());
   }
 }
 

@@ -132,8 +132,7 @@ std::string state_of_store_runner(const std::string& name) {
   const auto record = read_unit_record(name);
   if (!record || record->port || record->result == "success") return {};
   const std::string unit = shell_word("duckduckgoose@" + name);
-  if (record->result)
-    return wire::failure_in(*record) + ": type `journalctl -u " + unit + " -n 20`";
+  if (record->result) return wire::failure_in(*record) + "; see `journalctl -u " + unit + " -n 20`";
   const std::string text = systemctl("show --value --property=StatusText " + unit).output;
   return text.substr(0, text.find('\n'));
 }

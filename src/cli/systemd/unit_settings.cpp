@@ -26,14 +26,14 @@ constexpr int stop_seconds_max = 60;
 Expected<std::vector<std::string>> units_of_option(const ParsedCommand& call) {
   if (!call.program.empty()) {
     return refuse(exit_code::usage,
-                  "--unit does not go with a command, because a service is a command or units of "
-                  "systemd: leave one of them out");
+                  "--unit cannot be combined with a command: a service runs either a command or "
+                  "systemd units; remove one of them");
   }
   const std::string value = call.values.find(Opt::unit).value_or(SettingValue{}).text;
   auto units = parse_units(value);
   if (units && !units->empty()) return *std::move(units);
-  return refuse(exit_code::usage, "--unit is {}; {}", wire::quoted(value),
-                units ? "it must name a service of systemd, such as nginx.service" : units.error());
+  return refuse(exit_code::usage, "--unit: invalid value {}: {}", wire::quoted(value),
+                units ? "expected a systemd service, such as nginx.service" : units.error());
 }
 
 /// Gives each oneshot unit its marker. A unit that runs already may have work.
@@ -85,13 +85,14 @@ Expected<void> complete_request(UnitRequest& request, const Values& values, cons
   if (values.find(Opt::elector)) {
     return refuse(
         exit_code::configuration,
-        "{} needs a node on this machine, and --elector has none: write CMD=", setting_of(request));
+        "{} requires a local node, so it cannot be combined with --elector; use CMD= instead",
+        setting_of(request));
   }
   const bool is_warm = values.is_on(Opt::warm).value_or(false);
   if (is_warm || values.word(Opt::contain) == "pidns") {
     return refuse(exit_code::configuration,
-                  "{} does not go with UNIT=, because systemd starts {}, and only on one machine: "
-                  "leave it out, or write CMD=",
+                  "{} cannot be combined with UNIT=, because {} is started by systemd, and only on "
+                  "the active machine; remove the option, or use CMD= instead",
                   is_warm ? "--warm" : "--contain pidns", joined(request.units));
   }
   const auto delay = values.duration(Opt::takeover_delay);
@@ -113,10 +114,11 @@ Expected<std::vector<Unit>> units_to_run(const ParsedCommand& call, const Values
   if (request.units.empty()) return std::vector<Unit>{};
   if (auto can = complete_request(request, values, file); !can) return std::unexpected(can.error());
   if (geteuid() != 0) {
-    return refuse(
-        exit_code::configuration, "{} needs a runner of root. The service keeps its own user: {}",
-        setting_of(request),
-        request.is_option ? "type this with sudo" : "leave out User= in duckduckgoose@" + name);
+    return refuse(exit_code::configuration,
+                  "{} requires the runner to run as root (the unit still runs as its own user); {}",
+                  setting_of(request),
+                  request.is_option ? "run this command with sudo"
+                                    : "remove User= from duckduckgoose@" + name);
   }
   return find_units(request);
 }

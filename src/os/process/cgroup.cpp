@@ -71,7 +71,7 @@ std::expected<Cgroup, std::string> Cgroup::make(const std::string& run_id) {
   const std::string mounted = mount_point();
   const std::string own = path_of("self");
   if (mounted.empty() || own.empty()) {
-    return std::unexpected("control groups of version 2 are not mounted here");
+    return std::unexpected("the cgroup v2 file system is not mounted");
   }
   const std::string parent = mounted + (own == "/" ? "" : own);
   remove_stale(parent);

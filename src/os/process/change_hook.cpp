@@ -13,7 +13,7 @@ std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook)
     if (report.exit_code == "late") {
       hook.say("the on-change hook took too long and was killed");
     } else if (!report.error.empty()) {
-      hook.say("the on-change hook cannot be run: " + report.error);
+      hook.say("cannot run the on-change hook: " + report.error);
     } else if (report.exit_code != "0") {
       hook.say("the on-change hook failed: " + how_ended(std::stoi(report.exit_code)));
     }

@@ -80,16 +80,15 @@ std::expected<Containment, std::string> Containment::choose(std::optional<Level>
   chosen.shared_ = make_shared_memory<Shared>();
   if (!chosen.shared_) return std::unexpected(last_error("mmap"));
   if (wanted == Level::pid1 && !is_first_process()) {
-    return std::unexpected("this is not the first process here, but process " +
-                           std::to_string(getpid()));
+    return std::unexpected("this process must be PID 1, but it is PID " + std::to_string(getpid()));
   }
   if (wanted == Level::pidns) {
     if (auto can = try_pid_namespace(); !can) return std::unexpected(std::move(can.error()));
   }
   if (!proc_shows_us()) {
     return std::unexpected(
-        "/proc is not mounted, or is that of another PID namespace, so the processes cannot be "
-        "found: mount it");
+        "cannot track child processes: /proc is not mounted or belongs to another PID namespace; "
+        "mount /proc for this namespace");
   }
   if (wanted.value_or(Level::cgroup) == Level::cgroup) {
     auto group = Cgroup::make(chosen.run_id_);
@@ -136,7 +135,7 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != starter || !may_start()) _exit(exit_code::not_executable);
   if (cgroup_ && !in_group && !cgroup_->enter()) {
-    say(last_error("to enter the control group"));
+    say(last_error("entering the control group"));
     _exit(exit_code::not_executable);
   }
   mark_this_process(run_id_);

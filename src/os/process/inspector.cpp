@@ -16,10 +16,10 @@ namespace {
 /// The meaning of a state's letter in proc(5), for the program and for people.
 std::pair<ProcessSample::State, std::string_view> meaning_of(char state) {
   using enum ProcessSample::State;
-  if (state == 'R') return {ready, "it ran, or waited for a core"};
-  if (state == 'D') return {blocked, "it waited for a disk"};
+  if (state == 'R') return {ready, "it was running or waiting for a CPU"};
+  if (state == 'D') return {blocked, "it was waiting for disk I/O"};
   if (state == 'T' || state == 't') return {stopped, "it was stopped"};
-  return {asleep, "it slept"};
+  return {asleep, "it was sleeping"};
 }
 
 }  // namespace
@@ -45,16 +45,16 @@ std::optional<ProcessSample> ProcessInspector::sample() {
 }
 
 std::string ProcessInspector::tell() const {
-  if (!stat_.is_open()) return "/proc does not show why";
+  if (!stat_.is_open()) return "no details are available in /proc";
   // The kernel also writes "0" if the process runs, or if this user may not see the place.
   const std::string place = contents_of(proc_path(process_, "wchan"));
   std::string text{meaning_of(seen_.state).second};
   text += std::string{" (state "} + seen_.state;
   if (!place.empty() && place != "0") text += ", in " + place;
-  text += "); since its last word it had a core for " +
+  text += "); since it last responded, it used " +
           std::to_string((seen_.on_core - marked_.on_core) / std::chrono::milliseconds{1}) +
-          " ms and read " + std::to_string(seen_.pages_read - marked_.pages_read) +
-          " pages of its memory from a disk";
+          " ms of CPU time and read " + std::to_string(seen_.pages_read - marked_.pages_read) +
+          " memory pages from disk";
   return text;
 }
 

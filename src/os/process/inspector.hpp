@@ -24,8 +24,8 @@ class ProcessInspector {
   /// Makes the last sample the baseline from which tell() counts CPU time and page faults.
   void mark() { marked_ = seen_; }
 
-  /// Describes the last sample for people: "it was stopped (state T, in do_signal_stop); since its
-  /// last word it had a core for 0 ms and read 0 pages from a disk".
+  /// Describes the last sample for people: "it was stopped (state T, in do_signal_stop); since it
+  /// last responded, it used 0 ms of CPU time and read 0 memory pages from disk".
   [[nodiscard]] std::string tell() const;
 
  private:

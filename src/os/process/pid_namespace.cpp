@@ -100,7 +100,7 @@ std::expected<void, std::string> try_pid_namespace() {
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SUCCESS) return {};
   errno = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
-  return std::unexpected(last_error("to mount /proc in a PID namespace"));
+  return std::unexpected(last_error("mounting /proc in a PID namespace"));
 }
 
 std::expected<pid_t, std::string> start_in_pid_namespace(

@@ -77,10 +77,11 @@ std::string flaw_in_script(const std::string& path) {
   const std::string interpreter{line.substr(0, line.find_first_of(blanks))};
   const bool is_there = access(interpreter.c_str(), F_OK) == 0;
   if (line.ends_with('\r') && (!is_there || interpreter.ends_with("/env"))) {
-    return "has line ends of Windows, so its interpreter is not found; type: sed -i 's/\\r$//' " +
+    return "has Windows line endings, so its interpreter cannot be found; fix it with: sed -i "
+           "'s/\\r$//' " +
            path;
   }
-  return is_there ? "" : "needs the interpreter \"" + interpreter + "\", which is not there";
+  return is_there ? "" : "needs the interpreter \"" + interpreter + "\", which does not exist";
 }
 
 std::string message_of(const std::string& word, const std::string& flaw) {
@@ -131,12 +132,12 @@ std::string split_path_in(const std::string& text) {
 /// Says why a shell will not run a script, because the shell itself only says "not found".
 void explain(const std::string& text) {
   if (text.contains('\r')) {
-    say("a shell command has line ends of Windows, which the shell takes as parts of its words");
+    say("a shell command has Windows line endings, which the shell treats as part of the command");
   }
   if (const std::string path = split_path_in(text); !path.empty()) {
     say(message_of(path,
-                   "has a blank, where the shell splits it. Quotes around a whole setting are "
-                   "taken away, so write: exec \"" +
+                   "contains a space, so the shell splits it into separate words. Quotes around an "
+                   "entire setting are removed, so use: exec \"" +
                        path + "\"" + text.substr(path.size())));
   }
   for (const std::string& word : programs_in(text)) {
@@ -195,15 +196,15 @@ std::string advice_about(const std::string& word) {
   constexpr std::array<std::string_view, 6> of_shell{"cd",     "export", "source",
                                                      "ulimit", "umask",  "."};
   if (word.contains(' ')) {
-    return ": write the program and each of its words apart, without quotes around all, or sh -c "
-           "'" +
+    return "; pass the program and its arguments separately instead of quoting them together, or "
+           "use sh -c '" +
            word + "'";
   }
   if (word.find('=') != std::string::npos && word.find('/') > word.find('=')) {
-    return ": write env before a variable, as in env " + word + " CMD";
+    return "; to set a variable, use env " + word + " CMD";
   }
   if (std::ranges::find(of_shell, word) == of_shell.end()) return {};
-  return ", because only a shell knows it: write sh -c '" + word + " ...'";
+  return "; it is a shell builtin, so use sh -c '" + word + " ...'";
 }
 
 /// A shell corrects PWD for the programs that it starts.
@@ -252,7 +253,7 @@ std::expected<void, CannotRun> check_program(const std::string& word) {
   }
   return std::unexpected(CannotRun{
       exit_code::not_found,
-      "there is no program \"" + word + "\"" + (is_path ? "" : " in PATH") + advice_about(word)});
+      "cannot find program \"" + word + "\"" + (is_path ? "" : " in PATH") + advice_about(word)});
 }
 
 std::vector<std::string> environment_with(const std::vector<std::string>& more) {
@@ -314,8 +315,8 @@ std::optional<std::string> why_not_run(const Program& program) {
     if (!can_without_shell) return can_without_shell.error().message;
   }
   return can.error().message + ", which `" + text +
-         "` needs: write only a program and its arguments, with single quotes around an argument "
-         "such as a URL";
+         "` needs; to run without a shell, give only a program and its arguments, and put single "
+         "quotes around arguments such as URLs";
 }
 
 }  // namespace
@@ -341,7 +342,7 @@ void become(const Program& program, const sigset_t& mask) {
   const std::vector<char*> variables = pointers_to(program.environment);
   execvpe(words.front(), words.data(), variables.data());
   const int exit_code = errno == ENOENT ? exit_code::not_found : exit_code::not_executable;
-  const std::string error = last_error("to run \"" + program.words.front() + "\"");
+  const std::string error = last_error("running \"" + program.words.front() + "\"");
   say(why_not_run(program).value_or(error));
   _exit(exit_code);
 }

@@ -97,7 +97,7 @@ bool comes_before_own_one(const VirtualAddress& address) {
 
 std::unexpected<std::string> refusal(const VirtualAddress& address, const KernelAnswer& answer) {
   const std::string text = answer.text.empty() ? "" : " (" + answer.text + ")";
-  return std::unexpected(address.text + " cannot be set on " + address.interface + ": " +
+  return std::unexpected("cannot add " + address.text + " to " + address.interface + ": " +
                          std::generic_category().message(answer.error) + text);
 }
 
@@ -148,8 +148,7 @@ std::expected<void, std::string> check_that_a_machine_can_have(const VirtualAddr
   for (const int prefix : prefixes) {
     if (!means_whole_network(address, prefix)) continue;
     return std::unexpected(
-        "this is the first or the last address of its network, which no machine "
-        "can have: choose one between them");
+        "this is the network or broadcast address of its subnet; choose a host address");
   }
   return {};
 }
@@ -172,13 +171,15 @@ bool take_prefix(std::string& text, VirtualAddress& address) {
 std::expected<VirtualAddress, std::string> parse_virtual_address(std::string_view text) {
   const auto at = text.find('@');
   if (at == std::string_view::npos) {
-    return std::unexpected("is not ADDRESS@INTERFACE, like 10.0.0.5@eth0");
+    return std::unexpected(
+        "is not a valid virtual IP: expected ADDRESS@INTERFACE, such as 10.0.0.5@eth0");
   }
   VirtualAddress address{.text = std::string{text.substr(0, at)},
                          .interface = std::string{text.substr(at + 1)}};
   if (address.interface.contains('/')) {
     return std::unexpected(
-        "has its prefix at the end, and it stands behind the address, as in 10.0.0.5/24@eth0");
+        "has the prefix length in the wrong place; put it after the address, as in "
+        "10.0.0.5/24@eth0");
   }
   // `ip address` also shows the interface below, as in eth0@if5 or eth0.100@eth0. The kernel takes
   // an @ in a name, so an interface that has the whole name counts first.
@@ -193,19 +194,20 @@ std::expected<VirtualAddress, std::string> parse_virtual_address(std::string_vie
   address.bytes.resize(address.family == AF_INET ? sizeof(in_addr) : sizeof(in6_addr));
   if (!has_good_prefix || address.prefix.value_or(1) > bits_of(address)) {
     return std::unexpected(
-        "has no prefix behind the /: it must be a number of bits, like 24 in "
+        "has an invalid prefix length: expected a number of bits after the /, as in "
         "10.0.0.5/24@eth0");
   }
   if (inet_pton(address.family, address.text.c_str(), address.bytes.data()) != 1) {
     return std::unexpected(
-        "has no address before the @: it must be one like 10.0.0.5, without a name or a port");
+        "has an invalid address before the @: expected an IP address such as 10.0.0.5, not a host "
+        "name, and no port");
   }
   if (means_no_machine(address)) {
-    return std::unexpected("has no address of a machine before the @: " + address.text +
-                           " means all machines, a group of them, or none");
+    return std::unexpected("needs a unicast address before the @: " + address.text +
+                           " is a broadcast, multicast or reserved address");
   }
   if (address.interface.empty() || address.interface.size() >= IFNAMSIZ) {
-    return std::unexpected("has no interface behind the @, like eth0");
+    return std::unexpected("needs a valid interface name after the @, such as eth0");
   }
   return address;
 }
@@ -225,10 +227,9 @@ bool has_interface(const VirtualAddress& address) {
 std::expected<void, std::string> check_virtual_address(const VirtualAddress& address) {
   if (!has_capability(CAP_NET_ADMIN) || !has_capability(CAP_NET_RAW)) {
     return std::unexpected(
-        "to set an address this process needs the capabilities CAP_NET_ADMIN and CAP_NET_RAW. The "
-        "service gets them with the file /usr/share/doc/duckduckgoose/examples/vip.conf, whose "
-        "first lines say how; a container gets them with --user 0 --cap-add NET_ADMIN --cap-add "
-        "NET_RAW; otherwise be root");
+        "a virtual IP requires the capabilities CAP_NET_ADMIN and CAP_NET_RAW. Under systemd, "
+        "follow the instructions in /usr/share/doc/duckduckgoose/examples/vip.conf; in a "
+        "container, use --user 0 --cap-add NET_ADMIN --cap-add NET_RAW; otherwise, run as root");
   }
   return check_address_is_free(address);
 }
@@ -244,9 +245,10 @@ std::expected<void, std::string> check_that_none_else_has_set(const VirtualAddre
        addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
     const bool is_elsewhere = is_link_local(address) && it.interface != interface;
     if (it.bytes != address.bytes || it.is_ours || is_elsewhere) continue;
-    return std::unexpected("this machine has " + address.text + "/" + std::to_string(it.prefix) +
-                           " for good, and only the goose may have the address: choose a free one, "
-                           "or remove it here. If keepalived has set it, stop keepalived first");
+    return std::unexpected(
+        address.text + "/" + std::to_string(it.prefix) +
+        " is already configured on this machine, so it cannot be used as a virtual IP; remove it "
+        "or choose an unused address. If keepalived added it, stop keepalived first");
   }
   return {};
 }

@@ -41,7 +41,7 @@ void KeeperFallback::kill() {
   if (since >= std::chrono::seconds{1}) {
     log_.repeat(LogLevel::warn, "keeper", "takes over",
                 "processes of " + owner_ +
-                    " are still alive after SIGKILL, or their address cannot be removed",
+                    " are still running after SIGKILL, or its virtual IP cannot be removed",
                 now);
   }
   timer_ = loop_.timer_at(now + std::clamp<Duration>(since, first_poll_delay, poll_interval_max),

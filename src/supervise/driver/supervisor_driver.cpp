@@ -58,9 +58,11 @@ void SupervisorDriver::start() {
   if (addresses_) {
     if (!os::frees_addresses(context_.job->programs)) {
       context_.log.warn(
-          "address", "if this machine falls silent, its address moves up to 1.5 s later than " +
-                         context_.words.owner +
-                         ": its kernel does not take rules of nftables, or the address is on lo");
+          "address",
+          "if this machine becomes unreachable, its virtual IP will fail over up to 1.5 s later "
+          "than " +
+              context_.words.owner +
+              ", because the kernel does not accept nftables rules or the address is on lo");
     }
     addresses_->poll();
   }
@@ -89,8 +91,8 @@ void SupervisorDriver::poll_orphans() {
     return;
   }
   if (!killed->empty()) {
-    context_.log.warn("earlier_run", "killed what an earlier run of " + context_.words.self +
-                                         " had left behind: " + joined(*killed));
+    context_.log.warn("earlier_run", "killed processes left over from a previous run of " +
+                                         context_.words.self + ": " + joined(*killed));
   }
   orphans_.reset();
   mark_this_run();
@@ -255,8 +257,10 @@ bool SupervisorDriver::take_addresses() {
   if (!context_.keeper.tell(take)) return false;
   const Duration wait = take.free_at - net::Loop::now();
   if (wait > Duration{0}) {
-    context_.log.info("address", "another machine may have the address for another " +
-                                     wire::format_duration(wait) + ": this one waits for so long");
+    context_.log.info(
+        "address",
+        "waiting " + wire::format_duration(wait) +
+            " before adding the virtual IP, because another machine might still have it");
   }
   return true;
 }
@@ -292,9 +296,9 @@ bool SupervisorDriver::is_healthy() const {
 
 std::string SupervisorDriver::cleanup_text() const {
   if (!orphans_)
-    return "runs " + context_.words.last_hook + " before it may " + context_.words.begin;
+    return "must finish " + context_.words.last_hook + " before it can " + context_.words.begin;
   const std::vector<std::string> found = orphans_->found();
-  return "waits until the processes are dead that an earlier run has left behind" +
+  return "is waiting for leftover processes from a previous run to exit" +
          (found.empty() ? "" : ": " + joined(found));
 }
 

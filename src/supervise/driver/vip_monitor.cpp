@@ -25,18 +25,19 @@ std::string why_unreachable(const os::VirtualAddress& it) {
       return {};
     case os::Reach::only_here:
       return fmt::format(
-          "{0} leads to this machine only, so no other one reaches {1}: write the interface of the "
-          "network, as in --vip {1}@eth0. If a router leads here, write {1}/{2}@{0}",
+          "{0} is a loopback interface, so other machines cannot reach {1}; use a network "
+          "interface, as in --vip {1}@eth0. If a router forwards the address to this machine, use "
+          "{1}/{2}@{0}",
           it.interface, it.text, whole);
     case os::Reach::no_network:
       return fmt::format(
-          "{0} has no other address and no route, so no machine in its network reaches {1}: write "
-          "the prefix of that network, as in --vip {1}/{2}@{0}",
+          "{0} has no other address and no route, so machines on its network cannot reach {1}; add "
+          "the network's prefix length, as in --vip {1}/{2}@{0}",
           it.interface, it.text, usual);
     case os::Reach::other_network:
       return fmt::format(
-          "{0} is in another network than {1}, so other machines hardly reach that address: choose "
-          "one of the network of {0}, or write the prefix of its own, as in --vip {1}/{2}@{0}",
+          "{1} is outside the subnet of {0}, so other machines probably cannot reach it; choose an "
+          "address in that subnet, or add a prefix length, as in --vip {1}/{2}@{0}",
           it.interface, it.text, usual);
   }
   std::unreachable();
@@ -56,7 +57,8 @@ struct VipMonitor::KernelReport {
       const auto free = os::check_that_none_else_has_set(it);
       if (!free && set_by_others.empty()) set_by_others = free.error();
       if (os::is_link_down(it))
-        link_down = it.interface + " is down or missing, so nobody reaches " + it.text + " here";
+        link_down =
+            it.interface + " is down or missing, so " + it.text + " is unreachable on this machine";
       if (std::string why = why_unreachable(it); !why.empty())
         unreachable.push_back(std::move(why));
     }
@@ -116,8 +118,8 @@ void VipMonitor::apply(const KernelReport& answer) {
     listener_.on_change();
   if (set_by_others_ == before) return;
   if (set_by_others_.empty()) {
-    log_.info("address",
-              "no other program has set " + settings_.addresses_text() + " here any more");
+    log_.info("address", "the conflict with another program over " + settings_.addresses_text() +
+                             " on this machine is resolved");
     listener_.on_free();
   } else {
     log_.warn("address", set_by_others_);
@@ -142,14 +144,14 @@ void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
   const std::string before = std::exchange(elsewhere_, {});
   if (probe.other && probe.other->index < settings_.programs.addresses.size()) {
     elsewhere_ = fmt::format(
-        "another machine, with the hardware address {:02x}, has {} too, and some clients reach "
-        "that one: remove the address there",
+        "another machine (MAC address {:02x}) is also using {}, so some clients reach it instead; "
+        "remove the address from that machine",
         fmt::join(probe.other->machine, ":"),
         settings_.programs.addresses[probe.other->index].text);
     log_.repeat(LogLevel::warn, "address", topic, elsewhere_, net::Loop::now());
   } else if (!before.empty()) {
     log_.forget(topic);
-    log_.info("address", "no other machine has " + settings_.addresses_text() + " any more");
+    log_.info("address", "the other machine is no longer using " + settings_.addresses_text());
   }
   if (elsewhere_ != before) listener_.on_change();
 }

@@ -22,10 +22,10 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  return "; with a promise of " + to_text(last->promise) + " a goose may be silent for " +
-         to_text(leader_hang_timeout(last->promise)) +
-         " only: if this machine stands still for a moment now and then, choose a longer one with "
-         "`duckduckgoose set promise`";
+  return "; with an election timeout of " + to_text(last->promise) +
+         ", the goose must respond within " + to_text(leader_hang_timeout(last->promise)) +
+         "; if this machine occasionally stalls, increase the timeout with `duckduckgoose set "
+         "promise`";
 }
 
 }  // namespace
@@ -279,7 +279,7 @@ void Keeper::kill_leftovers() {
   if (over) host_.tell(*over);
   if (has_failed && node_ == 0) {
     host_.say("the on-duck hook failed (" +
-              os::why_hook_failed(over->exit_code, over->killed_after) + "): check this host");
+              os::why_hook_failed(over->exit_code, over->killed_after) + "); check this machine");
   }
   if (core_.ends_work()) step(WorkEnded{!has_failed});
 }
@@ -291,8 +291,8 @@ void Keeper::report_unkillable() {
   if (now < *clears_since_ + kill_timeout) return;
   if (unkillable_sent_at_ && now < *unkillable_sent_at_ + unkillable_resend_interval) return;
   if (!std::exchange(unkillable_sent_at_, now)) {
-    host_.say("a process or an address of " + words_.owner +
-              " cannot be removed here: no release is sent");
+    host_.say("cannot kill a process or remove a virtual IP of " + words_.owner +
+              ", so the lease is not being released");
   }
   host_.tell(WorkUnkillable{});
 }
@@ -336,7 +336,8 @@ void Keeper::kill_node() {
   const std::string why = hung_ ? inspector_.tell() : std::string{};
   host_.kill_node();
   if (!hung_) return;
-  host_.say(words_.child + " does not answer and is killed: " + why + advice_after(last_beat_));
+  host_.say("killing " + words_.child + " because it is not responding: " + why +
+            advice_after(last_beat_));
 }
 
 void Keeper::schedule_wakeup(std::optional<Instant> at) {
@@ -352,12 +353,12 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
 
 void Keeper::log_exit() {
   if (is_killing()) {
-    host_.say("a process or an address of " + words_.owner +
-              " could not be removed here: no release was sent");
+    host_.say("could not kill a process or remove a virtual IP of " + words_.owner +
+              ", so the lease was not released");
   }
   if (!node_signal_) return;
   std::string text = words_.child;
-  text += hung_ ? " did not answer and was killed" : " was killed";
+  text += hung_ ? " stopped responding and was killed" : " was killed";
   text += " (signal " + std::to_string(*node_signal_) + ")";
   if (released_at_) {
     const auto milliseconds = [](Duration time) {
@@ -368,9 +369,10 @@ void Keeper::log_exit() {
     const Instant lease_end =
         last_beat_ ? last_beat_->lease_end.value_or(Instant::max()) : Instant::max();
     if (*released_at_ > lease_end) {
-      text += "; " + words_.owner + " had work to undo for " +
+      text += "; the cleanup for " + words_.owner + " finished " +
               milliseconds(*released_at_ - lease_end) +
-              " after its lease, so what it had started may have run beside that of the next one";
+              " after the lease expired, so its work might have been running on two machines at "
+              "the same time";
     }
   }
   host_.say(text);

@@ -22,10 +22,10 @@ namespace duckduckgoose::keeper {
 
 /// The words of the keeper's log that differ between a node and a runner.
 struct LogNames {
-  std::string child = "the node";                       ///< The process that the keeper watches.
-  std::string owner = "the goose";                      ///< The owner of the programs.
-  std::string told = "other voters were told";          ///< The Release was accepted.
-  std::string not_told = "no other voter was reached";  ///< The Release has reached nobody.
+  std::string child = "the node";                     ///< The process that the keeper watches.
+  std::string owner = "the goose";                    ///< The owner of the programs.
+  std::string told = "other voters were notified";    ///< The Release was accepted.
+  std::string not_told = "no other voter responded";  ///< The Release has reached nobody.
 };
 
 /// How far a Keeper is with the processes that its programs leave behind.

@@ -94,7 +94,7 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   // anything for it. So it has to go first.
   if (!here_since_ && !vip_release_.finish()) {
     return std::unexpected(
-        "an address of --vip was here before, and the kernel does not remove it");
+        "cannot add the virtual IP again: the kernel failed to remove the previous assignment");
   }
   for (std::size_t i = 0; i < guards_.size(); ++i) {
     // Somebody may have removed the rules, or the interface and with it the address.
@@ -103,8 +103,9 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
     if (needs_rules && !guards_[i].set()) {
       // The other machines count on the rules, and would not wait for this one after a crash.
       static_cast<void>(leave());
-      return std::unexpected("the kernel refuses the rules of nftables for " + addresses_[i].text +
-                             " now: see `nft list ruleset`, and restart this program");
+      return std::unexpected("the kernel no longer accepts the nftables rules for " +
+                             addresses_[i].text +
+                             "; check `nft list ruleset`, then restart duckduckgoose");
     }
     guards_[i].open();
   }

@@ -10,7 +10,7 @@
 namespace duckduckgoose::supervise {
 
 std::string too_slow_text(Duration timeout) {
-  return "it was too slow, and was killed after " + wire::format_duration(timeout) +
+  return "it timed out and was killed after " + wire::format_duration(timeout) +
          " (DUCK_HEALTH_TIMEOUT)";
 }
 

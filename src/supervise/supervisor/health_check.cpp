@@ -37,7 +37,7 @@ void HealthCheck::on_timer(Step& step) {
   if (state_.is(State::killed)) {
     failed_at_ = step.in.now;
     set_verdict(step, "it cannot be killed", "");
-    step.warn("health", "the health command failed: it cannot be killed", "health command");
+    step.warn("health", "the health check timed out and cannot be killed", "health command");
   }
   step.set(state_, State::killed);
   step.out.kill = keeper::ProgramKind::health;
@@ -63,7 +63,7 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
   set_verdict(step, how, last_line_of(step.in.check_output));
   if (!counts) return;
   step.warn("health",
-            "the health command failed: " + how + ", " + policy.failed_checks_text(now) +
+            "the health check failed: " + how + "; " + policy.failed_checks_text(now) +
                 output_suffix(last_line_),
             "health command");
 }

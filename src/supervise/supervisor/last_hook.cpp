@@ -20,8 +20,7 @@ void LastHook::on_exit(Step& step, const keeper::ProgramExited& exit, bool stops
   reported_ = failure_of_hook(exit.exit_code, exit.killed_after);
   if (!reported_ || stops_standby) warm_failure_ = reported_;
   if (!reported_ || !stops_standby) return;
-  step.warn("hook",
-            step.words.last_hook + " failed (" + *reported_ + "), so the command has to end");
+  step.warn("hook", step.words.last_hook + " failed (" + *reported_ + "); stopping the command");
 }
 
 void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interrupted) {
@@ -36,14 +35,14 @@ void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interr
   const LogVocabulary& words = step.words;
   if (failure) {
     step.warn("hook",
-              fmt::format("{} failed ({}): {} does not {} until it succeeds", words.last_hook,
+              fmt::format("{} failed ({}); {} will not {} until a retry succeeds", words.last_hook,
                           *failure, words.self, words.begin),
               "on-duck");
     step.wake_after(Timer::last_hook, backoff_);
     backoff_ = std::min(2 * backoff_, backoff_max);
     return;
   }
-  step.info("hook", words.last_hook + " has succeeded");
+  step.info("hook", words.last_hook + " succeeded");
   for (const char* const topic : {"on-duck", "on-duck starts"}) step.info("hook", "", topic);
   backoff_ = backoff_min;
 }

@@ -96,12 +96,12 @@ class RestartPolicy {
     failed_checks_ = std::min(failed_checks_ + 1, most);
     return failed_checks_ == checks_max_;
   }
-  /// The failed checks in words: "1 of 3 times". During a start the text adds how long checks may
+  /// The failed checks in words: "failure 1 of 3". During a start the text adds how long checks may
   /// fail.
   [[nodiscard]] std::string failed_checks_text(Instant now) const {
-    return std::to_string(failed_checks_) + " of " + std::to_string(checks_max_) + " times" +
-           (is_starting(now) ? "; it may fail for " + wire::format_duration(start_time_) +
-                                   " after the start (--start-timeout)"
+    return "failure " + std::to_string(failed_checks_) + " of " + std::to_string(checks_max_) +
+           (is_starting(now) ? ", but failures are tolerated for the first " +
+                                   wire::format_duration(start_time_) + " (--start-timeout)"
                              : "");
   }
 

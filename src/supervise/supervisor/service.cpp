@@ -75,7 +75,7 @@ void Service::reset(Step& step) {
 
 void Service::on_addresses_removed(Step& step) {
   if (!std::exchange(has_addresses_, false) || step.job->programs.addresses.empty()) return;
-  step.info("address", "this machine does not have " + step.job->addresses_text() + " any more");
+  step.info("address", "removed " + step.job->addresses_text() + " from this machine");
 }
 
 void Service::on_response(Step& step, Request request, bool ok) {
@@ -87,7 +87,7 @@ void Service::on_response(Step& step, Request request, bool ok) {
   }
   if (request == Request::start_hook) {
     policy_.hook_starts(step.in.now);
-    step.info("hook", "the on-goose hook starts");
+    step.info("hook", "starting the on-goose hook");
     step.wake_after(Timer::start_timeout, hook_timeout(step));
   } else if (request != Request::take_addresses) {
     on_command_start(step);
@@ -102,7 +102,7 @@ void Service::on_addresses(Step& step, bool ok, bool are_in_use) {
     return;
   }
   step.recovered = GiveUpCause::address_refused;
-  step.info("address", "this machine has " + step.job->addresses_text());
+  step.info("address", "added " + step.job->addresses_text() + " to this machine");
   step.out.status_changed = true;
   start_next(step);
 }
@@ -112,9 +112,9 @@ Duration Service::hook_timeout(const Step& step) const {
 }
 
 void Service::on_hook_timeout(Step& step) const {
-  step.warn("hook", "the on-goose hook takes longer than " +
+  step.warn("hook", "killing the on-goose hook because it has run for longer than " +
                         wire::format_duration(hook_timeout(step)) +
-                        " and is killed: --start-timeout gives it more time");
+                        "; increase --start-timeout to give it more time");
   step.out.kill = keeper::ProgramKind::on_goose;
 }
 
@@ -130,14 +130,14 @@ void Service::on_hook_exit(Step& step, int exit_code) {
   step.set(state_, State::start_command);
   policy_.hook_succeeded(step.in.now);
   step.recovered = GiveUpCause::hook_failed;
-  step.info("hook", "the on-goose hook has succeeded");
+  step.info("hook", "the on-goose hook succeeded");
   start_next(step);
 }
 
 void Service::on_command_start(Step& step) {
   policy_.command_starts(step.in.now);
   ++counts_.starts;
-  step.info("command", "the command starts");
+  step.info("command", "starting the command");
   step.out.status_changed = true;
   warm_command_runs_ = is_warm_;
   if (is_warm_) return;
@@ -149,7 +149,7 @@ void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
   const int exit_code = exit.exit_code;
   if (is_active() || is_warm_) note_exit(step, exit);
   ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
-  step.info("command", "the command has ended: " + os::how_ended(exit_code));
+  step.info("command", "the command exited (" + os::how_ended(exit_code) + ")");
   step.out.log.back().exit_code = exit_code;
   if (is_warm_) return on_warm_command_lost(step, exit_code);
   health_.stop(step);
@@ -171,12 +171,12 @@ void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
   if (!is_bad) return;
   bad_exits_ = std::min(bad_exits_ + 1, RestartPolicy::failures_max);
   if (!job.unit.empty()) {
-    last_exit_ = job.unit + (exit.exit_code == 0 ? " has ended at once" : " has failed");
+    last_exit_ = job.unit + (exit.exit_code == 0 ? " exited immediately" : " failed");
   } else if (exit.exit_code != 0) {
-    last_exit_ = "its command has ended: " + os::how_ended(exit.exit_code);
+    last_exit_ = "its command failed with " + os::how_ended(exit.exit_code);
   } else {
-    last_exit_ =
-        exit.left_others ? "its command goes to the background" : "its command ends at once";
+    last_exit_ = exit.left_others ? "its command forked into the background"
+                                  : "its command exited immediately";
   }
 }
 
@@ -198,15 +198,15 @@ Condition Service::condition(Instant now, const JobSettings& job) const {
   using enum names::ServiceState;
   const bool waits_for_restart = bad_exits_ > 0 && !command_runs();
   if (waits_for_restart || !crash_loop(now).empty()) return {failing, last_exit_};
-  if (!has_addresses_) return {starting, "it waits for its address"};
-  if (state_.is(State::start_hook)) return {starting, "its on-goose hook runs"};
+  if (!has_addresses_) return {starting, "it is waiting for its virtual IP"};
+  if (state_.is(State::start_hook)) return {starting, "its on-goose hook is running"};
   if (!state_.is(State::running)) return {starting};
   const auto& verdict = health_.verdict();
   if (job.programs.health.empty() || verdict == "") return {running};
   const std::string hint = output_hint(health_.last_line());
   if (!verdict || policy_.is_starting(now))
-    return {starting, "its check has not succeeded yet" + hint};
-  return {failing, "its check fails: " + *verdict + hint};
+    return {starting, "its health check has not passed yet" + hint};
+  return {failing, "its health check is failing: " + *verdict + hint};
 }
 
 /// The command starts again as a standby, when this machine has given its lease back.

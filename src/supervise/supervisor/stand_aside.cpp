@@ -11,13 +11,13 @@ ReleaseReason release_reason_of(GiveUpCause cause) {
 }
 
 std::string RecentFailure::why() const {
-  constexpr std::array texts{"its on-goose hook fails",
-                             "its health command fails",
-                             "it cannot have its address",
-                             "another program has set its address on this machine",
-                             "its command has ended",
-                             "its command has failed",
-                             "its command fails again and again"};
+  constexpr std::array texts{"its on-goose hook failed",
+                             "its health check failed",
+                             "its virtual IP could not be added",
+                             "another program added its virtual IP to this machine",
+                             "its command exited",
+                             "its command failed",
+                             "its command failed repeatedly"};
   return texts.at(std::size_t(cause));
 }
 
@@ -34,7 +34,7 @@ void StandAside::on_kept(Step& step, GiveUpCause cause) {
   if (cause != GiveUpCause::command_ended) kept_ = failure;
   step.out.status_changed = true;
   step.warn("aside",
-            step.words.nobody_else + ", so this one tries again, although " + failure.why(),
+            step.words.nobody_else + ", so this one is retrying even though " + failure.why(),
             "nobody else");
 }
 

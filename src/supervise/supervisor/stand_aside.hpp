@@ -14,7 +14,7 @@ namespace duckduckgoose::supervise {
 struct RecentFailure {
   Instant until;
   GiveUpCause cause{};
-  [[nodiscard]] std::string why() const;  ///< The cause in words: "its health command fails".
+  [[nodiscard]] std::string why() const;  ///< The cause in words: "its health check failed".
 };
 
 /// Remembers that this machine could not do the work, and tells the lease source until when this

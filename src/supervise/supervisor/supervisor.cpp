@@ -16,22 +16,21 @@ constexpr int exit_of_killed = exit_code::signalled + SIGKILL;
 /// The first thing that happens when the work ends, for the log.
 std::string_view how_it_stops(const JobSettings& job) {
   if (job.has_command()) return "stopping the command";
-  return job.programs.addresses.empty() ? "running the on-duck hook" : "removing the address";
+  return job.programs.addresses.empty() ? "running the on-duck hook" : "removing the virtual IP";
 }
 
 void warn_of_leftovers(Step& step, keeper::ProgramKind kind) {
   if (kind == keeper::ProgramKind::health) {
-    return step.warn(
-        "health",
-        "the health command has left a process behind, which was killed: let it wait for "
-        "all that it starts",
-        "left by check");
+    return step.warn("health",
+                     "killed a process left behind by the health check; make the check wait for "
+                     "every process that it starts",
+                     "left by check");
   }
   step.warn(
       "command",
       std::string{kind == keeper::ProgramKind::on_goose ? "the on-goose hook" : "the command"} +
-          " went to the background, and what it left behind was killed: let it stay in the "
-          "foreground, like `nginx -g 'daemon off;'`",
+          " forked into the background, so its remaining processes were killed; keep it in the "
+          "foreground, as in `nginx -g 'daemon off;'`",
       "left behind");
 }
 
@@ -158,9 +157,10 @@ bool Supervisor::is_lease_long_enough(Step& step) {
                           keeper::beat_every(in.promise);
   if (until - in.now > needed || (short_lease_ && until > *short_lease_)) return true;
   if (std::exchange(short_lease_, until) == until) return false;
-  step.info("lease", "the command starts after the next renewal of the lease: it needs " +
-                         wire::format_duration(needed) + ", and " +
-                         wire::format_duration(until - in.now) + " are left");
+  step.info("lease",
+            "waiting for the next lease renewal before starting the command: the lease must have " +
+                wire::format_duration(needed) + " left, but has only " +
+                wire::format_duration(until - in.now));
   return false;
 }
 
@@ -187,7 +187,7 @@ void Supervisor::on_acquired(Step& step, bool ok) {
   if (is_work && !(step.in.may_run() && is_lease_long_enough(step))) return abort_opening(step);
   last_hook_.expect_run();
   const bool is_first = std::exchange(is_first_run_, false);
-  const std::string why_hook = is_first ? words_.has_started : "the hook is tried again";
+  const std::string why_hook = is_first ? words_.has_started : "the hook is being retried";
   const auto hook_time = job_->has_last_hook() ? std::optional{job_->stop_timeout} : std::nullopt;
   step.out.request = Request::begin;
   step.out.begin = {.work = {job_->grace_for(step.in.promise), hook_time, is_warm(),
@@ -284,7 +284,7 @@ void Supervisor::on(Step& step, const keeper::WorkStopping& /*stopping*/) {
 void Supervisor::on(Step& step, const keeper::LastHookBegan& /*began*/) {
   const bool is_by_keeper = fallback_.state() == Fallback::State::keeper;
   if (!is_by_keeper && fallback_.state() != Fallback::State::own_hook) return;
-  step.info("hook", words_.last_hook + " starts", "on-duck starts");
+  step.info("hook", "starting " + words_.last_hook, "on-duck starts");
   if (is_by_keeper && !(is_warm() && holds_lease_)) fallback_.on_keeper_hook(step);
 }
 
@@ -351,9 +351,10 @@ bool Supervisor::open_for_hook(Step& step) {
 
 void Supervisor::watch_keeper(Step& step) {
   if (!holds_lease_ || !fallback_.is_keeper_late(step)) return;
-  step.warn("lease",
-            fmt::format("the lease was not renewed in time, and the keeper is late; {} is {}",
-                        words_.self, how_it_stops(*job_)));
+  step.warn(
+      "lease",
+      fmt::format("the lease was not renewed in time, and the keeper has not reacted; {} is {}",
+                  words_.self, how_it_stops(*job_)));
   on(step, KeeperLost{ReleaseReason::lease_ran_low});
   if (step.in.may_run()) step.out.give_back = ReleaseReason::lease_ran_low;
 }
@@ -373,8 +374,9 @@ void Supervisor::on(Step& step, const AllKilled& killed) {
   fallback_.disarm_watchdog(step);
   set_unkillable(step, false);
   service_.on_addresses_removed(step);
-  step.warn("keeper", fmt::format("{} killed all processes of {}, because the keeper did not",
-                                  words_.self, words_.owner));
+  step.warn("keeper",
+            fmt::format("{} killed all processes of {}, because the keeper had not done so",
+                        words_.self, words_.owner));
   if (is_warm() && service_.command_runs()) {
     service_.on_warm_command_lost(step, exit_of_killed);
     last_hook_.require(step);
@@ -408,9 +410,9 @@ void Supervisor::warn_if_outlived(Step& step, Instant dead) const {
   if (!holds_lease_ || dead <= fallback_.lease_end()) return;
   step.out.log.emplace_back(
       LogLevel::error, "outlived",
-      fmt::format("the command has run for up to {} after its lease was over, because {} and its "
-                  "keeper stood still. Meanwhile it may have run on another machine, too: check "
-                  "what both have done",
+      fmt::format("the command kept running for up to {} after its lease expired, because {} and "
+                  "its keeper were both stalled; it might have been running on another machine at "
+                  "the same time, so check what both copies did",
                   wire::format_duration(dead - fallback_.lease_end()), words_.self));
 }
 

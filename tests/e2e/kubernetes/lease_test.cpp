@@ -109,10 +109,10 @@ TEST_F(Lease, that_another_write_has_changed_is_no_error) {
 TEST_F(Lease, says_what_to_do_if_it_is_refused) {
   const auto error = [this](const std::string& name) { return read(recorded(name)).error(); };
   EXPECT_EQ(error("missing").message,
-            "there is no Lease default/mail: apply the manifest that has it");
+            "Lease default/mail does not exist; apply the manifest that defines it");
   EXPECT_THAT(error("forbidden").message,
-              HasSubstr("this pod may not get the Lease default/mail: its service account needs a "
-                        "Role with the verbs get, watch and patch"));
+              HasSubstr("this pod is not allowed to get Lease default/mail; its service account "
+                        "needs a Role that grants get, watch and patch"));
   EXPECT_EQ(error("unauthorised").exit_code, exit_code::unauthorised);
   EXPECT_EQ(error("late").exit_code, exit_code::try_again);
   EXPECT_THAT(error("late").message, HasSubstr(": Timeout: request did not complete"));
@@ -163,10 +163,10 @@ TEST_F(Lease, is_only_read_from_a_server_with_the_right_certificate) {
         .message;
   };
   EXPECT_THAT(why("localhost"),
-              HasSubstr("shows a certificate that is refused: hostname mismatch"));
+              HasSubstr("presented a certificate that failed verification: hostname mismatch"));
   std::filesystem::copy_file(ApiServer{}.folder() + "/ca.crt", server_.folder() + "/ca.crt",
                              std::filesystem::copy_options::overwrite_existing);
-  EXPECT_THAT(why("127.0.0.1"), HasSubstr("shows a certificate that is refused: "));
+  EXPECT_THAT(why("127.0.0.1"), HasSubstr("presented a certificate that failed verification: "));
 }
 
 }  // namespace

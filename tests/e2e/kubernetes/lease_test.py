@@ -83,7 +83,7 @@ class Lease(unittest.TestCase):
         for what in ["read"], ["swap", "version=1", held_record("a", 1)], ["watch"]:
             code, text, errors = call(*what, name="other")
             self.assertEqual((code, text), (77, ""))
-            self.assertIn("needs a Role with the verbs get, watch and patch", errors)
+            self.assertIn("needs a Role that grants get, watch and patch", errors)
 
 
 class Pods(RunTest):

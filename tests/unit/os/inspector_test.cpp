@@ -53,7 +53,7 @@ TEST(ProcessInspector, distinguishes_a_sleeping_from_a_stopped_process) {
   const Child child{sleep_on};
   ProcessInspector inspector{child.id()};
   wait_for(inspector, State::asleep);
-  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it slept (state S"));
+  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it was sleeping (state S"));
   kill(child.id(), SIGSTOP);
   wait_for(inspector, State::stopped);
   EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it was stopped (state T"));
@@ -66,8 +66,9 @@ TEST(ProcessInspector, sees_for_how_long_a_process_has_had_a_core) {
   inspector.mark();
   const Duration before = inspector.sample().value().on_core;
   while (inspector.sample().value().on_core < before + 20ms) usleep(1000);
-  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it ran, or waited for a core (state R"));
-  EXPECT_THAT(inspector.tell(), ::testing::Not(::testing::HasSubstr("a core for 0 ms")));
+  EXPECT_THAT(inspector.tell(),
+              ::testing::StartsWith("it was running or waiting for a CPU (state R"));
+  EXPECT_THAT(inspector.tell(), ::testing::Not(::testing::HasSubstr("used 0 ms of CPU time")));
 }
 
 TEST(ProcessInspector, sees_nothing_of_a_process_that_is_gone) {

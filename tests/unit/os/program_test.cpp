@@ -25,9 +25,9 @@ TEST(Program, is_looked_up_as_a_shell_does) {
 
 TEST(Program, that_only_a_shell_would_find_is_named_with_what_to_write) {
   const auto said = [](const char* word) { return check_program(word).error().message; };
-  EXPECT_TRUE(said("sleep 1").ends_with("or sh -c 'sleep 1'")) << said("sleep 1");
-  EXPECT_TRUE(said("A=b").ends_with("as in env A=b CMD")) << said("A=b");
-  EXPECT_TRUE(said("cd").ends_with("write sh -c 'cd ...'")) << said("cd");
+  EXPECT_TRUE(said("sleep 1").ends_with("or use sh -c 'sleep 1'")) << said("sleep 1");
+  EXPECT_TRUE(said("A=b").ends_with("use env A=b CMD")) << said("A=b");
+  EXPECT_TRUE(said("cd").ends_with("use sh -c 'cd ...'")) << said("cd");
 }
 
 TEST(Program, that_is_not_executable_differs_from_a_missing_one) {
@@ -60,10 +60,12 @@ TEST(Program, that_is_a_script_needs_its_interpreter) {
     return can ? "" : can.error().message.substr(path.size() + 3);
   };
   const std::string of_windows =
-      "has line ends of Windows, so its interpreter is not found; type: sed -i 's/\\r$//' " + path;
+      "has Windows line endings, so its interpreter cannot be found; fix it with: sed -i "
+      "'s/\\r$//' " +
+      path;
   EXPECT_EQ(flaw_of("#!/bin/sh\r\nexit\r\n"), of_windows);
   EXPECT_EQ(flaw_of("#! /usr/bin/env sh\r\n"), of_windows);
-  EXPECT_EQ(flaw_of("#!/no/such -x\n"), "needs the interpreter \"/no/such\", which is not there");
+  EXPECT_EQ(flaw_of("#!/no/such -x\n"), "needs the interpreter \"/no/such\", which does not exist");
   for (const char* text : {"#!/bin/sh\n", "#! /bin/sh -e\r\n", "#!/bin/sh", "exit\r\n", ""}) {
     EXPECT_EQ(flaw_of(text), "") << text;
   }

@@ -32,7 +32,7 @@ TEST(VirtualAddress, has_no_prefix_that_its_family_does_not_know) {
                                  "10.0.0.5/24x@eth0", "10.0.0.5/-1@eth0", "fd00::5/129@eth0"}) {
     const auto address = parse_virtual_address(text);
     ASSERT_FALSE(address) << text;
-    EXPECT_TRUE(address.error().starts_with("has no prefix behind the /")) << address.error();
+    EXPECT_TRUE(address.error().starts_with("has an invalid prefix length")) << address.error();
   }
 }
 

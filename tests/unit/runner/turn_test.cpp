@@ -64,7 +64,7 @@ TEST(Turn, goes_on_if_no_other_machine_takes_the_name_of_a_command_that_fails) {
   it.end_node();
   it.start_node();  // it has to hear of the trouble, too
   it.trouble.clear();
-  it.until([&] { return it.trouble == "its command fails again and again"; });
+  it.until([&] { return it.trouble == "its command failed repeatedly"; });
   it.behaviours["command"] = {};
   it.until_runs();
   it.run_for(20s);
@@ -82,7 +82,7 @@ TEST(Turn, ends_if_another_machine_takes_the_name_of_a_command_that_fails) {
   EXPECT_LT(it.until_said("last resort 7"), 100ms);
   it.until([&] {
     return it.trouble ==
-           "this machine does not take mail for 1 min, because its command fails again and again";
+           "this machine will not run mail for 1 min, because its command failed repeatedly";
   });
   EXPECT_GT(it.until_said("waits 7"), 59s);
 }
@@ -238,8 +238,8 @@ TEST(Turn, tells_the_command_whose_it_is) {
     EXPECT_EQ(it.variables["TOKEN"], "7");
     EXPECT_EQ(it.variables["ID"], "0000000000000007");
     EXPECT_EQ(it.variables["CLUSTER"], "default");
-    EXPECT_EQ(it.variables["CAUSE"],
-              is_late ? "no other machine claims mail" : "the last machine has given mail up");
+    EXPECT_EQ(it.variables["CAUSE"], is_late ? "no other machine holds a lease on mail"
+                                             : "the previous machine released mail");
   }
 }
 
@@ -249,8 +249,8 @@ TEST(Turn, tells_its_last_hook_why_it_ends) {
     std::string cause;
   };
   for (const auto& [command, health, cause] :
-       {Case{{}, ok, "mail moves to another machine"}, Case{{}, badly, "its health command failed"},
-        Case{badly, ok, "its command failed"}}) {
+       {Case{{}, ok, "mail is moving to another machine"},
+        Case{{}, badly, "its health check failed"}, Case{badly, ok, "its command failed"}}) {
     Machine it{[](auto& job) {
       job.programs.on_duck = "on-duck";
       job.programs.health = "health";
