@@ -65,17 +65,18 @@ void Dial::Impl::begin() {
 }
 
 void Dial::Impl::look_up() {
-  fail_at(Loop::now() + options.lookup_time, Kind::name_unanswered, "is not known: no answer");
+  fail_at(Loop::now() + options.lookup_time, Kind::name_unanswered,
+          "cannot be resolved: DNS lookup timed out");
   const fake::NameRecord record = World::the().look_up(target.host);
   repeat_timer = loop.wake_at(Loop::now() + record.after, [self = shared_from_this(), record] {
-    if (record.address.empty()) return self->fail(Kind::not_resolved, "is not known");
+    if (record.address.empty()) return self->fail(Kind::not_resolved, "cannot be resolved");
     self->resolved(record.address);
   });
 }
 
 void Dial::Impl::resolved(const std::string& numeric) {
   host = numeric;
-  fail_at(Loop::now() + options.connect_time, Kind::no_answer, "does not answer");
+  fail_at(Loop::now() + options.connect_time, Kind::no_answer, "did not respond");
   try_to_connect(first_repeat);
 }
 
@@ -112,7 +113,7 @@ void Dial::Impl::knock(MachineIndex there) {
                   if (!is_there) return self->fail(Kind::refused, "refused the connection");
                   const auto listener = weak.lock();
                   if (!listener || !World::the().lives(listener->process))
-                    return self->fail(Kind::not_a_peer, "hung up");
+                    return self->fail(Kind::not_a_peer, "closed the connection");
                   if (World::the().is_cut_off(listener->process)) return;
                   constexpr std::uint16_t some_port = 40000;
                   const std::string from =
@@ -133,7 +134,7 @@ void Dial::Impl::connected(const std::shared_ptr<Connection>& to) {
   loop.cancel(repeat_timer);
   connection = to;
   fail_at(Loop::now() + options.link.handshake_time, Kind::not_a_peer,
-          "did not answer the upgrade in time");
+          "did not respond to the WebSocket upgrade in time");
   connection->use(Connection::Side::dialled, shared_from_this());
   connection->send(Connection::Side::dialled, {.kind = Packet::Kind::upgrade});
 }
@@ -146,7 +147,7 @@ void Dial::Impl::take(const Packet& packet) {
         Link{std::make_shared<Link::Impl>(loop, to, Connection::Side::dialled, options.link)});
   }
   to->close(Connection::Side::dialled);
-  fail(Kind::not_a_peer, "takes links only from nodes with its secret");
+  fail(Kind::not_a_peer, "only accepts connections from nodes that have the same shared secret");
 }
 
 void Dial::Impl::lose(const std::string& why) {

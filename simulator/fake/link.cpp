@@ -41,7 +41,7 @@ void Link::Impl::take(const Packet& packet) {
       return connection->send(side, {.kind = Packet::Kind::pong});
     case Packet::Kind::close_frame:
       close_code = packet.code;
-      if (closing) return end(LinkEnd::closed_here, "closed here");
+      if (closing) return end(LinkEnd::closed_here, "this node closed the connection");
       connection->send(side, close_frame(packet.code, *packet.text));
       return end(LinkEnd::closed_by_peer,
                  packet.text->empty() ? "it closed the link (" + std::to_string(packet.code) + ")"
@@ -63,7 +63,7 @@ void Link::Impl::lose(const std::string& why) {
 void Link::Impl::look_whether_idle() {
   const Duration silence = Loop::now() - heard;
   if (silence >= limits.idle_time) {
-    return end(LinkEnd::idle, "nothing was heard from it for too long");
+    return end(LinkEnd::idle, "the peer stopped responding");
   }
   if (silence >= limits.idle_time / 2) connection->send(side, {.kind = Packet::Kind::ping});
   idle_timer = loop.wake_at(Loop::now() + limits.idle_time / 2, [this] { look_whether_idle(); });
@@ -137,7 +137,8 @@ void Link::close(std::uint16_t code, std::string_view reason) {
   impl_->closing = true;
   impl_->connection->send(impl_->side, close_frame(code, reason.substr(0, close_reason_bytes_max)));
   impl_->timer = impl_->loop.wake_at(Loop::now() + impl_->limits.handshake_time, [impl = impl_] {
-    impl->end(LinkEnd::closed_here, "closed here; it did not answer the close frame");
+    impl->end(LinkEnd::closed_here,
+              "this node closed the connection; the peer did not acknowledge the close frame");
   });
 }
 

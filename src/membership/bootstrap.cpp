@@ -72,21 +72,22 @@ Decision decide_resume(const Record& record, const Start& start) {
   const std::string& name = record.cluster.name;
   if (start.init) {
     return refuse(RefuseReason::settings,
-                  "init: this node is in cluster " + name +
-                      " already; start it without init, or start over with `duckduckgoose reset`");
+                  "init: this node is already in cluster " + name +
+                      "; start it without init, or start over with `duckduckgoose reset`");
   }
   if (start.cluster && *start.cluster != name) {
-    return refuse(RefuseReason::settings,
-                  "--cluster " + *start.cluster + ": the data here belong to cluster " + name +
-                      "; use that name, other data, or start over with `duckduckgoose reset`");
+    return refuse(
+        RefuseReason::settings,
+        "--cluster " + *start.cluster + ": the data directory belongs to cluster " + name +
+            "; use that name or another data directory, or start over with `duckduckgoose reset`");
   }
   if (would_stay_alone(record, start)) {
     return refuse(RefuseReason::settings,
-                  "--join " + joined(start.join) + ": the data in " + start.data +
-                      " are a cluster of this node alone, at " +
+                  "--join " + joined(start.join) + ": data directory " + start.data +
+                      " belongs to a single-node cluster at " +
                       record.config.members.front().address + "; run `duckduckgoose reset --data " +
                       start.data +
-                      "` to let it join the others, or start it without --join to keep that "
+                      "` to let this node join the others, or start it without --join to keep that "
                       "cluster");
   }
   return Resume{};
@@ -98,20 +99,20 @@ Decision decide_founding(const std::string& name, const Start& start, std::size_
   if (expect % 2 == 0 || expect > most) {
     return refuse(RefuseReason::options,
                   "--expect " + std::to_string(expect) +
-                      ": a cluster is founded by an odd number of nodes, at most " +
-                      std::to_string(most) + "; others join it then");
+                      ": a cluster must be created with an odd number of nodes, at most " +
+                      std::to_string(most) + "; more nodes can join later");
   }
   std::vector<std::string> slots = start.join;
   std::ranges::sort(slots);
   const auto doubled = std::ranges::adjacent_find(slots);
   if (doubled != slots.end()) {
     return refuse(RefuseReason::options,
-                  "--expect " + std::to_string(expect) + ": --join names " + *doubled + " twice");
+                  "--expect " + std::to_string(expect) + ": --join lists " + *doubled + " twice");
   }
   if (slots.size() != expect) {
     return refuse(RefuseReason::options,
-                  "--expect " + std::to_string(expect) + " needs the addresses of all " +
-                      std::to_string(expect) + " in --join, and it has " +
+                  "--expect " + std::to_string(expect) + " requires --join to list all " +
+                      std::to_string(expect) + " nodes, but it lists " +
                       (slots.empty() ? std::string{"none"}
                                      : std::to_string(slots.size()) + ": " + joined(slots)));
   }
@@ -124,31 +125,33 @@ Decision decide_start(const Record& record, const Start& start) {
   if (!record.is_fresh()) return decide_resume(record, start);
   const std::string name = start.cluster.value_or(std::string{cluster_name_default});
   if (start.init && !start.join.empty()) {
-    return refuse(RefuseReason::options, "init founds a cluster, and --join " + joined(start.join) +
-                                             " joins one: give one of the two");
+    return refuse(RefuseReason::options, "init creates a new cluster, but --join " +
+                                             joined(start.join) +
+                                             " joins an existing one; use one or the other");
   }
   if (start.expect && start.init) {
-    return refuse(RefuseReason::options, "init founds a cluster of one, and --expect " +
-                                             std::to_string(*start.expect) +
-                                             " one of more: give one of the two");
+    return refuse(RefuseReason::options,
+                  "init creates a single-node cluster, but --expect " +
+                      std::to_string(*start.expect) +
+                      " creates one from the nodes in --join; use one or the other");
   }
   if (start.needs_cluster && start.join.empty() && !start.init) {
     return refuse(RefuseReason::settings,
-                  "no setting names the cluster of this node: " + *start.needs_cluster);
+                  "no cluster is configured for this node; " + *start.needs_cluster);
   }
   if (start.expect) return decide_founding(name, start, *start.expect);
   if (!start.join.empty()) return AskTargets{name, start.join, {}};
   if (!record.node.may_lead) {
     return refuse(RefuseReason::settings,
-                  "a witness never leads, so it founds no cluster: give --join HOST:PORT of a node "
-                  "of its cluster");
+                  "a witness cannot create a cluster because it never becomes the goose; add "
+                  "--join HOST:PORT with the address of a node in the cluster");
   }
   if (!start.init && !start.loopback_only) {
     return refuse(
         RefuseReason::settings,
-        "a node that other machines can reach does not found a cluster by itself: run "
-        "`duckduckgoose init` once, on the first node, and start the others with --join HOST:PORT "
-        "of that one; or give all the same --join A,B,C with --expect 3");
+        "a node that other machines can reach does not create a cluster automatically; either run "
+        "`duckduckgoose init` once on the first node and start the others with --join HOST:PORT "
+        "pointing to it, or start every node with the same --join A,B,C and --expect 3");
   }
   return FoundAlone{name};
 }

@@ -60,12 +60,12 @@ Sorted sort(const Record::Node& me, const AskTargets& ask, const std::vector<Hea
     } else if (answer.cluster.name != ask.cluster) {
       sorted.foreign.push_back(answer.target + " is in cluster " + answer.cluster.name);
     } else if (answer.cluster.id == ClusterId{}) {
-      sorted.waits.push_back(with_reason(answer.target, "in no cluster yet"));
+      sorted.waits.push_back(with_reason(answer.target, "not in a cluster yet"));
       sorted.has_fresh = true;
     } else if (!is_joinable(me, answer.config)) {
-      sorted.waits.push_back(with_reason(answer.target, "its cluster never had a goose"));
+      sorted.waits.push_back(with_reason(answer.target, "its cluster has never had a goose"));
     } else if (is_abandoned(answer, ask.left, heard)) {
-      sorted.waits.push_back(with_reason(answer.target, "its cluster has no voter left"));
+      sorted.waits.push_back(with_reason(answer.target, "its cluster has no voters left"));
     } else {
       sorted.of_our_name.push_back(&answer);
     }
@@ -74,9 +74,9 @@ Sorted sort(const Record::Node& me, const AskTargets& ask, const std::vector<Hea
 }
 
 Join join(const TargetAnswer& answer) {
-  std::string message = "joins cluster " + answer.cluster.name + " through " + answer.target;
+  std::string message = "joining cluster " + answer.cluster.name + " through " + answer.target;
   if (!answer.knows_leader) {
-    message += ", which knows no goose now; one needs a majority of " +
+    message += ", which currently sees no goose; electing one requires a majority of the " +
                std::to_string(answer.config.members.size()) + " voters";
   }
   return {.enrolled = {answer.cluster, answer.config}, .message = std::move(message)};
@@ -98,9 +98,9 @@ Choice choose(const std::string& cluster, std::vector<const TargetAnswer*> answe
     return was_led(it) && it->cluster.id != best.cluster.id;
   });
   if (other == answers.end()) return join(best);
-  return AskAgain{best.target + " and " + (*other)->target +
-                  " are in two clusters that are both named " + cluster +
-                  "; this node joins neither until one of them is gone"};
+  return AskAgain{"cannot choose a cluster: " + best.target + " and " + (*other)->target +
+                  " are in different clusters that are both named " + cluster +
+                  "; it will join neither until one of them is gone"};
 }
 
 const std::string& target_of(const Heard& heard) {
@@ -112,14 +112,14 @@ std::optional<std::string> why_not(const BootstrapConfig& ours, const Record::No
                                    const TargetAnswer& answer) {
   if (answer.node.id == me.id) return std::nullopt;
   if (answer.cluster.id != ClusterId{}) {
-    return answer.config.stamp.term == Term{} ? "its cluster never had a goose"
-                                              : "its cluster has no voter left";
+    return answer.config.stamp.term == Term{} ? "its cluster has never had a goose"
+                                              : "its cluster has no voters left";
   }
   const std::optional<BootstrapConfig>& theirs = answer.bootstrap;
-  if (!theirs) return "was started without --expect " + std::to_string(ours.slots.size());
-  if (theirs->slots != ours.slots) return "has another --join: " + joined(theirs->slots);
-  if (theirs->promise != ours.promise) return "has another --promise";
-  if (*theirs != ours) return "has other limits";
+  if (!theirs) return "started without --expect " + std::to_string(ours.slots.size());
+  if (theirs->slots != ours.slots) return "different --join: " + joined(theirs->slots);
+  if (theirs->promise != ours.promise) return "different --promise";
+  if (*theirs != ours) return "different cluster settings";
   return std::nullopt;
 }
 
@@ -221,15 +221,16 @@ std::variant<std::vector<Founder>, std::string> Discovery::roster() const {
   for (std::size_t i = 0; i < founders.size(); ++i) {
     for (std::size_t j = 0; j < i; ++j) {
       if (founders[i].node.id == founders[j].node.id)
-        return "another node at " + founders[i].slot + ", which is the same as " + founders[j].slot;
+        return "a separate node at " + founders[i].slot +
+               ", which currently reaches the same node as " + founders[j].slot;
     }
   }
   if (std::ranges::find(founders, me_.id, [](const Founder& it) { return it.node.id; }) ==
       founders.end())
-    return "the address of this node in --join " + joined(bootstrap.slots) +
-           "; add it there, or give --advertise";
+    return "this node's address in --join " + joined(bootstrap.slots) +
+           "; add it to the list or set --advertise";
   if (std::ranges::none_of(founders, [](const Founder& it) { return it.node.may_lead; }))
-    return std::string{"a node that can be the goose: all of them are witnesses"};
+    return std::string{"a node that can be the goose (all of them are witnesses)"};
   return founders;
 }
 
@@ -244,44 +245,44 @@ Choice Discovery::decide() {
     if (!may_find_slot || rounds_without_slot_++ >= rounds_without_slot_max) {
       return choose(ask_.cluster, sorted.of_our_name);
     }
-    return AskAgain{"waits to join cluster " + ask_.cluster +
-                    " until it finds its own address in --join; no answer from " + joined(silent) +
-                    "; --advertise HOST:PORT tells it"};
+    return AskAgain{"is looking for its own address in --join before joining cluster " +
+                    ask_.cluster + "; cannot reach " + joined(silent) +
+                    "; to skip this search, add --advertise HOST:PORT"};
   }
   if (sorted.waits.empty() && !sorted.strange.empty()) {
     return Refuse{RefuseReason::protocol, joined(sorted.strange)};
   }
   if (sorted.waits.empty() && !sorted.foreign.empty()) {
     return Refuse{RefuseReason::settings, joined(sorted.foreign) +
-                                              ", and this node is to join cluster " + ask_.cluster +
-                                              "; change --cluster or --join"};
+                                              ", but this node is configured to join cluster " +
+                                              ask_.cluster + "; change --cluster or --join"};
   }
   std::string also = sorted.foreign.empty() ? "" : "; " + joined(sorted.foreign);
   if (!sorted.strange.empty()) also += "; " + joined(sorted.strange);
   if (!ask_.bootstrap && sorted.has_fresh) {
     also +=
-        "; to found a cluster give --expect (DUCK_EXPECT) to all its nodes, or type "
-        "`duckduckgoose init` on one";
+        "; to create a cluster, set --expect (DUCK_EXPECT) on all its nodes, or run `duckduckgoose "
+        "init` on one of them";
   }
   if (!ask_.bootstrap || !sorted.foreign.empty()) {
-    return AskAgain{"waits for a node of cluster " + ask_.cluster + ": " + joined(sorted.waits) +
+    return AskAgain{"is waiting to join cluster " + ask_.cluster + ": " + joined(sorted.waits) +
                     also};
   }
   const std::string number = std::to_string(ask_.bootstrap->slots.size());
   auto found = roster();
   if (const auto* why = std::get_if<std::string>(&found)) {
-    return AskAgain{"waits to found cluster " + ask_.cluster + " with all " + number +
-                    " nodes, or to join it; missing: " + *why};
+    return AskAgain{"is waiting for all " + number + " nodes to create cluster " + ask_.cluster +
+                    ", or for an existing cluster to join; missing: " + *why};
   }
   auto& founders = std::get<std::vector<Founder>>(found);
   if (founders == before && !has_new_target_) {
     return Join{
         .enrolled = found_together(*ask_.bootstrap, founders),
-        .message = "founds cluster " + ask_.cluster + " with " + joined(ask_.bootstrap->slots)};
+        .message = "creating cluster " + ask_.cluster + " with " + joined(ask_.bootstrap->slots)};
   }
   seen_ = std::move(founders);
-  return AskAgain{"found all " + number + " nodes of cluster " + ask_.cluster +
-                      ", and asks them once more before founding it",
+  return AskAgain{"has found all " + number + " nodes of cluster " + ask_.cluster +
+                      " and is checking them once more before creating it",
                   true};
 }
 

@@ -14,7 +14,7 @@ std::string silence_text(Duration silence) {
   const Duration rounded = silence < std::chrono::seconds{1}
                                ? Duration{floor<std::chrono::milliseconds>(silence)}
                                : Duration{floor<std::chrono::seconds>(silence)};
-  return "silent for " + duckduckgoose::to_text(rounded);
+  return "unreachable for " + duckduckgoose::to_text(rounded);
 }
 
 std::string share_text(const Quorum& quorum) {
@@ -33,20 +33,20 @@ NodeId subject_of(const Edit& edit, const Quorum& quorum, const LeaderView& lead
 }
 
 std::string change_text(const Edit& edit, const std::string& subject) {
-  if (std::holds_alternative<AddVoter>(edit)) return subject + " becomes a voter";
-  if (std::holds_alternative<BarNode>(edit)) return subject + " is removed";
+  if (std::holds_alternative<AddVoter>(edit)) return "promoting " + subject + " to voter";
+  if (std::holds_alternative<BarNode>(edit)) return "removing " + subject;
   if (const auto* drop = std::get_if<DropVoter>(&edit)) {
-    return subject + (drop->removed ? " is removed" : " stops voting");
+    return drop->removed ? "removing " + subject : "demoting " + subject + " to observer";
   }
   if (const auto* moved = std::get_if<Readdress>(&edit))
-    return subject + " is now at " + moved->address;
-  return "the last change of the voters is undone";
+    return "changing the address of " + subject + " to " + moved->address;
+  return "reverting the last change to the voters";
 }
 
 /// Says why an even number of voters must become odd.
 std::string even_text(std::size_t voters) {
-  return std::to_string(voters) + " voters survive no " +
-         (voters == 2 ? "failure" : "more failures than " + std::to_string(voters - 1));
+  return std::to_string(voters) + " voters cannot survive " +
+         (voters == 2 ? "a failure" : "more failures than " + std::to_string(voters - 1) + " can");
 }
 
 /// Says why `id` becomes a voter in the place of another one.
@@ -54,11 +54,12 @@ std::string move_text(const Quorum& quorum, NodeId id, const Names& names) {
   const auto newcomers = quorum.newcomers();
   const auto it = std::ranges::find(newcomers, id, [](const Member* at) { return at->id; });
   const auto voter = it == newcomers.end() ? std::nullopt : quorum.gives_way_to(**it);
-  if (!voter) return "it is a better voter than another one";
+  if (!voter) return "it is better suited than one of the current voters";
   const bool is_for_spread =
       quorum.with(**it).without(*voter).worth().shares != quorum.worth().shares;
-  return "it gets the vote of " + names.name_of(*voter) +
-         (is_for_spread ? ", whose host has more votes than others" : ", which cannot do the work");
+  return "it replaces " + names.name_of(*voter) +
+         (is_for_spread ? ", whose host has more voters than other hosts"
+                        : ", which cannot run the workload");
 }
 
 std::string reason_text(const Reconciliation& change, const Quorum& quorum, NodeId id,
@@ -67,41 +68,42 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
   const std::string silence = silence_text(quorum.silence(id));
   switch (change.why) {
     case Why::newcomer_is_silent:
-      return "the new voter " + subject + " is " + silence;
+      return "the new voter " + subject + " has been " + silence;
     case Why::majority_is_silent:
-      return "only " + share_text(quorum) + " voters answer";
+      return "only " + share_text(quorum) + " voters are responding";
     case Why::removal_was_asked:
-      return "an operator asked for it";
+      return "an operator requested it";
     case Why::removal_needs_a_voter:
-      return "an operator removes another voter, and only " + share_text(quorum) + " answer";
+      return "an operator is removing another voter, and only " + share_text(quorum) +
+             " voters are responding";
     case Why::removal_needs_a_successor:
-      return "an operator removes the goose, and no other voter may take over";
+      return "an operator is removing the goose, and no other voter can take over";
     case Why::work_needs_a_successor:
-      return "the goose cannot do the work, and this node can";
+      return "it can run the workload, but the current goose cannot";
     case Why::pair_is_there:
-      return "two more nodes can vote, which makes " + std::to_string(quorum.size() + 2) +
+      return "two more nodes are available, for a total of " + std::to_string(quorum.size() + 2) +
              " voters";
     case Why::number_is_even:
       return even_text(quorum.size());
     case Why::voter_is_silent:
       return silence + ", and " + even_text(quorum.size());
     case Why::limit_is_lower:
-      return "there are " + std::to_string(quorum.size()) + " voters, and the limit is " +
+      return "there are " + std::to_string(quorum.size()) + " voters, but the limit is " +
              std::to_string(quorum.limit());
     case Why::lost_disk:
-      return "a new node answers at its address";
+      return "a new node is responding at its address";
     case Why::dead_is_replaced:
       return silence + ", and another node can take its place";
     case Why::dead_are_many:
-      return silence + " like another voter, and no node can take their places";
+      return silence + "; another voter is also down, and no nodes can replace them";
     case Why::dead_leaves_even:
       return silence + ", and no node can take its place";
     case Why::host_is_fatal:
-      return silence + ", and with fewer voters no host can end the cluster";
+      return silence + ", and with fewer voters the cluster can survive more host failures";
     case Why::vote_moves:
       return move_text(quorum, id, names);
     case Why::address_is_new:
-      return "it answers there";
+      return "it is now responding there";
   }
   std::unreachable();
 }

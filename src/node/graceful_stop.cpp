@@ -59,10 +59,10 @@ void GracefulStop::ask_to_leave(Instant until, std::function<void()> done) {
       return;
     }
     if (result.status == 200) {
-      context_.log.info("leave", "this node has left its cluster");
+      context_.log.info("leave", "left the cluster");
     } else {
-      context_.log.warn("leave", "this node could not leave its cluster and stays a member: " +
-                                     (problem ? problem->detail : "it was not removed in time"));
+      context_.log.warn("leave", "cannot leave the cluster, so this node is still a member: " +
+                                     (problem ? problem->detail : "the removal timed out"));
     }
     done();
   };
@@ -105,7 +105,7 @@ void GracefulStop::close_links() {
   notices_.send_waiting();
   const Raft& core = engine_.raft();
   const bool owes = core.leader() != nullptr || net::Loop::now() < core.held_until();
-  peers_.close_all("it stops", link_close_time,
+  peers_.close_all("it is shutting down", link_close_time,
                    [done = std::exchange(on_stopped_, nullptr), owes] { done(owes); });
 }
 

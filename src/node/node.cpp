@@ -56,11 +56,11 @@ struct Node::Impl {
 
 namespace {
 
-/// Says "resumes cluster default: a goose needs 1 more of localhost:4002, localhost:4003". It does
+/// Says "rejoining cluster default: a quorum needs 1 more of these voters: b:4001, c:4001". It does
 /// not mention `reset`: an operator might type it in a hurry, and this voter would forget its
 /// promises.
 std::string resuming(const Record& record) {
-  std::string text = "resumes cluster " + record.cluster.name;
+  std::string text = "rejoining cluster " + record.cluster.name;
   const Configuration& config = record.config;
   const bool votes = config.has(record.node.id);
   std::string others;
@@ -69,9 +69,9 @@ std::string resuming(const Record& record) {
   }
   const std::size_t missing = majority_of(config.members.size()) - (votes ? 1 : 0);
   if (!votes) {
-    text += " as an observer of " + others;
+    text += " as an observer; the voters are " + others;
   } else if (missing > 0) {
-    text += ": a goose needs " + std::to_string(missing) + " more of " + others;
+    text += ": a quorum needs " + std::to_string(missing) + " more of these voters: " + others;
   }
   return text;
 }
@@ -119,33 +119,33 @@ Node::Impl::~Impl() {
 void Node::Impl::log_start(const Record& record, const membership::Decision& start) {
   log.set_node(wire::short_text(record.node.id), context.address);
   log.set_term(record.term);
-  log.info("start", "duckduckgoose " + std::string{program_version} + " listens on " +
-                        joined(server.addresses()) + "; its data are in " + directory.path());
+  log.info("start", "duckduckgoose " + std::string{program_version} + " listening on " +
+                        joined(server.addresses()) + " with data directory " + directory.path());
   if (std::holds_alternative<membership::Resume>(start)) {
     log.info("resume", resuming(record));
   } else if (const auto* ask = std::get_if<membership::AskTargets>(&start)) {
-    log.info("joining", "joins cluster " + ask->cluster + ": asks " + joined(ask->targets));
+    log.info("joining", "looking for cluster " + ask->cluster + " at " + joined(ask->targets));
   }
   if (const auto& job = context.settings.job) {
-    log.info("containment", "processes that the goose starts are contained by " +
+    log.info("containment", "process containment for the goose's command and hooks: " +
                                 std::string{os::to_text(job->programs.containment.level())});
   }
   if (context.settings.insecure) {
-    log.warn("insecure",
-             "with --insecure everybody who reaches this node may change the whole cluster");
+    log.warn(
+        "insecure",
+        "running with --insecure: anyone who can reach this node can control the whole cluster");
   }
   constexpr std::uint64_t year_2026_ms = 1'767'225'600'000;
   if (record.is_fresh() && net::Loop::unix_ms() < year_2026_ms) {
-    log.warn(
-        "clock",
-        "the clock of this machine is years behind: set it before a cluster is founded here, or "
-        "its tokens are lower than those of earlier clusters");
+    log.warn("clock",
+             "the system clock is years behind; set it before creating a cluster on this machine, "
+             "or the cluster's fencing tokens will be lower than those of earlier clusters");
   }
   if (record.node.may_lead == context.settings.witness) {
     log.warn("setting",
              record.node.may_lead
-                 ? "--witness has no effect: this node was no witness at its first start"
-                 : "this node is a witness, also without --witness, since its first start");
+                 ? "ignoring --witness: it only takes effect the first time a node starts"
+                 : "this node remains a witness because it was first started with --witness");
   }
   if (const auto why = why_alone(context.settings, record)) log.warn("alone", *why);
   const auto grace_is_cut = why_grace_is_cut(context.settings, record.config.promise);
@@ -155,7 +155,7 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
   for (const SettingSource& it : context.settings.sources) {
     log.info("setting", it.name + " = " + it.value + " (" + it.source + ")");
     if (!context.settings.job && std::ranges::find(for_work, it.name) != for_work.end()) {
-      log.warn("setting", it.source + " has no effect: this node runs no command and no hook");
+      log.warn("setting", it.source + " has no effect: this node has no command or hook to run");
     }
   }
 }
@@ -212,7 +212,7 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
   }
   auto* const ask = std::get_if<membership::AskTargets>(&start);
   if (ask != nullptr) ask->left = old.cluster.id;
-  log.warn("new_id", why + "; it gets a new id: " + wire::to_text(old.node.id) + " becomes " +
+  log.warn("new_id", why + "; changing this node's ID from " + wire::to_text(old.node.id) + " to " +
                          wire::to_text(record.node.id));
   instance->end_requests();
   instance.reset();
@@ -225,11 +225,12 @@ void Node::Impl::stop() {
   if (std::exchange(stopping, true)) return;
   if (!instance) return end({exit_code::success, {}});
   if (context.settings.leave_on_stop && !instance->record().is_fresh()) {
-    log.info("stop", "this node leaves its cluster for ever and stops");
+    log.info("stop", "leaving the cluster permanently and shutting down");
     return instance->stopping().leave_cluster([this] { hand_over_and_end(); });
   }
   const bool is_voter = instance->record().config.has(instance->record().node.id);
-  log.info("stop", is_voter ? "this node stops; it stays a member" : "this node stops");
+  log.info("stop",
+           is_voter ? "shutting down; this node remains a member of the cluster" : "shutting down");
   hand_over_and_end();
 }
 
@@ -248,10 +249,10 @@ void Node::Impl::hand_over_and_end() {
 void Node::Impl::end_after_stop() {
   const supervise::HookFailure hook = instance->hook_failure();
   if (stops_because == ReleaseReason::keeper_dead) {
-    end({exit_code::try_again, "the keeper is dead, so this node handed over and stopped"});
+    end({exit_code::try_again, "the keeper died, so this node handed over and shut down"});
   } else if (exit_with == exit_code::success && hook) {
     end({exit_code::try_again, "the on-duck hook failed (" + *hook +
-                                   "), so what it undoes may still be there: check this host"});
+                                   "), so its cleanup might be incomplete; check this machine"});
   } else {
     end({exit_with, {}});
   }
@@ -261,7 +262,7 @@ void Node::Impl::end_after_stop() {
 void Node::Impl::stop_without_keeper() {
   stops_because = ReleaseReason::keeper_dead;
   if (instance) instance->on_keeper_lost(true);
-  log.error("keeper", "the keeper is dead, so this node hands over and stops");
+  log.error("keeper", "the keeper died; handing over and shutting down");
   stop();
 }
 
@@ -350,8 +351,8 @@ std::expected<std::string, ProcessExit> init(const Settings& settings) {
   if (auto saved = directory->save(*effects.persist); !saved) {
     return std::unexpected{failure_of(saved.error())};
   }
-  return "founded cluster " + name + " (" + wire::to_text(raft.record().cluster.id) + ") in " +
-         directory->path() + ": start this node without --join, and the others" +
+  return "created cluster " + name + " (" + wire::to_text(raft.record().cluster.id) + ") in " +
+         directory->path() + "; start this node without --join, and the other nodes" +
          (is_loopback_address(address) ? " on this machine" : "") + " with --join " + address;
 }
 

@@ -75,8 +75,8 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
 void NodeInstance::begin(const membership::Decision& start) {
   work_.start();
   if (const auto* alone = std::get_if<membership::FoundAlone>(&start)) {
-    context_.log.info("founding", "founds cluster " + alone->cluster +
-                                      " alone; other nodes join it with --join " +
+    context_.log.info("founding", "creating single-node cluster " + alone->cluster +
+                                      "; to add more nodes, start them with --join " +
                                       context_.address);
     enrol(membership::found_alone(record(), alone->cluster, context_.address,
                                   context_.settings.promise.value_or(promise_default)));
@@ -97,10 +97,10 @@ void NodeInstance::begin(const membership::Decision& start) {
 /// Asks the addresses of --join, until this node can join a cluster there or found one with them.
 void NodeInstance::join(const membership::AskTargets& ask) {
   const Settings& settings = context_.settings;
-  const std::string unreachable =
-      context_.is_secluded ? "this node listens on " + settings.listen +
-                                 ", where other machines cannot reach it: add --listen ::"
-                           : std::string{};
+  const std::string unreachable = context_.is_secluded
+                                      ? "this node is listening on " + settings.listen +
+                                            ", which other machines cannot reach; add --listen ::"
+                                      : std::string{};
   identity_.founds(ask.bootstrap);
   membership::Discovery discovery{record().node, ask, settings.advertise};
   if (!is_reachable_at(settings) && !slot_of(record(), settings)) discovery.find_own_slot();
@@ -116,7 +116,8 @@ void NodeInstance::join(const membership::AskTargets& ask) {
       unreachable,
       Joiner::Listener{
           .on_join = on_join,
-          .on_wait = [this](const std::string& message) { reporter_.waits(message); },
+          .on_wait =
+              [this](const std::string& message) { reporter_.waits("this node " + message); },
           .on_refuse = [this](const membership::Refuse& refuse) { end(failure_of(refuse)); }});
   // Many name servers keep the answer "no such name" for 30 s. So a node that asks for a pod before
   // Kubernetes has published its name would not find that pod for so long.
@@ -160,7 +161,8 @@ void NodeInstance::stepped(const Effects& effects) {
   }
   reporter_.note_present();
   if (rejoining_.is_replaced()) {
-    end(NewId{.in_cluster = true, .why = "the cluster replaced this node after a long silence"});
+    end(NewId{.in_cluster = true,
+              .why = "the cluster replaced this node because it was unreachable for too long"});
   }
   lease_source_.on_core_step();
   work_.reconcile();
@@ -338,7 +340,9 @@ keeper::Beat NodeInstance::beat() const {
 
 void NodeInstance::on_keeper_lost(bool keeper_is_dead) {
   if (!keeper_is_dead) {
-    context_.log.warn("keeper", "the keeper does not answer, so this node ends its work itself");
+    context_.log.warn(
+        "keeper",
+        "the keeper is not responding, so this node is stopping its work without the keeper");
   }
   work_.fall_back(keeper_is_dead ? ReleaseReason::keeper_dead : ReleaseReason::keeper_silent);
   if (!keeper_is_dead && engine_.leads(net::Loop::now())) {

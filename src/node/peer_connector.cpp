@@ -158,11 +158,11 @@ void PeerConnector::ask_silent_voters() {
   const Duration promise = engine_.config().promise;
   const Instant now = net::Loop::now();
   if (silence_timer_.was_set() && now - silence_due_ >= standstill_logged_min) {
-    context_.log.repeat(
-        LogLevel::warn, "stood_still", "stood still",
-        "this node did nothing for " + wire::format_duration(now - silence_due_) +
-            ": it or its machine was stopped, or it waited for the disk or for a core",
-        now);
+    context_.log.repeat(LogLevel::warn, "stood_still", "stood still",
+                        "this node stalled for " + wire::format_duration(now - silence_due_) +
+                            ": the process or the machine was paused, or the node was waiting for "
+                            "the disk or the CPU",
+                        now);
   }
   warnings_.check(now);
   if (context_.slot && since_name_was_due(now) < 2 * promise) reconnect_soon();

@@ -36,7 +36,7 @@ std::optional<InstanceEnd> Rejoining::on_goose_behind(ConfigVersion stamp) {
   if (!goose_behind_ || now - goose_behind_->last > 2 * promise) goose_behind_ = {now, now};
   goose_behind_->last = now;
   if (now - goose_behind_->first < promises_until_new_id * promise) return std::nullopt;
-  return NewId{.in_cluster = true, .why = "the cluster does not accept this node's id any more"};
+  return NewId{.in_cluster = true, .why = "the cluster no longer accepts this node's ID"};
 }
 
 /// The cluster of this node may never have a goose again.
@@ -48,8 +48,9 @@ std::optional<InstanceEnd> Rejoining::if_cluster_ended() {
   if (!address_book_.has_cluster_ended(mine, has_goose, net::Loop::now())) return std::nullopt;
   const bool was_led = mine.config.stamp.term > Term{};
   return NewId{.in_cluster = false,
-               .why = was_led ? "all voters of this node's cluster are gone"
-                              : "this node's cluster never had a goose and has lost its majority"};
+               .why = was_led
+                          ? "all the voters in this node's cluster are gone"
+                          : "this node's cluster lost its quorum before it ever elected a goose"};
 }
 
 /// If `duckduckgoose recover` has taken a voter to another cluster, the others seemed to be lost.
@@ -63,18 +64,19 @@ std::optional<InstanceEnd> Rejoining::met_foreign(const std::string& who,
   const bool was_founded = has_feature(theirs, not_recovered_feature);
   if (was_founded || !was_led || is_out || !config.has(theirs.incarnation.id)) return std::nullopt;
   if (engine_.leadership().leader) {
-    context_.log.repeat(LogLevel::error, "recovered", "recovered",
-                        "a cluster of its own was recovered on " + who +
-                            " although this one lives, so there may be two geese: stop " + who +
-                            ", type `duckduckgoose reset` there, and start it again",
-                        net::Loop::now());
+    context_.log.repeat(
+        LogLevel::error, "recovered", "recovered",
+        "possible split brain: " + who +
+            " was recovered as a separate cluster while this cluster is still running; stop " +
+            who + ", run `duckduckgoose reset` there, and start it again",
+        net::Loop::now());
     return std::nullopt;
   }
   const std::string why = "this node's cluster was recovered on " + who;
   if (!context_.settings.join.empty()) return NewId{.in_cluster = false, .why = why};
   return ProcessExit{exit_code::configuration,
-                     why + " while this node was away: " + reset_command(context_) +
-                         " makes it a new node, and --join " + who + " leads it there"};
+                     why + " while this node was unreachable; to rejoin as a new node, run " +
+                         reset_command(context_) + " and start the node with --join " + who};
 }
 
 }  // namespace duckduckgoose::node

@@ -17,10 +17,10 @@ ProcessExit run(const Settings& settings) {
   os::allow_open_files(Peers::links_max + net::ServerLimits{}.connections_max +
                        net::files_reserved);
   if (const auto kept = os::keep_code_in_memory(settings.secret_file.has_value()); !kept) {
-    Log{settings.log}.info("memory",
-                           "The program may have to wait for its own code when memory is "
-                           "short: " +
-                               kept.error() + "; raise `ulimit -l` to 16384");
+    Log{settings.log}.info(
+        "memory",
+        "cannot lock the binary in memory, so the node might stall under memory pressure: " +
+            kept.error() + "; raise `ulimit -l` to 16384");
   }
   net::Loop loop;
   ProcessExit ended;
@@ -40,7 +40,8 @@ ProcessExit run(const Settings& settings) {
     // If there is a keeper, it gets the signals as well, and ends the node at a second one.
     if (++signals == 1 || settings.keeper) return node->stop();
     const std::string name = signal == SIGINT ? "SIGINT" : "SIGTERM";
-    end({exit_code::signalled + signal, "ended at once by a second signal, " + name});
+    end({exit_code::signalled + signal,
+         "received a second signal (" + name + "); exiting immediately"});
   };
   loop.on_signal(on_signal, ignored);
   loop.run();

@@ -114,17 +114,18 @@ std::string_view to_text(HeartbeatRefusal refusal) {
 std::string_view to_text(Refusal refusal) {
   switch (refusal) {
     case Refusal::other_cluster:
-      return "it is in another cluster";
+      return "the nodes are in different clusters";
     case Refusal::other_node:
-      return "to another node";
+      return "the message was meant for a different node";
     case Refusal::old_incarnation:
-      return "an old copy of the data, or another process with the same id";
+      return "the data directory is an old copy, or another process has the same ID";
     case Refusal::clone:
-      return "two processes run on copies of its data, or an old backup was restored";
+      return "two processes are using copies of the same data directory, or an old backup was "
+             "restored";
     case Refusal::old_copy:
-      return "an old copy of the data";
+      return "the data directory is an old copy";
     case Refusal::term_jump:
-      return "its term is far too high";
+      return "the term in the message is implausibly high";
   }
   std::unreachable();
 }
@@ -204,7 +205,7 @@ std::string_view to_text(Outcome outcome) {
     case Outcome::nothing_to_undo:
       return "nothing to undo";
     case Outcome::too_many:
-      return "too many questions";
+      return "too many requests";
     case Outcome::out_of_range:
       return "out of range";
   }

@@ -36,11 +36,10 @@ void AdminContext::edit(const std::function<Edit()>& make_edit, Engine::OnAnswer
 Result AdminContext::edit_refusal(const Answer& answer, const std::string& what) const {
   if (!blocks_edit_briefly(answer.outcome)) return refusal_by_core(answer.outcome, what);
   if (answer.outcome == Outcome::change_in_flight) {
-    return conflict("change_in_flight",
-                    "Another change of the cluster is still under way; try again.");
+    return conflict("change_in_flight", "Another cluster change is still in progress; try again.");
   }
   return conflict("voters_silent",
-                  "The change needs a majority of the voters: " + silent_text(answer.silent) + ".");
+                  "The change requires a quorum, but " + silent_text(answer.silent) + ".");
 }
 
 Result refusal_by_core(Outcome outcome, const std::string& what) {
@@ -51,14 +50,17 @@ Result refusal_by_core(Outcome outcome, const std::string& what) {
       return goose_was_lost();
     case Outcome::draining:
     case Outcome::change_in_flight:
-      return conflict("change_in_flight", what + "another handover is under way.");
+      return conflict("change_in_flight", what + "another handover is in progress.");
     case Outcome::unknown_node:
-      return conflict("no_successor", what + "it has no vote, or is a witness.");
+      return conflict("no_successor", what + "it is an observer or a witness.");
     case Outcome::no_successor:
-      return conflict("no_successor",
-                      what + "none that has a vote answers, or all of them stand aside.");
+      return conflict("no_successor", what +
+                                          "no other eligible voter is reachable, or all of them "
+                                          "are standing aside after a failure.");
     case Outcome::voters_silent:
-      return conflict("voters_silent", what + "it does not answer, lags behind, or stands aside.");
+      return conflict(
+          "voters_silent",
+          what + "it is unreachable, lagging behind, or standing aside after a failure.");
     case Outcome::in_force:
     case Outcome::lease_would_end:
     case Outcome::is_leader:
@@ -72,8 +74,10 @@ Result refusal_by_core(Outcome outcome, const std::string& what) {
 }
 
 std::string AdminContext::silent_text(const std::vector<NodeId>& silent) const {
-  if (silent.empty()) return "all other nodes only watch, or are to be removed as well";
-  return names.names_of(silent) + (silent.size() == 1 ? " does not answer" : " do not answer");
+  if (silent.empty())
+    return "all other nodes were started with --observer or are also being removed";
+  return names.names_of(silent) +
+         (silent.size() == 1 ? " is not responding" : " are not responding");
 }
 
 std::expected<NodeId, Result> AdminContext::find_node(const std::string& word) const {
@@ -83,10 +87,10 @@ std::expected<NodeId, Result> AdminContext::find_node(const std::string& word) c
   const std::vector<NodeId> found = wire::nodes_meant(word, known);
   if (found.size() == 1) return found.front();
   if (found.empty()) {
-    return std::unexpected{unknown_node("No node has the id or address " + word + ".")};
+    return std::unexpected{unknown_node("No node has the ID or address " + word + ".")};
   }
   return std::unexpected{
-      unknown_node(word + " means several nodes: " + names.names_of(found) + ".")};
+      unknown_node(word + " matches more than one node: " + names.names_of(found) + ".")};
 }
 
 std::optional<bool> AdminContext::is_witness(NodeId id) const {

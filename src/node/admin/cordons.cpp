@@ -11,10 +11,10 @@ namespace {
 
 /// The answer about a witness that has noted no cordon.
 Result cordon_of_witness(const std::string& name, bool is_cordoned) {
-  if (is_cordoned) return in_force(name + " is a witness, so it is never the goose anyway.");
+  if (is_cordoned) return in_force(name + " is a witness, so it never becomes the goose anyway.");
   return conflict("witness", name +
-                                 " was started with --witness, so it votes and is never the "
-                                 "goose. There is no cordon to end.");
+                                 " is not cordoned. It was started with --witness, so it votes but "
+                                 "never becomes the goose.");
 }
 
 /// Asks the node `to` to cordon or uncordon `node`. False: the request cannot be sent.
@@ -30,30 +30,31 @@ void Cordons::set(const AdminRequest& request, OnResult on_result) {
   const bool is_cordoned = request.target == wire::cordon_path;
   const auto wanted = wire::parse_request<wire::CordonRequest>(request.body);
   if (!wanted) return on_result(bad_request(wanted.error().reason));
-  if (!wanted->node) return on_result(bad_request("node: is missing"));
+  if (!wanted->node) return on_result(bad_request("node: missing required key"));
   const auto id = node_.find_node(*wanted->node);
   if (!id) return on_result(id.error());
   const std::string name = node_.names.name_of(*id);
   const Configuration& config = engine_.config();
   if (!is_cordoned && *id == engine_.id() && cordoned_in_) {
     cordoned_in_.reset();
-    node_.pending.refuse_own_cordons(conflict("change_in_flight", name + " was uncordoned again."));
+    node_.pending.refuse_own_cordons(
+        conflict("change_in_flight", name + " was uncordoned in the meantime."));
   }
   if (config.removed_by(*id)) {
-    return on_result(conflict("removed", name + " was removed from the cluster, so it is never "
-                                                "the goose."));
+    return on_result(conflict(
+        "removed", name + " was removed from the cluster, so it cannot become the goose."));
   }
   if (!config.has(*id) || node_.is_witness(*id).value_or(false)) {
     return ask_to_note(*id, is_cordoned, std::move(on_result));
   }
   if (config.may_lead(*id) != is_cordoned) {
-    return on_result(in_force(name + (is_cordoned ? " was cordoned before."
-                                                  : " was not cordoned, and may be the goose.")));
+    return on_result(
+        in_force(name + (is_cordoned ? " is already cordoned."
+                                     : " is not cordoned and can already become the goose.")));
   }
   if (is_cordoned && membership::why_not_cordon(config, *id) == Outcome::last_leader) {
-    return on_result(conflict(
-        "last_leader", name + " is the only voter that may be the goose. Uncordon another one "
-                              "first, or let another node join."));
+    return on_result(conflict("last_leader", name + " is the only voter that can be the goose. "
+                                                    "Uncordon another voter or add a node first."));
   }
   if (*id == engine_.id()) return cordon_myself(std::move(on_result));
   set_for_voter(*id, is_cordoned, std::move(on_result));
@@ -63,16 +64,17 @@ void Cordons::set_for_voter(NodeId id, bool is_cordoned, OnResult on_result) {
   const std::string name = node_.names.name_of(id);
   if (!is_cordoned && !node_.is_witness(id)) {
     return on_result(
-        conflict("unreachable", name + " does not answer. It may be a witness, which must never be "
-                                       "the goose. Start it, and uncordon it then."));
+        conflict("unreachable", name + " is not responding, so the goose cannot check whether it "
+                                       "is a witness. Start the node, then uncordon it."));
   }
   const auto make_edit = [id, is_cordoned] { return LetLead{.id = id, .may_lead = !is_cordoned}; };
   node_.edit(make_edit, [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
     const std::string what = name + " cannot be " + (is_cordoned ? "cordoned: " : "uncordoned: ");
     if (answer.outcome != Outcome::in_force) return on_result(node_.edit_refusal(answer, what));
     if (is_cordoned) return on_result(in_force(cordoned_text(id)));
-    on_result(in_force(name + " may be the goose again. To make it the goose, type " +
-                       "`duckduckgoose handover --to " + name + "`."));
+    on_result(in_force(
+        name + " is uncordoned and can become the goose again. To make it the goose now, run " +
+        "`duckduckgoose handover --to " + name + "`."));
   });
 }
 
@@ -94,7 +96,7 @@ void Cordons::cordon_myself(OnResult on_result) {
   };
   const auto on_timeout = [this] {
     return accepted(context_.address +
-                    " hands over as soon as its work has ended, and is cordoned then.");
+                    " will hand over and be cordoned as soon as its work has stopped.");
   };
   node_.pending.wait({.outcome = outcome,
                       .on_timeout = on_timeout,
@@ -137,17 +139,19 @@ void Cordons::ask_to_note(NodeId id, bool is_cordoned, OnResult on_result) {
                        votes = engine_.config().has(id)](std::string_view why) {
     // A witness of an earlier release cannot note it.
     if (votes) return (*answer)(cordon_of_witness(name, is_cordoned));
-    (*answer)(conflict("unreachable", name + " does not vote, so it has to note this itself, and " +
-                                          std::string{why}));
+    (*answer)(conflict(
+        "unreachable",
+        name + " is not a voter, so it must record this change itself, but " + std::string{why}));
   };
   const auto on_reply = [answer, refuse](std::optional<wire::Reply> reply) {
-    if (!reply) return refuse("the link to it has ended; try again.");
+    if (!reply) return refuse("the connection to it was lost; try again.");
     Result result = received(*std::move(reply));
     // This is the answer of a program that knows no cordons, or of a node that votes now.
-    if (is_not_goose(result)) return refuse("it did not; is its program up to date?");
+    if (is_not_goose(result))
+      return refuse("it did not accept the request; check whether it needs an upgrade.");
     (*answer)(std::move(result));
   };
-  if (!call_cordon(node_.peers, id, id, is_cordoned, on_reply)) refuse("it does not answer.");
+  if (!call_cordon(node_.peers, id, id, is_cordoned, on_reply)) refuse("it is not responding.");
 }
 
 Result Cordons::note_own(const AdminRequest& request) {
@@ -169,19 +173,21 @@ Result Cordons::note_own(const AdminRequest& request) {
   mine.is_cordoned = is_cordoned;
   engine_.meet(engine_.id(), std::move(mine));
   node_.peers.greet_anew();
-  const std::string until = " until you type `duckduckgoose uncordon " + name + "`.";
+  const std::string until = " until you run `duckduckgoose uncordon " + name + "`.";
   if (is_witness || context_.settings.observer) {
-    if (!is_cordoned) return in_force(name + " is not cordoned, so its machine may get names.");
-    return in_force(name + (is_witness ? " is a witness" : " only watches") +
-                    ", so it is never the goose anyway. Its machine gets no services" + until);
+    if (!is_cordoned) return in_force(name + " is not cordoned, so its machine can run services.");
+    return in_force(name + (is_witness ? " is a witness" : " was started with --observer") +
+                    ", so it never becomes the goose anyway. Its machine will not run services" +
+                    until);
   }
   if (is_cordoned)
     return in_force(name +
-                    " is cordoned: it does not vote now, and if it does later, "
-                    "it is not the goose" +
+                    " is cordoned. It is not currently a voter, and even if it is promoted, it "
+                    "will not become the goose" +
                     until);
-  return in_force(
-      name + " is not cordoned. It does not vote now, and may be the goose as soon as it does.");
+  return in_force(name +
+                  " is not cordoned. It is not currently a voter, but can become the goose once it "
+                  "is promoted.");
 }
 
 /// The configuration says whether this voter may lead, and this node keeps a copy in its data
@@ -199,14 +205,16 @@ void Cordons::copy_to_directory() {
 
 std::string Cordons::cordoned_text(NodeId id) const {
   const std::string name = node_.names.name_of(id);
-  std::string text = name + " is cordoned: it votes, and is not the goose until you type " +
+  std::string text = name +
+                     " is cordoned: it still votes, but will not become the goose until you run " +
                      "`duckduckgoose uncordon " + name + "`.";
   const std::vector<NodeId> others = node_.able_voters();
   const bool has_work = !membership::work_of_all(engine_.profiles()).empty();
-  if (others.empty() && has_work) text += " Nobody does the work now, because no other voter can.";
+  if (others.empty() && has_work)
+    text += " The workload is not running anywhere, because no other voter can run it.";
   if (others.size() == 1) {
     text += " Only " + node_.names.name_of(others.front()) + " can " +
-            (has_work ? "do the work" : "be the goose") + " now.";
+            (has_work ? "run the workload" : "be the goose") + " now.";
   }
   return text;
 }

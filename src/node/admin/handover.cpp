@@ -16,7 +16,8 @@ void Handover::hand_over(const AdminRequest& request, OnResult on_result) {
   if (*to == engine_.id()) {
     const Leader* const leader = engine_.raft().leader();
     if (leader != nullptr && !leader->drain) {
-      return on_result(in_force(node_.context.address + " is the goose already."));
+      return on_result(
+          in_force(node_.context.address + " is the goose, so there is nothing to hand over."));
     }
     return on_result(
         conflict("change_in_flight", node_.context.address + " is about to hand over."));
@@ -34,16 +35,17 @@ std::optional<Result> Handover::why_unfit(NodeId successor) const {
   if (profile == nullptr) return std::nullopt;
   if (config.has(successor) && !config.may_lead(successor) && !profile->is_witness) {
     return conflict("no_successor",
-                    name + " is cordoned: type `duckduckgoose uncordon " + name + "` first.");
+                    name + " is cordoned; run `duckduckgoose uncordon " + name + "` first.");
   }
   if (profile->only_watches)
-    return conflict("no_successor", name + " only watches, so it is never the goose.");
+    return conflict("no_successor",
+                    name + " was started with --observer, so it cannot become the goose.");
   const auto undone = undone_by(engine_.profiles(), successor);
   const std::vector<NodeId> others = node_.able_voters();
   if (!undone || others.empty() || profile->is_witness) return std::nullopt;
-  return conflict("no_successor", name + " runs without " + wire::options_text(*undone) +
-                                      ", so it would hand over to " +
-                                      node_.names.name_of(others.front()) + " at once.");
+  return conflict("no_successor", name + " was started without " + wire::options_text(*undone) +
+                                      ", so it would immediately hand over to " +
+                                      node_.names.name_of(others.front()) + ".");
 }
 
 /// A node that has just started may not campaign before a promise has passed (rule 6). If n1 handed
@@ -58,7 +60,7 @@ void Handover::begin_when_ready(NodeId to, const Because& because, OnResult on_r
   const bool is_voter = seen != leader_view->peers.end() && seen->voter;
   if (!peer || (is_voter && !membership::answers(*seen, engine_.config().promise))) {
     return on_result(
-        conflict("voters_silent", name + " cannot become the goose: it does not answer."));
+        conflict("voters_silent", name + " cannot become the goose: it is not responding."));
   }
   const Instant now = net::Loop::now();
   const Instant ready = peer->since + engine_.config().promise;
@@ -81,7 +83,7 @@ void Handover::begin(std::optional<NodeId> to, const Because& because, OnResult 
     if (to && answer.outcome == Outcome::unknown_node) {
       const bool votes = engine_.config().has(*to);
       return on_result(
-          conflict("no_successor", what + (votes ? "it is a witness." : "it has no vote.")));
+          conflict("no_successor", what + (votes ? "it is a witness." : "it is not a voter.")));
     }
     if (answer.outcome != Outcome::in_force)
       return on_result(refusal_by_core(answer.outcome, what));
@@ -116,12 +118,13 @@ void Handover::await_successor(std::optional<NodeId> to, Term term, OnResult on_
       return conflict("no_successor",
                       "No other node took over, so " + goose + " is the goose again.");
     }
-    return in_force(goose + " is the goose, in term " + std::to_string(now.term.value) + ".");
+    return in_force(goose + " is the goose (term " + std::to_string(now.term.value) + ").");
   };
   const auto on_timeout = [this] {
     return accepted(engine_.leads(net::Loop::now())
-                        ? node_.context.address + " hands over as soon as its command has ended."
-                        : "The goose has stepped down, and no other node has taken over yet.");
+                        ? node_.context.address +
+                              " will hand over as soon as its command has exited."
+                        : "The goose has stepped down, but no other node has taken over yet.");
   };
   node_.pending.wait(
       {.outcome = outcome, .on_timeout = on_timeout, .on_result = std::move(on_result)});

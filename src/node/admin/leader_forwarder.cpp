@@ -50,10 +50,10 @@ void LeaderForwarder::on_answer(Id id, std::uint64_t attempt, Result result) {
   if (is_unknown_request(result)) {
     const auto goose = facts_.engine.leadership().leader;
     const std::string name = goose ? facts_.names.name_of(goose->id) + " " : "";
-    return finish(id, unavailable("older_goose",
-                                  "The goose " + name +
-                                      "is of an older release that does not know this request: "
-                                      "update it, or hand over to a newer node."));
+    return finish(
+        id, unavailable("older_goose", "The goose " + name +
+                                           "runs an older version that does not support this "
+                                           "request; upgrade it or hand over to a newer node."));
   }
   // The last goose has begun the change, and may have done a part of it. The next one is busy.
   const bool must_retry =
@@ -63,8 +63,8 @@ void LeaderForwarder::on_answer(Id id, std::uint64_t attempt, Result result) {
   }
   pending.may_be_done = pending.may_be_done || may_be_done(result);
   if (pending.request.is_once && pending.may_be_done) {
-    return finish(id,
-                  accepted("The goose was lost after it was asked, so this may be done or not."));
+    return finish(id, accepted("The goose was lost after the request was sent, so the change might "
+                               "or might not have been applied."));
   }
   if (net::Loop::now() >= pending.until) return on_timeout(id);
   pending.retry =
@@ -78,9 +78,9 @@ Result LeaderForwarder::in_doubt(const Pending& pending, Result result) {
   if (!pending.may_be_done || !is_refused || pending.request.method == "GET") return result;
   const auto problem = problem_in(result);
   return accepted(
-      "The goose was lost after it was asked, so this may be done or not. The next one "
-      "has refused it: " +
-      (problem ? problem->detail : std::string{"nobody knows why"}));
+      "The goose was lost after the request was sent, so the change might or might not have been "
+      "applied. The new goose rejected the request: " +
+      (problem ? problem->detail : std::string{"no reason was given."}));
 }
 
 void LeaderForwarder::finish(Id id, Result result) {
@@ -100,13 +100,16 @@ void LeaderForwarder::on_timeout(Id id) {
     pending.timer = facts_.context.loop.timer_at(pending.until, [this, id] { on_timeout(id); });
   } else if (pending.is_with_goose && changes) {
     const bool hands_over = pending.request.target == "/handover";
-    finish(id, accepted(hands_over ? "The goose was asked, and hands over as soon as its work has "
-                                     "ended."
-                                   : "The goose was asked and has not answered within 5 s."));
+    finish(id,
+           accepted(hands_over
+                        ? "The request was sent to the goose, which will hand over as soon as its "
+                          "work has stopped."
+                        : "The request was sent to the goose, which did not respond within 5 s."));
   } else if (!changes && !pending.request.target.starts_with(wire::names_path)) {
-    finish(id, unavailable("no_quorum", "No goose was confirmed by a majority within 5 s."));
+    finish(id, unavailable("no_quorum", "No goose was confirmed by a quorum within 5 s."));
   } else if (changes && pending.may_be_done) {
-    finish(id, accepted("The goose was lost after it was asked, so this may be done or not. " +
+    finish(id, accepted("The goose was lost after the request was sent, so the change might or "
+                        "might not have been applied. " +
                         why_no_goose()));
   } else {
     finish(id, unavailable("no_goose", why_no_goose()));
@@ -118,27 +121,30 @@ void LeaderForwarder::on_timeout(Id id) {
 std::string LeaderForwarder::why_no_goose() const {
   const auto goose = facts_.engine.leadership().leader;
   if (!goose)
-    return "This node has found no goose within 5 s: " + why_of(facts_, net::Loop::now()).message +
-           ".";
+    return "This node did not find a goose within 5 s: " +
+           why_of(facts_, net::Loop::now()).message + ".";
   const std::string name = facts_.names.name_of(goose->id);
   if (goose->id == facts_.engine.id() || peers_.has(goose->id)) {
-    return "The goose " + name + " did not take the request within 5 s; ask again.";
+    return "The goose " + name + " did not accept the request within 5 s; try again.";
   }
   const std::string why = peers_.why_not(goose->id);
-  return "This node has no link to the goose " + name + (why.empty() ? "" : ": " + why) + ".";
+  return "This node is not connected to the goose " + name + (why.empty() ? "" : ": " + why) + ".";
 }
 
 void LeaderForwarder::end() {
   while (!pending_.empty()) {
     const auto& [id, pending] = *pending_.begin();
     if (pending.request.method == "GET") {
-      finish(id,
-             unavailable("no_quorum", "This node cannot wait for the answer; ask another one."));
+      finish(id, unavailable("no_quorum",
+                             "This node is stopping or restarting and cannot wait for the "
+                             "response; try another node."));
     } else if (pending.is_with_goose || pending.may_be_done) {
-      finish(id,
-             accepted("This node cannot wait for the answer; ask another one whether it is done."));
+      finish(id, accepted("This node is stopping or restarting and cannot wait for the response; "
+                          "check on another node whether the change was applied."));
     } else {
-      finish(id, unavailable("no_goose", "This node cannot wait for a goose; ask another one."));
+      finish(id, unavailable("no_goose",
+                             "This node is stopping or restarting and cannot wait for a goose; try "
+                             "another node."));
     }
   }
 }

@@ -15,18 +15,17 @@ void MembershipChanges::remove(const AdminRequest& request, OnResult on_result) 
   const auto removed_by = engine_.config().removed_by(*id);
   if (removed_by && !engine_.raft().leader()->change) {
     return on_result(in_force(removed_by == RemovedBy::operator_
-                                  ? name + " was removed before."
-                                  : name + " was taken out before, because it was silent or had "
-                                           "lost its data. If it comes back, it is a new node: "
-                                           "remove that one then."));
+                                  ? name + " has already been removed."
+                                  : name + " was already removed automatically because it was "
+                                           "unreachable or had lost its data. If it comes back, it "
+                                           "will join as a new node, which you can then remove."));
   }
   const auto leader_view = engine_.leader_view();
   if (!leader_view) return on_result(not_goose());
   const auto why_not = membership::why_not_remove(engine_.config(), *leader_view, *id);
   if (why_not == Outcome::last_leader) {
-    return on_result(
-        conflict("last_leader",
-                 name + " is the last voter that can be the goose; let another node join first."));
+    return on_result(conflict(
+        "last_leader", name + " is the last voter that can be the goose; add another node first."));
   }
   // The goose knows no such node. But in its first promise a new goose may not be linked to all
   // nodes yet, so it tries again before it refuses.
@@ -38,15 +37,15 @@ void MembershipChanges::remove(const AdminRequest& request, OnResult on_result) 
     };
     return node_.pending.run_at(now + retry_interval, std::move(again));
   }
-  if (why_not) return on_result(unknown_node("No node of the cluster has the id " + id_text + "."));
+  if (why_not) return on_result(unknown_node("No node in the cluster has the ID " + id_text + "."));
   if (!engine_.remove(*id)) {
-    return on_result(conflict("change_in_flight", "Too many removals are under way; try again."));
+    return on_result(conflict("change_in_flight", "Too many removals are in progress; try again."));
   }
   const auto outcome = [this, id = *id, name]() -> std::optional<Result> {
     const Leader* const leader = engine_.raft().leader();
     if (leader == nullptr) return goose_was_lost();
     if (leader->change || !engine_.config().removed_by(id)) return std::nullopt;
-    return in_force(name + " is removed.");
+    return in_force(name + " has been removed.");
   };
   node_.pending.wait({.outcome = outcome,
                       .on_timeout = [this, id = *id, name] { return why_not_removed(id, name); },
@@ -69,7 +68,7 @@ Result MembershipChanges::why_not_removed(NodeId id, const std::string& name) {
     }
   }
   return conflict("voters_silent", name + " cannot be removed now: " + node_.silent_text(silent) +
-                                       ", so there would be no majority left.");
+                                       ", so the cluster would lose its quorum.");
 }
 
 void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) {
@@ -90,21 +89,22 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
     if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
       reply(conflict("other_cluster", address + " cannot be invited: " + refused->here + "."));
     } else if (engine_.config().removed_by(id) == RemovedBy::operator_) {
-      reply(conflict("removed", address + " was removed from the cluster, as " + wire::to_text(id) +
-                                    ": `duckduckgoose reset` there makes it a new node."));
+      reply(conflict("removed", address + " (ID " + wire::to_text(id) +
+                                    ") was removed from the cluster; run `duckduckgoose reset` "
+                                    "there so that it can join as a new node."));
     } else if (!std::holds_alternative<WelcomePeer>(greeting)) {
-      reply(in_force(address + " is in the cluster already, as " + wire::to_text(id) + "."));
+      reply(in_force(address + " is already in the cluster with ID " + wire::to_text(id) + "."));
     } else if (theirs.cluster != name) {
-      reply(conflict("other_cluster", address + " wants to join cluster " + theirs.cluster +
-                                          ", and this one is " + name + "."));
+      reply(conflict("other_cluster", address + " is configured to join cluster " + theirs.cluster +
+                                          ", but this is cluster " + name + "."));
     } else {
       link.send(wire::encode(wire::Invite{node_.context.address}));
       const auto outcome = [this, address, id]() -> std::optional<Result> {
         if (!node_.peers.has(id)) return std::nullopt;
-        return in_force(address + " has joined as " + wire::to_text(id) + ".");
+        return in_force(address + " has joined with ID " + wire::to_text(id) + ".");
       };
       const auto on_timeout = [address] {
-        return accepted(address + " was invited, and has not joined yet.");
+        return accepted(address + " was invited but has not joined yet.");
       };
       node_.pending.wait({.outcome = outcome,
                           .on_timeout = on_timeout,
@@ -113,7 +113,7 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
     link.finish();
   };
   const auto on_failed = [address, reply](const std::string& why) {
-    reply(conflict("unreachable", address + ": " + why + "."));
+    reply(conflict("unreachable", address + " cannot be invited: " + why + "."));
   };
   invitations_.emplace_back(
       node_.context.loop, address, node_.context.keyring.dial_options(), me_.hello(),

@@ -33,7 +33,7 @@ std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::
                                       [&](const auto& it) { return is_aside(it) && it.unready; });
   if (machine == name.machines.end()) machine = std::ranges::find_if(name.machines, is_aside);
   if (machine == name.machines.end()) return {};
-  std::string text = " On " + machine->address.value_or("one machine") + " " +
+  std::string text = " On " + machine->address.value_or("one machine") + ", " +
                      machine->why.value_or("it is not ready") + ".";
   if (!std::ranges::binary_search(view.last_resorts, machine->id)) return text;
   // The backoff began no later than the state `aside`, so this is an upper bound.
@@ -63,7 +63,8 @@ void NameRequests::move(const AdminRequest& request, OnResult on_result) {
 /// would say that there are none. So it waits for about two heartbeats.
 void NameRequests::when_names_are_known(std::function<void(OnResult)> action, OnResult on_result) {
   if (early_.size() >= early_max) {
-    return on_result(unavailable("too_many", "Too many ask for services at once; try again."));
+    return on_result(
+        unavailable("too_many", "Too many concurrent requests about services; try again."));
   }
   const Leader* const leader = node_.engine.raft().leader();
   const Instant known = leader->since + node_.engine.config().promise / 5;
@@ -117,7 +118,8 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
     const std::string more = view->delay > Duration{0} && !why.empty() ? ": " + why : "";
     return on_result(
         conflict("change_in_flight",
-                 name + " is on no machine now, and goes to one that waits for it" + more + "."));
+                 name + " is not currently active on any machine and will be assigned to a spare" +
+                     more + "."));
   }
   std::optional<NodeId> to;
   if (wanted->to) {
@@ -126,7 +128,8 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
     to = *found;
   }
   const std::string from = node_.names.name_of(*view->holder);
-  if (to == view->holder) return on_result(in_force(name + " is on " + from + " already."));
+  if (to == view->holder)
+    return on_result(in_force(name + " is on " + from + ", so there is nothing to move."));
   using Moved = names::NameAllocator::Moved;
   const auto moved = facts_.name_exchange.move(name, to);
   if (!moved) return on_result(not_goose());
@@ -135,26 +138,28 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
     case Moved::begun:
       break;
     case Moved::not_held:
-      return on_result(conflict("change_in_flight", name + " is on no machine now."));
+      return on_result(
+          conflict("change_in_flight", name + " is not currently active on any machine."));
     case Moved::no_other_waits:
       return on_result(
-          conflict("no_successor", "No other machine waits for " + name + "." + unready));
+          conflict("no_successor", "There is no spare to take over " + name + "." + unready));
     case Moved::blocked:
-      return on_result(conflict("no_successor", "Another machine has not confirmed that " + name +
-                                                    " has stopped there, so no machine could take "
-                                                    "it now. See `duckduckgoose status --all`."));
+      return on_result(
+          conflict("no_successor", "Another machine has not confirmed that " + name +
+                                       " has stopped there, so no machine can take it over yet. "
+                                       "For details, run `duckduckgoose status --all`."));
     case Moved::links_down:
       return on_result(conflict(
           "no_successor", "The link of a virtual IP of " + name +
                               " is down on every spare, so it stays on " + from +
                               ". Repair the link, or name a machine with --to to move it anyway."));
     case Moved::heir_does_not_wait:
-      return on_result(conflict(
-          "no_successor", node_.names.name_of(*to) + " does not wait for " + name + "." + unready));
+      return on_result(conflict("no_successor", node_.names.name_of(*to) + " is not a spare for " +
+                                                    name + "." + unready));
   }
   node_.context.history.names().moves(name, wanted->because);
-  node_.context.log.info("name_moves", name + " moves away from " + from +
-                                           ", as an operator wants" +
+  node_.context.log.info("name_moves", "moving " + name + " off " + from +
+                                           " at an operator's request" +
                                            (wanted->because ? ": " + *wanted->because : ""));
   await_move({.name = name, .from = *view->holder, .token = view->token},
              net::Loop::now() + change_time, std::move(on_result));
@@ -170,14 +175,15 @@ void NameRequests::await_move(const MovingName& moving, Instant until, OnResult 
     const std::string here = node_.names.name_of(*view->holder);
     if (view->holder != moving.from)
       return on_result(in_force(moving.name + " is on " + here + "."));
-    return on_result(conflict("no_successor", "No other machine has taken " + moving.name +
+    return on_result(conflict("no_successor", "No other machine took over " + moving.name +
                                                   ", so it is on " + here + " again."));
   }
   if (now >= until) {
     const bool is_slow = view != nullptr && view->stop > Duration{0};
-    const std::string time = is_slow ? ", which may take " + wire::format_duration(view->stop) : "";
-    return on_result(accepted(moving.name + " leaves " + node_.names.name_of(moving.from) +
-                              " as soon as its command there has ended" + time + "."));
+    const std::string time =
+        is_slow ? ", which can take up to " + wire::format_duration(view->stop) : "";
+    return on_result(accepted(moving.name + " will move off " + node_.names.name_of(moving.from) +
+                              " as soon as it has stopped there" + time + "."));
   }
   node_.pending.run_at(now + retry_interval, [=, this, on_result = std::move(on_result)]() mutable {
     await_move(moving, until, std::move(on_result));

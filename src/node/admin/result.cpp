@@ -16,24 +16,24 @@ constexpr std::string_view unknown_request_start = "The goose takes no ";
 
 /// The title of a problem is the same for each type (RFC 9457, 3.1.3).
 constexpr std::array<std::pair<std::string_view, std::string_view>, 20> titles{{
-    {"bad_request", "The request cannot be read"},
+    {"bad_request", "Invalid request"},
     {"unknown_node", "No such node"},
     {"unknown_name", "No such service"},
-    {"unknown_request", "The goose takes no such request"},
+    {"unknown_request", "The goose does not support this request"},
     {"not_goose", "This node is not the goose"},
     {"not_duck", "This node is the goose"},
-    {"not_running", "The service does not run"},
-    {"goose_lost", "This node was the goose"},
+    {"not_running", "The service is not running"},
+    {"goose_lost", "This node is no longer the goose"},
     {"no_goose", "No goose can be reached"},
-    {"older_goose", "The goose is of an older release"},
-    {"no_quorum", "No majority has answered"},
+    {"older_goose", "The goose runs an older version"},
+    {"no_quorum", "No quorum"},
     {"not_ready", "This node is not ready"},
-    {"change_in_flight", "Another change is under way"},
-    {"voters_silent", "A voter that the change needs is silent"},
+    {"change_in_flight", "Another change is in progress"},
+    {"voters_silent", "A required voter is not responding"},
     {"last_leader", "The last possible goose cannot be removed"},
-    {"witness", "A witness is never the goose"},
+    {"witness", "A witness cannot become the goose"},
     {"no_successor", "No other node can take over"},
-    {"unreachable", "The node does not answer"},
+    {"unreachable", "The node is not responding"},
     {"other_cluster", "The node is in another cluster"},
     {"removed", "The node was removed from its cluster"},
 }};
@@ -56,8 +56,9 @@ Result accepted(std::string detail) { return {202, wire::Done{false, std::move(d
 Result bad_request(std::string detail) { return problem(400, "bad_request", std::move(detail)); }
 Result unknown_node(std::string detail) { return problem(404, "unknown_node", std::move(detail)); }
 Result unknown_request(std::string_view method) {
-  return problem(404, unknown_request_type,
-                 std::string{unknown_request_start}.append(method).append(" of this path."));
+  return problem(
+      404, unknown_request_type,
+      std::string{unknown_request_start}.append(method).append(" requests for this path."));
 }
 bool is_unknown_request(const Result& result) {
   const auto found = result.status == 404 ? problem_in(result) : std::nullopt;
@@ -65,7 +66,7 @@ bool is_unknown_request(const Result& result) {
          (found->type == unknown_request_type || found->detail.starts_with(unknown_request_start));
 }
 Result unknown_name(const std::string& name) {
-  return problem(404, "unknown_name", "No machine has " + name + " or waits for it.");
+  return problem(404, "unknown_name", "No machine is running " + name + " or waiting to run it.");
 }
 Result conflict(std::string_view type, std::string detail) {
   return problem(409, type, std::move(detail));
@@ -75,7 +76,7 @@ Result unavailable(std::string_view type, std::string detail) {
 }
 
 Result too_many_changes() {
-  return unavailable("too_many", "Too many changes were asked for at once; try again.");
+  return unavailable("too_many", "Too many concurrent change requests; try again.");
 }
 
 Result received(wire::Reply reply) { return {reply.status, std::move(reply.body)}; }
@@ -110,11 +111,14 @@ std::optional<wire::Status> status_in(const Result& result) {
 }
 
 Result not_goose() {
-  return unavailable(not_goose_type, "Another node is the goose now; ask that one.");
+  return unavailable(not_goose_type,
+                     "Another node is the goose now; send the request to that node.");
 }
 
 Result goose_was_lost() {
-  return unavailable(lost_type, "This node was the goose when it was asked; ask the next one.");
+  return unavailable(
+      lost_type,
+      "This node stopped being the goose while handling the request; send it to the new goose.");
 }
 
 bool is_not_goose(const Result& result) {

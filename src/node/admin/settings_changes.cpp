@@ -25,10 +25,11 @@ Limits limits_of(const wire::SettingsRequest& request, Limits limits) {
 
 std::string settings_text(const Configuration& config, const wire::Histogram& delays) {
   const auto warning = why_too_short(config.promise, delays);
-  return "The promise is " + wire::to_text(config.promise) + ", at most " +
-         std::to_string(config.limits.voters) + " nodes vote, a silent one is replaced after " +
-         wire::to_text(config.limits.replace_after) + " or dropped after " +
-         wire::to_text(config.limits.shrink_after) + "." +
+  return "The election timeout (promise) is " + wire::to_text(config.promise) + ", and at most " +
+         std::to_string(config.limits.voters) +
+         " nodes vote. An unreachable voter is replaced after " +
+         wire::to_text(config.limits.replace_after) + ", or dropped after " +
+         wire::to_text(config.limits.shrink_after) + " if no node can replace it." +
          (warning ? " Warning: " + *warning + "." : "");
 }
 
@@ -65,8 +66,9 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
     if (wanted->on_result) std::exchange(wanted->on_result, nullptr)(std::move(result));
   };
   if (wanted->promise > names::promise_max_with_names && name_exchange_.has_names()) {
-    return answer(bad_request("This cluster has services, and that needs a promise of at most " +
-                              wire::to_text(names::promise_max_with_names) + "."));
+    return answer(bad_request(
+        "This cluster has services, so the election timeout (promise) must be at most " +
+        wire::to_text(names::promise_max_with_names) + "."));
   }
   const auto edit = [this, wanted] {
     const Limits limits = limits_of(wanted->request, node_.engine.config().limits);
@@ -87,14 +89,16 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
       return answer(in_force(settings_text(config, node_.context.loop.delays())));
     }
     if (wanted->serial != promises_set_) {
-      return answer(conflict("change_in_flight", "Another promise was set meanwhile."));
+      return answer(
+          conflict("change_in_flight",
+                   "Another request changed the election timeout (promise) in the meantime."));
     }
     wanted->is_half_way = true;
     const Instant now = net::Loop::now();
     if (now >= wanted->until) {
-      answer(accepted("The promise is " + wire::to_text(config.promise) + " now. It becomes " +
-                      wire::to_text(*wanted->promise) +
-                      " as soon as no machine can have a service for too long."));
+      answer(accepted("The election timeout (promise) is now " + wire::to_text(config.promise) +
+                      ". It will be reduced to " + wire::to_text(*wanted->promise) +
+                      " as soon as the longer service leases have expired."));
     }
     node_.pending.run_at(now + next_step_after, [this, wanted] { set_in_steps(wanted); });
   });

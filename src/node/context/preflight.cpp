@@ -49,17 +49,17 @@ std::expected<void, ProcessExit> check(const Settings& settings) {
   if (net::is_loopback(settings.listen) || settings.insecure || settings.secret_file) return {};
   const std::string why =
       settings.listens_for
-          ? *settings.listens_for + " is not localhost, so this node has to listen on all addresses"
-          : "--listen " + settings.listen + " can be reached from other machines";
+          ? *settings.listens_for + " is not localhost, so this node must listen on all addresses"
+          : "--listen " + settings.listen + " makes this node reachable from other machines";
   const std::string or_else =
       settings.listens_for ? ", or --listen localhost if all nodes are on this machine" : "";
   return std::unexpected{ProcessExit{
       exit_code::configuration,
       why +
-          ", and without a secret anybody there could take part: copy the file "
-          "/etc/duckduckgoose/secret from a machine of the cluster. If none has it yet, type "
-          "`duckduckgoose secret /etc/duckduckgoose/secret` on one. Or add --insecure in a closed "
-          "lab" +
+          ", but without a shared secret anyone on the network could join the cluster; copy "
+          "/etc/duckduckgoose/secret from another machine in the cluster. If there is no secret "
+          "yet, run `duckduckgoose secret /etc/duckduckgoose/secret` on one machine. "
+          "Alternatively, add --insecure on an isolated test network" +
           or_else}};
 }
 
@@ -76,11 +76,11 @@ bool is_reachable_at(const Settings& settings) {
 
 std::expected<void, ProcessExit> check_founder(const Settings& settings) {
   if (is_reachable_at(settings)) return {};
-  return std::unexpected{
-      ProcessExit{exit_code::configuration,
-                  "Others need this node's address: add --advertise HOST:PORT, for "
-                  "example --advertise duck1.example.org:" +
-                      std::to_string(settings.port)}};
+  return std::unexpected{ProcessExit{
+      exit_code::configuration,
+      "other nodes need an address at which to reach this node; add --advertise HOST:PORT, for "
+      "example --advertise duck1.example.org:" +
+          std::to_string(settings.port)}};
 }
 
 bool is_in_join(const Settings& settings, const std::string& address) {
@@ -101,9 +101,9 @@ std::optional<std::string> why_name_is_old(const Settings& settings, const std::
   const auto mine = wire::parse_address(address);
   const bool is_name = !is_reachable_at(settings) && mine && net::is_name(mine->host);
   if (!is_name || settings.join.empty() || is_in_join(settings, address)) return std::nullopt;
-  return "the other nodes know this one as " + address +
-         ", which is not in --join: if they do not reach it there any more, add --advertise "
-         "HOST:PORT";
+  return "the other nodes know this node as " + address +
+         ", which is not in --join; if they can no longer reach it at that address, add "
+         "--advertise HOST:PORT";
 }
 
 std::string own_address(const Settings& settings, std::uint16_t port, const Record& record) {
@@ -141,18 +141,19 @@ std::expected<void, ProcessExit> check_grace(const Settings& settings, const Rec
   const Duration promise = settings.promise.value_or(promise_default);
   if (grace <= keeper::grace_max(promise)) return {};
   return std::unexpected{ProcessExit{
-      exit_code::configuration, "--grace " + wire::to_text(grace) + " needs a promise of " +
-                                    wire::to_text(2 * grace) + " or more, and this cluster's is " +
-                                    wire::to_text(promise) +
-                                    ": what the goose runs must be dead before its lease ends"}};
+      exit_code::configuration,
+      "--grace " + wire::to_text(grace) + " requires an election timeout (promise) of at least " +
+          wire::to_text(2 * grace) + ", but this cluster's is " + wire::to_text(promise) +
+          ": the goose must stop its processes before its lease expires"}};
 }
 
 std::optional<std::string> why_grace_is_cut(const Settings& settings, Duration promise) {
   const auto grace = settings.job ? settings.job->grace : std::nullopt;
   if (!grace || *grace <= keeper::grace_max(promise)) return std::nullopt;
-  return "--grace " + wire::to_text(*grace) + " is more than half of the promise, " +
-         wire::to_text(promise) + ": " + wire::to_text(keeper::grace_max(promise)) +
-         " count, as what the goose runs must be dead before its lease ends";
+  return "--grace " + wire::to_text(*grace) +
+         " is more than half the election timeout (promise) of " + wire::to_text(promise) +
+         "; using " + wire::to_text(keeper::grace_max(promise)) +
+         " instead, because the goose must stop its processes before its lease expires";
 }
 
 membership::Start start_of(const Settings& settings, const Record& record, bool init) {
@@ -178,21 +179,21 @@ std::optional<std::string> why_alone(const Settings& settings, const Record& rec
   const bool is_alone = config.is_single() && config.has(record.node.id);
   if (!settings.needs_cluster || !is_alone) return std::nullopt;
   if (!settings.join.empty()) {
-    return "this node is alone in its cluster, and --join names no other node: " +
+    return "this node is the only member of its cluster, and --join lists no other node; " +
            *settings.needs_cluster;
   }
   if (!is_loopback_address(config.members.front().address)) return std::nullopt;
-  return "this node founded a cluster alone, which no other machine can join, and no setting names "
-         "another one: " +
+  return "this node is in a single-node cluster that other machines cannot join, and no other "
+         "cluster is configured; " +
          *settings.needs_cluster;
 }
 
 std::optional<ProcessExit> why_not_alone(const Settings& settings, const Configuration& config,
                                          NodeId self) {
   if (!settings.needs_cluster || !config.is_single() || !config.has(self)) return std::nullopt;
-  return ProcessExit{
-      exit_code::configuration,
-      "--join names only this node, which would found a cluster alone: " + *settings.needs_cluster};
+  return ProcessExit{exit_code::configuration,
+                     "--join lists only this node, which would create a single-node cluster; " +
+                         *settings.needs_cluster};
 }
 
 /// The tokens of a cluster begin with the `born` of its founder. The first start of that node may

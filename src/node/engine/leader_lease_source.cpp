@@ -79,9 +79,9 @@ supervise::DriverContext driver_context_of(const Context& context) {
           .words = {.self = "this node",
                     .owner = "the goose",
                     .begin = "become the goose",
-                    .stays_away = "this node stays a duck",
+                    .stays_away = "this node will remain a duck",
                     .nobody_else = "no other node can be the goose",
-                    .has_started = "its node starts",
+                    .has_started = "its node is starting",
                     .was_late = "its node could not stay the goose"}};
 }
 

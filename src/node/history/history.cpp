@@ -32,8 +32,8 @@ void History::load() {
   auto kept =
       text ? wire::parse_history(**text) : std::unexpected{wire::WireError{text.error().message()}};
   if (!kept) {
-    log_.warn("history", "the history in " + file_.path() +
-                             " cannot be read and begins anew: " + kept.error().reason);
+    log_.warn("history", "cannot read the history in " + file_.path() + ": " + kept.error().reason +
+                             "; starting a new history");
     return;
   }
   cluster_ = kept->cluster_id;
@@ -57,11 +57,11 @@ void History::enter(ClusterId cluster) {
   const bool continues = std::exchange(continues_, false);
   if (std::exchange(cluster_, cluster) == cluster || seen_.empty()) return;
   if (continues) {
-    log_.info("history", "the history of the lost cluster goes on in this one");
+    log_.info("history", "keeping the history from before the cluster was recovered");
     return save();  // the next start would not know that the two belong together
   }
-  log_.warn("history",
-            "the history in " + file_.path() + " is that of another cluster and begins anew");
+  log_.warn("history", "the history in " + file_.path() +
+                           " belongs to a different cluster; starting a new history");
   seen_.clear();
   names_ = {};
   disabled_.clear();
@@ -239,7 +239,7 @@ void History::save() {
   timer_.cancel();
   if (const auto trouble = file_.trouble()) {
     log_.repeat(LogLevel::warn, "history", "history",
-                "the history cannot be written to " + file_.path() + ": " + trouble.message());
+                "cannot write the history to " + file_.path() + ": " + trouble.message());
   }
   wire::History all = of(cluster_, tenures_max);
   if (auto names = names_.all(); !names.empty()) all.names = std::move(names);

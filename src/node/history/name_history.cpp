@@ -162,7 +162,7 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
       .term = term,
       .token = *name.token,
       .from = now - milliseconds{name.since_ms.value_or(0)},
-      .cause = longer ? "an earlier goose gave it the service" : last.why.second,
+      .cause = longer ? "a previous goose assigned the service" : last.why.second,
       .cause_code = longer ? "earlier" : std::string{last.why.first},
       .because = longer ? std::nullopt : std::exchange(last.because, std::nullopt)};
   if (longer) {
@@ -189,11 +189,11 @@ void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& t
       std::ranges::find(name.waiting, id, &wire::WaitingNode::id) != name.waiting.end();
   last.ended = turn.until;
   if (turn.until && !turn.is_guess("until")) {
-    last.why = {"free", "no machine had it since " + machine};
+    last.why = {"free", "the service had been down since it stopped on " + machine};
     return;
   }
-  last.why = {"silent", machine + " fell silent"};
-  if (is_back) last.why = {"ended", "there was no goose, so its command on " + machine + " ended"};
+  last.why = {"silent", machine + " stopped responding"};
+  if (is_back) last.why = {"ended", "the service stopped on " + machine + " for lack of a goose"};
   if (turn.until || !last_goose_) return;
   const bool was_goose = last_goose_->id == id;
   last.is_guess = last_goose_->is_guess || !was_goose;
@@ -203,10 +203,10 @@ void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& t
 
 void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
   count_change(name, last);
-  last.why = {"ended", "its command on " + last.machine + " had ended"};
+  last.why = {"ended", "the service stopped on " + last.machine};
   if (last.is_link_down) last.why.second = "the link of its virtual IP was down on " + last.machine;
-  if (last.is_silent) last.why = {"silent", last.machine + " fell silent"};
-  if (last.is_moving) last.why = {"moved", "an operator moved it away from " + last.machine};
+  if (last.is_silent) last.why = {"silent", last.machine + " stopped responding"};
+  if (last.is_moving) last.why = {"moved", "an operator moved the service from " + last.machine};
   // A machine that fell silent is dead since then, or has ended the command soon.
   const wire::WallTime ended = last.is_silent ? last.heard : now;
   last.ended = ended;

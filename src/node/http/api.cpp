@@ -30,8 +30,9 @@ std::expected<std::size_t, Result> limit_in(std::string_view target, std::size_t
   if (!text) return limit;
   const auto [end, error] = std::from_chars(text->begin(), text->end(), limit);
   if (error == std::errc{} && end == text->end() && limit > 0 && limit <= max) return limit;
-  return std::unexpected{bad_request("limit is \"" + std::string{*text} + "\"; it must be 1 to " +
-                                     std::to_string(max) + ".")};
+  return std::unexpected{bad_request("Invalid limit \"" + std::string{*text} +
+                                     "\": expected a number from 1 to " + std::to_string(max) +
+                                     ".")};
 }
 
 net::Response get_page(const StatusInputs& facts, const net::Request& request) {
@@ -205,9 +206,10 @@ void Api::handle(const net::Request& request, net::Responder responder) {
     while (meant.ends_with('/')) meant.pop_back();
     const bool is_known = find_route(meant, request.method) != nullptr;
     const std::string hint =
-        is_known ? "did you mean " + meant + "?" : "docs/api.md lists the paths.";
-    return responder.answer(net::problem_answer(404, "not_found", "No such path",
-                                                "There is no " + std::string{path} + "; " + hint));
+        is_known ? "did you mean " + meant + "?" : "see docs/api.md for the list of endpoints.";
+    return responder.answer(
+        net::problem_answer(404, "not_found", "No such path",
+                            "There is no endpoint " + std::string{path} + "; " + hint));
   }
   const bool lacks_name = route->path.starts_with(name_pattern) && !wire::parse_name_path(path);
   responder.count_as(route->path.substr(lacks_name ? name_pattern.size() : 0));
@@ -219,8 +221,8 @@ void Api::handle(const net::Request& request, net::Responder responder) {
   const std::string allow{route->allow};
   net::Response answer{.status = 204};
   if (request.method != Method::options) {
-    answer = net::problem_answer(405, "method_not_allowed", "The path takes other methods",
-                                 std::string{path} + " takes " + allow + ".");
+    answer = net::problem_answer(405, "method_not_allowed", "Method not allowed",
+                                 std::string{path} + " only supports " + allow + ".");
   }
   answer.headers.emplace_back("Allow", allow);
   responder.answer(std::move(answer));
@@ -241,16 +243,15 @@ std::optional<net::Response> Api::refusal_of(const net::Request& request, const 
     hosts_until_ = net::Loop::now() + hosts_kept;
   }
   if (node && !is_meant(net::decoded(*node), context, facts_.engine.id(), hosts_)) {
-    return net::problem_answer(421, "wrong_node", "Another node was asked",
-                               "This node is " + context.address + ", and not " +
-                                   std::string{*node} +
-                                   ": ask it by that address, or add the other name to its "
-                                   "DUCK_ALLOWED_HOSTS.");
+    return net::problem_answer(
+        421, "wrong_node", "The request is for another node",
+        "This node is " + context.address + ", not " + std::string{*node} +
+            ". Use the node's own address, or add the other name to its DUCK_ALLOWED_HOSTS.");
   }
   if (node || !context.keyring.needs_target(request, action)) return std::nullopt;
   return response_of(
-      bad_request("from another machine this needs node=, the id or address of the "
-                  "node that you ask."));
+      bad_request("A request from another machine must include node= with the ID or address of the "
+                  "target node."));
 }
 
 }  // namespace duckduckgoose::node

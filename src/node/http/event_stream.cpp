@@ -30,8 +30,9 @@ void EventStream::add(const std::string& name, net::Responder responder, bool in
       return it.name.empty() == name.empty() && (it.in_full || !in_full);
     };
     if (std::cmp_greater_equal(std::ranges::count_if(readers_, competes), most)) {
-      return responder.answer(response_of(
-          unavailable("too_many", std::to_string(most) + " others read the events; try again.")));
+      return responder.answer(
+          response_of(unavailable("too_many", "The event stream has reached its limit of " +
+                                                  std::to_string(most) + " clients; try again.")));
     }
     send_changes(name, *status);  // the new reader and the others know the same from here on
     readers_.push_back({.feed = responder.begin(head()), .name = name, .in_full = in_full});

@@ -8,60 +8,67 @@ namespace duckduckgoose::node {
 namespace {
 
 void show_state(wire::MetricsWriter& out, const wire::Status& status, Duration lease_left) {
-  out.gauge("duckduckgoose_build_info", "The version of the program; always 1.")
+  out.gauge("duckduckgoose_build_info", "Always 1; the label holds the DuckDuckGoose version.")
       .add(1, {{"version", status.version}});
-  out.gauge("duckduckgoose_is_goose", "1: this node is the goose.")
+  out.gauge("duckduckgoose_is_goose", "1 if this node is the goose (the leader).")
       .add(status.mode == wire::Mode::goose);
-  out.gauge("duckduckgoose_has_goose", "1: this node knows a goose.").add(status.goose.has_value());
+  out.gauge("duckduckgoose_has_goose", "1 if this node sees a goose.")
+      .add(status.goose.has_value());
   out.gauge("duckduckgoose_lease_remaining_seconds",
-            "How long the lease of this node still lasts if it is not renewed.")
+            "Time until this node's lease expires unless it is renewed.")
       .add(lease_left);
-  out.gauge("duckduckgoose_healthy", "0: a command or hook of this node has failed.")
+  out.gauge("duckduckgoose_healthy", "0 if this node's command or one of its hooks has failed.")
       .add(status.healthy);
-  out.gauge("duckduckgoose_guarded", "1: a keeper watches this node.").add(status.guarded);
+  out.gauge("duckduckgoose_guarded", "1 if a keeper is watching this node.").add(status.guarded);
   if (status.has_vip) {
-    out.gauge("duckduckgoose_has_vip", "1: this machine has the addresses of --vip.")
+    out.gauge("duckduckgoose_has_vip", "1 if this machine holds the virtual IPs (--vip).")
         .add(*status.has_vip);
   }
   if (status.has_vip || status.vip_trouble) {
     out.gauge("duckduckgoose_vip_trouble",
-              "1: clients may not reach the goose at an address of --vip, or through its Service.")
+              "1 if clients might be unable to reach the goose at a virtual IP or through its "
+              "Kubernetes Service.")
         .add(status.vip_trouble.has_value());
   }
   if (status.goose) {
     out.gauge("duckduckgoose_work_is_done",
-              "0: other nodes are there for work that the goose cannot do, so nobody does it.")
+              "0 if a workload that is configured on other nodes is not running because the goose "
+              "cannot "
+              "run it.")
         .add(!status.undone);
   }
   if (status.token) {
-    out.gauge("duckduckgoose_token", "The token of the goose.").add(status.token->value);
+    out.gauge("duckduckgoose_token", "Fencing token of the goose.").add(status.token->value);
   }
 }
 
 /// Only for a node that is in a cluster.
 void show_cluster(wire::MetricsWriter& out, const Configuration& config,
                   const wire::Status& status) {
-  out.gauge("duckduckgoose_term", "The term of the goose.").add(status.term->value);
-  out.gauge("duckduckgoose_promise_seconds", "How long the cluster waits for a silent goose.")
+  out.gauge("duckduckgoose_term", "Raft term of the goose.").add(status.term->value);
+  out.gauge("duckduckgoose_promise_seconds",
+            "Election timeout: how long the voters wait for an unresponsive goose.")
       .add(config.promise);
-  out.gauge("duckduckgoose_config_version", "Grows with each change of the membership.")
+  out.gauge("duckduckgoose_config_version",
+            "Configuration version, which increases with each membership change.")
       .add(config.stamp.version);
-  out.gauge("duckduckgoose_voters", "How many nodes vote.").add(*status.voters);
-  out.gauge("duckduckgoose_voters_connected", "The voters that this node reaches, and itself.")
+  out.gauge("duckduckgoose_voters", "Number of voters.").add(*status.voters);
+  out.gauge("duckduckgoose_voters_connected",
+            "Number of voters that this node can reach, including itself.")
       .add(*status.voters_connected);
   out.gauge("duckduckgoose_failures_tolerated",
-            "How many of the connected voters may fail before there is no majority.")
+            "Number of connected voters that can fail without loss of quorum.")
       .add(*status.tolerates);
   out.gauge("duckduckgoose_host_failures_tolerated",
-            "How many hosts may fail at the same time before there is no majority.")
+            "Number of hosts that can fail at the same time without loss of quorum.")
       .add(*status.tolerates_hosts);
-  out.gauge("duckduckgoose_observers", "The nodes without a vote that this node knows.")
+  out.gauge("duckduckgoose_observers", "Number of non-voting nodes known to this node.")
       .add(*status.observers);
   if (!config.disabled.empty()) {
     out.gauge("duckduckgoose_name_disabled", "1 for each service that an operator has disabled.");
     for (const DisabledName& it : config.disabled) out.add(1, {{"name", it.name}});
   }
-  out.gauge("duckduckgoose_link_up", "1: this voter is connected to this node.");
+  out.gauge("duckduckgoose_link_up", "1 if the voter is connected to this node.");
   for (const wire::MemberStatus& it : status.members) {
     if (it.voter && it.id != status.id) out.add(it.connected, {{"peer", wire::to_text(it.id)}});
   }
@@ -69,36 +76,38 @@ void show_cluster(wire::MetricsWriter& out, const Configuration& config,
 
 void show_history(wire::MetricsWriter& out, const Metrics& metrics, const Configuration& config,
                   Instant now) {
-  out.tally("duckduckgoose_elections_started_total", "The elections that this node has started.",
+  out.tally("duckduckgoose_elections_started_total", "Number of elections started by this node.",
             "kind", metrics.elections);
-  out.tally("duckduckgoose_goose_changes_total", "How often another goose came, and why.", "cause",
-            metrics.goose_changes);
-  out.tally("duckduckgoose_tenure_end_total", "How often this node stopped being the goose.",
-            "cause", metrics.tenure_ends);
-  out.counter("duckduckgoose_no_goose_seconds_total", "How long this node has known no goose.")
+  out.tally("duckduckgoose_goose_changes_total",
+            "Number of times a new goose was elected, by cause.", "cause", metrics.goose_changes);
+  out.tally("duckduckgoose_tenure_end_total",
+            "Number of times this node stopped being the goose, by cause.", "cause",
+            metrics.tenure_ends);
+  out.counter("duckduckgoose_no_goose_seconds_total",
+              "Total time during which this node saw no goose.")
       .add(metrics.time_without_goose(now));
   out.histogram("duckduckgoose_goose_gap_seconds",
-                "How long this node knew no goose before another one came.", metrics.gaps);
+                "Time without a goose before each new goose, as seen by this node.", metrics.gaps);
   out.histogram("duckduckgoose_lease_slack_seconds",
-                "What was left of the lease of this node at each renewal.", metrics.lease_slack);
+                "Time left on this node's lease at each renewal.", metrics.lease_slack);
   out.gauge("duckduckgoose_heartbeat_round_trip_seconds",
-            "How long a voter took to acknowledge the last heartbeat of this node.");
+            "Time the voter took to acknowledge this node's last heartbeat.");
   for (const Metrics::RoundTrip& it : metrics.round_trips) {
     if (it.took && config.has(it.voter)) out.add(*it.took, {{"peer", wire::to_text(it.voter)}});
   }
   out.counter("duckduckgoose_keeper_releases_total",
-              "How often a keeper has proven to this node that another node is dead.")
+              "Number of times a keeper proved to this node that another node had died.")
       .add(metrics.keeper_releases);
   out.counter("duckduckgoose_foreign_cluster_seen_total",
-              "How often this node met another cluster of the same name.")
+              "Number of times this node encountered another cluster with the same name.")
       .add(metrics.foreign_clusters);
 }
 
 void show_traffic(wire::MetricsWriter& out, const StatusInputs& facts) {
-  out.histogram("duckduckgoose_record_write_seconds", "How long this node took to save its record.",
+  out.histogram("duckduckgoose_record_write_seconds", "Time taken to save this node's state file.",
                 facts.engine.record_writes());
   const Counts& links = facts.peers.counts();
-  out.counter("duckduckgoose_messages_total", "Messages between this node and others.");
+  out.counter("duckduckgoose_messages_total", "Number of messages exchanged with other nodes.");
   for (const auto& [type, count] : links.sent) {
     out.add(count, {{"type", type}, {"direction", "sent"}});
   }
@@ -108,17 +117,18 @@ void show_traffic(wire::MetricsWriter& out, const StatusInputs& facts) {
   wire::Tally refused = facts.metrics.refusals;
   refused["malformed"] = links.malformed_frames;
   refused["unknown_type"] = links.unknown_frames;
-  out.tally("duckduckgoose_messages_refused_total", "Messages that this node has refused.",
-            "reason", refused);
-  out.counter("duckduckgoose_http_requests_total", "Requests that this node has answered.");
+  out.tally("duckduckgoose_messages_refused_total",
+            "Number of messages rejected by this node, by reason.", "reason", refused);
+  out.counter("duckduckgoose_http_requests_total", "Number of HTTP requests served by this node.");
   for (const auto& [answer, count] : facts.context.server.answers()) {
     out.add(count, {{"path", answer.first}, {"code", std::to_string(answer.second)}});
   }
   const supervise::Service::Counts& commands = facts.work.supervisor().service().counts();
-  out.counter("duckduckgoose_command_starts_total", "How often the command of the goose started.")
+  out.counter("duckduckgoose_command_starts_total",
+              "Number of times this node started the goose's command.")
       .add(commands.starts);
-  out.tally("duckduckgoose_command_exits_total", "How the command of the goose has ended.", "how",
-            commands.exits);
+  out.tally("duckduckgoose_command_exits_total",
+            "Number of times the goose's command exited, by outcome.", "how", commands.exits);
 }
 
 /// A node without runners, in a cluster without names, shows nothing here.
@@ -126,8 +136,9 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
                 const NameHistory::MoveCounts& changes, Instant now) {
   const names::NameAgent& agent = exchange.agent();
   if (!changes.empty()) {
-    out.counter("duckduckgoose_name_changes_total",
-                "How often a machine got the service while this node was the goose, and why.");
+    out.counter(
+        "duckduckgoose_name_changes_total",
+        "Number of times this node, as the goose, assigned the service to a machine, by cause.");
   }
   for (const auto& [name, causes] : changes) {
     for (const auto& [cause, count] : causes) out.add(count, {{"name", name}, {"cause", cause}});
@@ -153,7 +164,8 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
     return it.state == unknown ? std::nullopt : std::optional{it.state == waiting};
   });
   each(wire::name_expects_spare, wire::expects_spare);
-  each({"duckduckgoose_name_settings", "A hash of the kind and the addresses of the service."},
+  each({"duckduckgoose_name_settings",
+        "Hash of the service's kind, virtual IPs and takeover delay."},
        [](const auto& it) {
          return it.job.empty() ? std::nullopt
                                : std::optional{wire::hash_of(wire::identity_in(it.job))};
@@ -163,21 +175,24 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
     out.add(1, {{"name", name}, {"state", std::string{wire::word_of(runner.status.state)}}});
   }
   out.counter("duckduckgoose_name_failures_total",
-              "How often the service has begun to fail here since its runner reached this node.");
+              "Number of times the service started failing on this machine since its runner "
+              "connected to this node.");
   for (const auto& [name, runner] : runners) out.add(exchange.failures_of(name), {{"name", name}});
 }
 
 void show_process(wire::MetricsWriter& out, const Context& context, const os::Usage& usage) {
-  out.histogram("duckduckgoose_loop_stall_seconds", "How late this node was for its timers.",
+  out.histogram("duckduckgoose_loop_stall_seconds", "How late this node's timers fired.",
                 context.loop.delays());
-  out.counter("process_cpu_seconds_total", "Processor time of this process.")
+  out.counter("process_cpu_seconds_total", "Total CPU time used by this process.")
       .add(usage.processor_time);
-  out.gauge("process_resident_memory_bytes", "Memory of this process.").add(usage.resident_bytes);
-  out.gauge("process_virtual_memory_bytes", "Address space of this process.")
+  out.gauge("process_resident_memory_bytes", "Resident memory size in bytes.")
+      .add(usage.resident_bytes);
+  out.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.")
       .add(usage.virtual_bytes);
-  out.gauge("process_open_fds", "Open files and sockets.").add(usage.open_files);
-  out.gauge("process_max_fds", "How many files and sockets may be open.").add(os::open_files_max());
-  out.gauge("process_start_time_seconds", "When this process started, since 1970.")
+  out.gauge("process_open_fds", "Number of open file descriptors.").add(usage.open_files);
+  out.gauge("process_max_fds", "Maximum number of open file descriptors.")
+      .add(os::open_files_max());
+  out.gauge("process_start_time_seconds", "Process start time in seconds since the Unix epoch.")
       .add(context.began_at.time_since_epoch());
 }
 

@@ -13,7 +13,7 @@ std::expected<wire::NamesPage, Result> page_in(Result result) {
   auto page = wire::parse_names(json_of(std::move(result)));
   if (page) return *std::move(page);
   return std::unexpected{
-      unavailable("no_goose", "The answer of the goose cannot be read: " + page.error().reason)};
+      unavailable("no_goose", "Cannot parse the goose's response: " + page.error().reason)};
 }
 
 }  // namespace
@@ -36,8 +36,8 @@ void NameFinder::ask_goose(OnNames on_names) {
         std::unexpected{unavailable("no_goose", why_of(facts_, net::Loop::now()).message + ".")});
   }
   if (waiting_.size() >= waiting_max) {
-    return on_names(
-        std::unexpected{unavailable("too_many", "Too many others ask for services; try again.")});
+    return on_names(std::unexpected{
+        unavailable("too_many", "Too many concurrent requests about services; try again.")});
   }
   waiting_.push_back(std::move(on_names));
   ask_when_due();
@@ -95,7 +95,7 @@ void NameFinder::find(const std::string& name, EventStream::OnStatus on_status) 
     if (listed != names->end()) return on_status(status_elsewhere(facts_, *listed, now));
     if (!why_none_.empty()) {
       return on_status(std::unexpected{
-          unavailable("older_goose", name + " is on no machine: " + why_none_ + ".")});
+          unavailable("older_goose", name + " is not active on any machine: " + why_none_ + ".")});
     }
     const auto here = not_taken_here(facts_, name);
     if (!here) return on_status(std::unexpected{unknown_name(name)});
@@ -122,7 +122,7 @@ void NameFinder::describe_holder(const std::string& name,
     names::RunnerResponse response{.why = status->cause};
     if (status->goose) {
       response.goose = status->goose->address.value_or("another machine");
-      response.why = response.goose + " has had " + name + " for " +
+      response.why = name + " has been on " + response.goose + " for " +
                      wire::format_duration(std::chrono::milliseconds{status->since_ms.value_or(0)});
     }
     on_found(std::move(response));

@@ -56,35 +56,35 @@ std::string policy_for(const wire::Status& status) {
 }
 
 constexpr std::string_view paths =
-    R"(This is a node of DuckDuckGoose. In a browser / shows the cluster.
+    R"(This is a DuckDuckGoose node. Open / in a browser for the web UI.
 
-/status          all that this node knows, in one JSON object
+/status          this node's view of the cluster, as JSON
 /goose           200 on the goose, 503 on all other nodes
-/duck            200 on a duck that knows the goose
+/duck            200 on a duck that sees a goose
 /ping            pong!
-/healthz         200 while the node runs
-/readyz          200 when the next node may be stopped
+/healthz         200 while the node is running
+/readyz          200 when it is safe to stop the next node
 /readyz/command  like /readyz, but 503 while the command is starting or failing here
-/metrics         numbers for Prometheus
+/metrics         Prometheus metrics
 /members         all nodes; POST invites one
 /members/ID      DELETE removes a node
-/history         the last tenures that this node saw
+/history         recent leadership changes seen by this node
 /events          a stream of all changes
 
 POST:
 /handover        makes another node the goose
-/cordon          keeps a node from being the goose
-/uncordon        ends that
-/leave           removes this node
-/hold            a time span without another goose
-/death           a keeper proves that its node is dead
-/settings        changes the settings of the cluster
+/cordon          keeps a node from becoming the goose
+/uncordon        removes a cordon
+/leave           removes this node from the cluster
+/hold            guarantees that there is no other goose for a short time
+/death           used by a keeper to prove that its node has died
+/settings        changes the cluster settings
 )";
 
 constexpr std::string_view paths_of_names = R"(
-/names           all services, where they are, and in which state
+/names           all services, with their active machines and states
 /names/NAME/...  status, goose, duck, hold and handover as above, for one service;
-                 running is 200 where it runs and its check has succeeded;
+                 running returns 200 where the service is running and has passed its health check;
                  POST disable stops it on all machines until POST enable
 )";
 

@@ -19,22 +19,22 @@ std::expected<std::optional<std::uint64_t>, Result> hold_in(const net::Request& 
   std::uint64_t wanted_ms = 0;
   const auto [end, error] = std::from_chars(hold->begin(), hold->end(), wanted_ms);
   if (error == std::errc{} && end == hold->end()) return wanted_ms;
-  return std::unexpected{bad_request("hold is \"" + std::string{*hold} +
-                                     "\"; it must be a whole number of milliseconds.")};
+  return std::unexpected{bad_request("Invalid hold \"" + std::string{*hold} +
+                                     "\": expected a whole number of milliseconds.")};
 }
 
 /// Why the request cannot have `confirm` with this value. None: it can.
 std::optional<std::string> why_no_confirm(const net::Request& request, std::string_view value) {
-  if (!name_in(request).empty()) return "a service has no confirm: ask for a hold instead.";
-  if (net::value_of(request.target, "hold")) return "ask for confirm or for hold, not both.";
+  if (!name_in(request).empty()) return "Services do not support confirm; use hold instead.";
+  if (net::value_of(request.target, "hold")) return "Use either confirm or hold, not both.";
   if (value == "quorum") return std::nullopt;
-  return "confirm is \"" + std::string{value} + "\"; it can only be quorum.";
+  return "Invalid confirm \"" + std::string{value} + "\": expected quorum.";
 }
 
 /// No machine surely has the name now, or there is no goose.
 Result on_no_machine(const wire::NameStatus& status) {
   if (status.name.empty()) return unavailable("no_goose", status.cause + ".");
-  return unavailable("no_goose", status.name + " is on no machine" +
+  return unavailable("no_goose", status.name + " is not active on any machine" +
                                      (status.cause.empty() ? "" : ": " + status.cause) + ".");
 }
 
@@ -227,8 +227,9 @@ void StatusEndpoints::goose(const net::Request& request, net::Responder responde
 void StatusEndpoints::running(const net::Request& request, net::Responder responder) {
   const std::string name = name_in(request);
   if (name.empty()) {
-    return responder.answer(net::problem_answer(
-        404, "not_found", "No such path", "There is no /running; ask for /names/NAME/running."));
+    return responder.answer(
+        net::problem_answer(404, "not_found", "No such path",
+                            "There is no endpoint /running; use /names/NAME/running."));
   }
   answer_about(name, std::move(responder), [this](const wire::NameStatus& status) {
     if (status.mode != wire::Mode::goose) return where_goose_is(status, false);
@@ -272,7 +273,8 @@ net::Response StatusEndpoints::confirmed_status(const Result& result) const {
   answer.valid_until = claim_ends(engine_, now);
   if (answer.valid_until) {
     answer.refresh = [] {
-      return response_of(unavailable("no_quorum", "The lease ended while the answer was written."));
+      return response_of(
+          unavailable("no_quorum", "The lease expired before the response could be sent."));
     };
   }
   return answer;

@@ -43,7 +43,8 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                   if (agent_.come(net::Loop::now(), who, hello.name, hello.priority, hello.delay,
                                   hello.might_have_vip()))
                     return {};
-                  return "this node has " + std::to_string(names::names_max) + " services already";
+                  return "the node has reached its limit of " + std::to_string(names::names_max) +
+                         " services";
                 },
                 .on_request = std::bind_front(&NameExchange::answer, this),
                 .on_leave =
@@ -75,7 +76,7 @@ void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& re
                    const auto entry = agent_.entries().find(name);
                    if (entry == agent_.entries().end() || entry->second.runners.empty()) return;
                    if (entry->second.runners.front().id != runner) {
-                     response.why += ", and another program of this machine comes first";
+                     response.why += ", and another program on this machine is ahead in the queue";
                    }
                    response.number = number;
                    runners_.send(runner, response);
@@ -271,9 +272,9 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
   const Duration promise = engine_.config().promise;
   if (promise > names::promise_max_with_names) {
     context_.log.repeat(LogLevel::warn, "names", "promise of names",
-                        "no machine gets a service, because that needs a promise of at most " +
-                            wire::to_text(names::promise_max_with_names) + ", and it is " +
-                            wire::to_text(promise) + ": see `duckduckgoose set promise`",
+                        "cannot assign services: the election timeout (promise) must be at most " +
+                            wire::to_text(names::promise_max_with_names) + ", but is " +
+                            wire::to_text(promise) + "; lower it with `duckduckgoose set promise`",
                         now);
   }
   names::NameAllocator::Effects effects =
@@ -378,8 +379,8 @@ void NameExchange::not_understood(NodeId who, const std::string& type) {
   if (type != question_type || !leader || leader->id != who) return;
   old_goose_ = leader;
   context_.log.warn("names",
-                    "the goose is of an older release that knows no services, so their commands "
-                    "end here: update it, or hand over to another node");
+                    "stopping services on this machine: the goose runs an older version that does "
+                    "not support services; upgrade it or hand over to another node");
 }
 
 }  // namespace duckduckgoose::node

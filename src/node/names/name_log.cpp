@@ -26,7 +26,8 @@ void NameLog::update(const names::NameAgent& agent, Duration promise, Instant no
     if (is_new) log_arrival(name, agent.entries().at(name), now);
     if (!is_new && turn.is_alone && !before->second.is_alone) {
       log_.repeat(LogLevel::warn, "name_alone", "name " + name,
-                  "the runner of " + name + " has gone without saying that its command has ended",
+                  "the runner for " + name +
+                      " disconnected without confirming that the service has stopped",
                   now);
     }
   }
@@ -37,18 +38,18 @@ void NameLog::log_arrival(const std::string& name, const names::NameAgent::Entry
                           Instant now) {
   const bool went_on = entry.offered == Instant{};  // no goose has given it to this start
   std::string what = " is on this machine now";
-  if (entry.late) what += ", because no other machine claims it";
-  if (went_on) what = " is still on this machine: its command went on without a node";
+  if (entry.late) what += " because no other machine has claimed it";
+  if (went_on) what = " is still on this machine: it kept running while the node was down";
   log_.repeat(LogLevel::info, "name_came", "name " + name, name + what, now);
 }
 
 void NameLog::log_departure(const std::string& name, const Turn& turn, bool was_late, Instant now) {
-  std::string why = "its command has ended";
-  if (turn.must_end) why = "another machine gets it";
+  std::string why = "it has stopped";
+  if (turn.must_end) why = "it is moving to another machine";
   if (was_late)
-    why = turn.is_alone ? "its runner did not come back" : "no goose has answered in time";
+    why = turn.is_alone ? "its runner did not reconnect" : "no goose renewed its lease in time";
   log_.repeat(was_late ? LogLevel::warn : LogLevel::info, "name_went", "name " + name,
-              name + " is not on this machine any more: " + why, now);
+              name + " is no longer on this machine: " + why, now);
 }
 
 }  // namespace duckduckgoose::node

@@ -68,14 +68,14 @@ void RunnerServer::listen() {
     if (server) {
       server_ = std::move(*server);
       path_ = path;
-      context_.log.debug("names", "listens for runners at " + path);
+      context_.log.debug("names", "listening for runners at " + path);
       break;
     }
     why = server.error();
   }
   if (path_.empty()) {
     context_.log.repeat(LogLevel::warn, "names", "runners",
-                        "this machine can run no service: " + why);
+                        "cannot run services on this machine: " + why);
   }
   if (path_ == paths.front()) return;
   listen_timer_ = context_.loop.timer_at(net::Loop::now() + net::LocalServer::poll_interval,
@@ -85,7 +85,7 @@ void RunnerServer::listen() {
 void RunnerServer::accept(std::unique_ptr<net::LocalConnection> socket) {
   if (!socket) {
     context_.log.repeat(LogLevel::info, "names", "socket",
-                        path_ + " has gone, so this node listens for runners anew");
+                        path_ + " has disappeared; recreating the socket for runners");
     server_.reset();
     path_.clear();
     return listen();
@@ -111,9 +111,10 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   const bool needs_hello = request != nullptr || report != nullptr;
   const bool is_out_of_place = (hello != nullptr && is_runner) || (needs_hello && !is_runner);
   if (!message || is_out_of_place) {
-    const std::string why = message ? "its first line must be a hello" : message.error().reason;
+    const std::string why =
+        message ? "expected exactly one hello, as the first message" : message.error().reason;
     context_.log.repeat(LogLevel::warn, "names", "runner",
-                        "a runner said something wrong, so its line was cut: " + why);
+                        "disconnected a runner that sent an invalid message: " + why);
     if (!is_runner) send_hello(from, why);
     return end(from);
   }
@@ -154,7 +155,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
   Connection& runner = connections_.at(who);
   const bool has_common = hello.versions.min <= versions.max && versions.min <= hello.versions.max;
   auto refused = why_not(*runner.socket, hello.name);
-  if (!refused && runners_ >= runners_max) refused = "this node has too many runners already";
+  if (!refused && runners_ >= runners_max) refused = "the node already has too many runners";
   if (!refused && has_common) {
     runner.name = hello.name;
     runner.run = run_of(*runner.socket, hello);
@@ -182,7 +183,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
   if (refused) {
     // It is one topic for all names, because any user of the machine may invent names.
     context_.log.repeat(LogLevel::warn, "names", "refused runner",
-                        "refused a runner for " + hello.name + ": " + *refused);
+                        "rejected a runner for " + hello.name + ": " + *refused);
   }
   if (!is_taken) end(who);
 }
@@ -208,12 +209,12 @@ std::optional<std::string> RunnerServer::why_not(const net::LocalConnection& soc
   // Two users without an id here may be different ones.
   if (user && user == net::owner_of(file)) return std::nullopt;
   if (!user) {
-    return "it cannot see which user this is. Only root may have " + name +
-           " on this machine, and the owner of " + file +
-           " if the service of the node has PrivateUsers=no (`systemctl edit duckduckgoose`)";
+    return "the node cannot identify the runner's user, so only root can run " + name +
+           " on this machine; to allow the owner of " + file +
+           " too, set PrivateUsers=no with `systemctl edit duckduckgoose`";
   }
-  return "user " + std::to_string(*user) + " may not have the service " + name +
-         " on this machine. Only root may, the user of the node, and the owner of " + file;
+  return "user " + std::to_string(*user) + " is not allowed to run service " + name +
+         " on this machine; only root, the node's user and the owner of " + file + " can run it";
 }
 
 void RunnerServer::answer(names::RunnerId to, const names::RunnerResponse& response) {
@@ -280,10 +281,10 @@ bool RunnerServer::owes_hook(const Connection& dead) const {
 void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
   Connection& runner = connections_.at(which);
   const std::string killed =
-      "the runner of " + runner.name + " was killed, and what it left behind ";
+      "the runner for " + runner.name + " was killed, and its leftover processes ";
   if (const auto dead = runner.reaper ? runner.reaper->killed() : std::nullopt) {
     if (!dead->empty()) {
-      context_.log.warn("names", killed + "is dead now: " + joined(*dead));
+      context_.log.warn("names", killed + "have now been stopped: " + joined(*dead));
     }
     runner.reaper.reset();
   }
@@ -302,7 +303,7 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
       runner.reaper ? runner.reaper->found() : std::vector<std::string>{};
   if (!found.empty() && backoff == poll_max) {
     const std::string before =
-        std::exchange(runner.report.trouble, killed + "still runs: " + joined(found));
+        std::exchange(runner.report.trouble, killed + "are still running: " + joined(found));
     if (runner.report.trouble != before) {
       context_.log.repeat(LogLevel::warn, "names", "left by " + runner.name, runner.report.trouble);
     }

@@ -80,7 +80,7 @@ void RunnerUnits::poll() {
         missing_.size() == names::names_max)
       continue;
     if (context_.settings.port_of_runner(name) != context_.server.port()) continue;
-    missing_[name] = {stopped, "its runner is enabled, and has not started"};
+    missing_[name] = {stopped, "its runner is enabled but has not started"};
   }
   for (const std::string& name : started) {
     if (listener_.is_attached(name)) continue;
@@ -102,8 +102,8 @@ void RunnerUnits::poll() {
       const Instant since = detached_since_[name] =
           detached_before.try_emplace(name, now).first->second;
       missing_[name] = now < since + attach_time
-                           ? Missing{aside, "its runner has not reached the node yet"}
-                           : Missing{failed, "its runner does not reach the node"};
+                           ? Missing{aside, "its runner has not connected to the node yet"}
+                           : Missing{failed, "its runner cannot connect to the node"};
     }
   }
   for (auto& [name, it] : missing_) {

@@ -11,7 +11,7 @@ FrameLink::FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, C
               [this](net::LinkEnd why, std::string_view text) { end(why, text); });
   link_.send(wire::encode(mine));
   timer_ = loop_.timer_at(net::Loop::now() + hello_time,
-                          [this] { close(Close::protocol_error, "no hello within 5 s"); });
+                          [this] { close(Close::protocol_error, "no hello received within 5 s"); });
 }
 
 void FrameLink::close(Close why, std::string_view reason) {
@@ -28,7 +28,7 @@ void FrameLink::on_text(std::string_view text) {
   }
   if (!theirs_) return on_first_frame(*frame);
   if (std::holds_alternative<wire::Hello>(*frame)) {
-    return close(Close::protocol_error, "a second hello");
+    return close(Close::protocol_error, "unexpected second hello");
   }
   if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {
     ++counts_.unknown_frames;

@@ -32,24 +32,26 @@ std::string program_of(const wire::Hello& hello) {
 RefusePeer no_common_version(const wire::Hello& mine, const wire::Hello& theirs) {
   const bool mine_is_older = mine.protocol.max < theirs.protocol.min;
   const std::uint64_t last = (mine_is_older ? mine : theirs).protocol.max;
-  const std::string bridge = fmt::format("that speaks {} and {}", last, last + 1);
+  const std::string bridge = fmt::format("both {} and {}", last, last + 1);
   const std::string my_range = range_of(mine);
   const std::string their_range = range_of(theirs);
-  return {.code = Close::protocol_error,
-          .to_peer = fmt::format("{}this node speaks {}, you {}; upgrade {} node first, to one {}",
-                                 no_common, my_range, their_range, mine_is_older ? "this" : "your",
-                                 bridge),
-          .here = fmt::format("{}it{} speaks {}, this node{} {}; upgrade {} first, to a release {}",
-                              no_common, program_of(theirs), their_range, program_of(mine),
-                              my_range, mine_is_older ? "this node" : "it", bridge),
-          .is_foreign = false,
-          .is_other_protocol = true};
+  return {
+      .code = Close::protocol_error,
+      .to_peer =
+          fmt::format("{}it speaks {}, this node speaks {}; upgrade {} to support {}", no_common,
+                      my_range, their_range, mine_is_older ? "it" : "this node", bridge),
+      .here = fmt::format(
+          "{}it{} speaks {}, this node{} speaks {}; first upgrade {} to a release that supports {}",
+          no_common, program_of(theirs), their_range, program_of(mine), my_range,
+          mine_is_older ? "this node" : "it", bridge),
+      .is_foreign = false,
+      .is_other_protocol = true};
 }
 
 RefusePeer other_cluster(const wire::Hello& mine, const wire::Hello& theirs) {
   return {.code = Close::refused,
-          .to_peer = "it is in cluster " + named(mine) + ", this node is in " + named(theirs),
-          .here = "it is in cluster " + named(theirs) + ", this node is in " + named(mine),
+          .to_peer = "it is in cluster " + named(mine) + ", but this node is in " + named(theirs),
+          .here = "it is in cluster " + named(theirs) + ", but this node is in " + named(mine),
           .is_foreign = mine.cluster == theirs.cluster};
 }
 
@@ -57,20 +59,22 @@ RefusePeer other_cluster(const wire::Hello& mine, const wire::Hello& theirs) {
 /// There the other machine would only reach itself.
 RefusePeer leads_nowhere(const std::string& mine, const std::string& theirs) {
   constexpr std::string_view message =
-      "{} address is {}, which leads nowhere from {}: add --advertise HOST:PORT";
+      "{} address is {}, which other machines cannot reach; add --advertise HOST:PORT {}";
   if (is_loopback_address(mine)) {
-    return {.to_peer = fmt::format(message, "this node's", mine, "yours"),
-            .here = fmt::format(message, "this node's", mine, "there")};
+    return {.to_peer = fmt::format(message, "its", mine, "there"),
+            .here = fmt::format(message, "this node's", mine, "here")};
   }
-  return {.to_peer = fmt::format(message, "your", theirs, "here"),
-          .here = fmt::format(message, "its", theirs, "here")};
+  return {.to_peer = fmt::format(message, "this node's", theirs, "here"),
+          .here = fmt::format(message, "its", theirs, "there")};
 }
 
 }  // namespace
 
 RefusePeer old_copy() {
-  return {.to_peer = "this node's data are an old copy: `duckduckgoose reset` makes it a new node",
-          .here = "its data are an old copy"};
+  return {.to_peer =
+              "this node's data directory is an old copy; run `duckduckgoose reset` to join as a "
+              "new node",
+          .here = "its data directory is an old copy"};
 }
 
 RefusePeer too_old_to_join() {
@@ -91,14 +95,17 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart
   if (theirs.incarnation.id == id) {
     if (theirs.incarnation == mine.incarnation) return SelfDial{};
     constexpr const char* clone =
-        "it has this node's id: two processes run on copies of one data directory";
+        "it has the same ID as this node: two processes are using copies of one data directory";
     return RefusePeer{.code = Close::refused, .to_peer = clone, .here = clone};
   }
   if (theirs.to && *theirs.to != id) {
-    return RefusePeer{.code = Close::refused,
-                      .to_peer = "another node is at this address now: " + wire::to_text(id),
-                      .here = "it waits for this host's old node, until a goose replaces that one",
-                      .is_passing = true};
+    return RefusePeer{
+        .code = Close::refused,
+        .to_peer = "this address now belongs to a different node, with ID " + wire::to_text(id),
+        .here =
+            "it still expects the previous node at this address, until the goose replaces that "
+            "node",
+        .is_passing = true};
   }
   const bool joins = mine.cluster_id.has_value() != theirs.cluster_id.has_value();
   if (is_apart && joins &&

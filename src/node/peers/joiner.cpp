@@ -113,7 +113,7 @@ void Joiner::ask(const std::string& target) {
   const auto on_frame = [this, answer](TemporaryLink& link, wire::Frame frame) {
     const auto* welcome = std::get_if<wire::Welcome>(&frame);
     if (welcome == nullptr) return;
-    if (!welcome->enrolment) return link.fail("it is in a cluster, but does not say which");
+    if (!welcome->enrolment) return link.fail("it is in a cluster but did not say which one");
     answer->cluster = {.name = welcome->cluster, .id = welcome->enrolment->cluster_id};
     answer->config = welcome->enrolment->config;
     answer->knows_leader = welcome->goose.has_value();

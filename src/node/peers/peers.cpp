@@ -64,10 +64,10 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
   if (!goal && unbound_count() >= unbound_max) cut_oldest_unbound();
   if (connections_.size() >= connections_max) {
     ++counts_.refused_links;
-    warn(goal ? goal->address : "a stranger",
-         "this node has too many links already, so it refused one more");
-    if (goal) routes_.failed(*goal, "too many links here");
-    return link.close(std::to_underlying(Close::try_later), "it has too many links already");
+    warn(goal ? goal->address : "unknown peer",
+         "rejected the connection because this node has too many connections");
+    if (goal) routes_.failed(*goal, "too many local connections");
+    return link.close(std::to_underlying(Close::try_later), "it has too many connections");
   }
   me_.reached_at(link.local());
   const Serial serial = ++last_serial_;
@@ -87,13 +87,16 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
                                      bind_to(&Peers::ended)};
   connection.link = std::make_unique<FrameLink>(loop_, std::move(link), mine, counts_, listener);
   end_after(connection, unbound_timeout, Close::normal,
-            connection.goal ? "it has not joined this cluster yet" : "no part of this cluster");
+            connection.goal
+                ? "it has not joined this cluster yet"
+                : "the connection timed out before both nodes were in the same cluster");
 }
 
 void Peers::joined() {
   for (const auto& [serial, connection] : connections_) {
     if (connection->was_fresh)
-      connection->link->close(Close::normal, "it has joined a cluster meanwhile");
+      connection->link->close(Close::normal,
+                              "it has joined a cluster since this connection was opened");
   }
 }
 
@@ -105,7 +108,8 @@ void Peers::cut_oldest_unbound() {
       connections_, [](const auto& it) { return !it.second->bound && !it.second->goal; });
   if (oldest == connections_.end()) return;
   ++counts_.refused_links;
-  warn(who(*oldest->second), "this node has too many links to strangers, so it cut the oldest one");
+  warn(who(*oldest->second),
+       "too many connections from outside the cluster; closed the oldest one");
   oldest->second->timer.cancel();
   connections_.erase(oldest);
 }
@@ -127,10 +131,10 @@ void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
     const NodeId there = theirs.incarnation.id;
     const bool is_goal = !connection.goal || !connection.goal->id || *connection.goal->id == there;
     if (is_goal) return bind(connection, is_apart ? without_loopback(theirs) : theirs);
-    return refuse(connection,
-                  {.to_peer = "it looked for another node at this address",
-                   .here = "another node is at this address now: " + wire::to_text(there),
-                   .is_passing = true});
+    return refuse(connection, {.to_peer = "it expected a different node at this address",
+                               .here = "this address now belongs to a different node, with ID " +
+                                       wire::to_text(there),
+                               .is_passing = true});
   }
   if (std::holds_alternative<WelcomePeer>(greeting)) {
     if (owner_.is_old_copy(theirs)) return refuse(connection, old_copy());
@@ -146,10 +150,10 @@ void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
   } else if (std::holds_alternative<SelfDial>(greeting)) {
     // The address is dialled again later, because a name may have more addresses, or lead to
     // another machine by then.
-    if (connection.goal) routes_.failed(*connection.goal, "this node is at that address now");
+    if (connection.goal) routes_.failed(*connection.goal, "the address now belongs to this node");
     if (connection.goal && is_apart && me_.found_itself(std::string{connection.goal->address}))
       greet_anew();
-    connection.link->close(Close::normal, "this is the same node");
+    connection.link->close(Close::normal, "the node connected to itself");
   } else {
     const auto& why = std::get<RefusePeer>(greeting);
     if (why.is_foreign) owner_.met_foreign(who(connection), theirs);
@@ -179,8 +183,8 @@ void Peers::reject(Connection& connection, Refusal why) {
   const Message rejection = me_.rejection(theirs.incarnation.id, why);
   connection.link->send(wire::encode(reduced_for(theirs, rejection).value_or(rejection)));
   const std::string text{to_text(why)};
-  if (connection.goal) routes_.failed(*connection.goal, "this node refused it: " + text);
-  connection.link->close(Close::refused, "refused: " + text);
+  if (connection.goal) routes_.failed(*connection.goal, "this node rejected it: " + text);
+  connection.link->close(Close::refused, "rejected: " + text);
 }
 
 void Peers::bind(Connection& connection, const wire::Hello& theirs) {
@@ -201,8 +205,8 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
   if (!has_room_for(id)) {
     return refuse(connection,
                   {.code = Close::try_later,
-                   .to_peer = "it has too many links already",
-                   .here = "this node has too many links already, so it refused one more"});
+                   .to_peer = "it has too many connections",
+                   .here = "rejected the connection because this node has too many connections"});
   }
   // This comes before linked(), because a goose sends the new node a message at once.
   auto before = peers_.extract(id);
@@ -219,7 +223,7 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
   if (before) {  // the node has restarted, so its older links are dead
     for (Connection* const old : before.mapped().links) {
       old->bound.reset();
-      old->link->close(Close::normal, "a newer start of this node is linked");
+      old->link->close(Close::normal, "the node restarted and opened a new connection");
     }
     end_calls([id](const PendingCall& it) { return it.to == id; });
   }
@@ -238,7 +242,7 @@ void Peers::on_frame(Connection& connection, wire::Frame frame) {
   if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
     Joiner* const joining = owner_.joining();
     if (joining == nullptr) return;
-    log_.info("invited", invite->address + " invited this node to its cluster");
+    log_.info("invited", invite->address + " invited this node to join its cluster");
     joining->invite(invite->address);
   } else if (std::holds_alternative<wire::Welcome>(frame) ||
              std::holds_alternative<wire::Unsupported>(frame)) {
@@ -246,7 +250,8 @@ void Peers::on_frame(Connection& connection, wire::Frame frame) {
     // has dialled to ask. And a node of an older release says what it has not understood.
   } else {
     ++counts_.refused_links;
-    connection.link->close(Close::protocol_error, "this link is bound to no node of a cluster");
+    connection.link->close(Close::protocol_error,
+                           "unexpected frame from a node outside the cluster");
   }
 }
 
@@ -376,7 +381,7 @@ void Peers::drop_links_of_search() {
     const bool ends_already = connection->timer.was_set();
     if (was_found && !is_of_use && !ends_already) {
       end_after(*connection, retire_time, Close::normal,
-                "it was needed only in the search for a goose");
+                "the connection was only needed to find the goose");
     }
   }
 }

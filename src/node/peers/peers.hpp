@@ -199,7 +199,7 @@ class Peers {
   [[nodiscard]] std::vector<NodeId> ids() const;  ///< The ids of all linked nodes, ascending.
   [[nodiscard]] std::size_t size() const { return peers_.size(); }
 
-  /// Why there is no link to the node: "refused", "no answer". Empty: not known yet.
+  /// Why there is no link to the node: "connection refused", "no response". Empty: not known yet.
   [[nodiscard]] std::string why_not(NodeId id) const { return routes_.why_not(id); }
   /// True if the reason of why_not() is that the two nodes have different secrets.
   [[nodiscard]] bool has_other_secret(NodeId id) const { return routes_.has_other_secret(id); }
@@ -224,7 +224,7 @@ class Peers {
 
  private:
   static constexpr std::string_view certificate_is_void =
-      "its certificate was made from a secret that is not trusted any more";
+      "its certificate was generated from a secret that is no longer trusted";
 
   using Serial = std::uint64_t;  ///< Numbers the connections of this node, from 1.
   /// One WebSocket connection to another node. The connection is bound as soon as this node knows
@@ -255,7 +255,7 @@ class Peers {
     /// The reason why the newer of two links to the node has ended, if it ended first. The other
     /// node may not have noticed that yet, and close the older link as a duplicate. The node is
     /// then lost, and this reason is reported instead of "duplicate".
-    LinkLoss newer_lost{.why = "a newer link to it has failed"};
+    LinkLoss newer_lost{.why = "a newer connection to it failed"};
     [[nodiscard]] Connection& current() const { return *links.back(); }
     /// When the last bytes came on any of the links.
     [[nodiscard]] Instant heard() const;

@@ -20,7 +20,7 @@ bool Peers::add(LinkedNode& known, Connection& connection) {
       is_preferred(origin_of(connection), origin_of(*used), me_.id() < *connection.bound);
   known.links.insert(is_successor ? known.links.end() : known.links.begin(), &connection);
   end_after(is_successor ? *used : connection, retire_time, Close::replaced,
-            "another link between us is used");
+            "duplicate connection");
   return is_successor;
 }
 
@@ -104,10 +104,10 @@ void Peers::secrets_changed(const Names& names) {
     }
   }
   if (!cut.empty()) {
-    log_.warn("secret", "the secret file has lost a line that is still used by " +
+    log_.warn("secret", "a secret that was removed from the secret file is still used by " +
                             duckduckgoose::joined(cut) +
-                            ". This node refuses their links now: put the line back until all "
-                            "secret files have the new one");
+                            ", so this node now rejects their connections; restore that line until "
+                            "every machine has the new secret");
   }
   for (const auto& [serial, connection] : connections_) {
     if (is_trusted(connection->link->caller())) continue;

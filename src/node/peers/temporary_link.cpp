@@ -8,15 +8,15 @@ std::string short_text(const net::DialError& error) {
   using Kind = net::DialError::Kind;
   switch (error.kind) {
     case Kind::refused:
-      return "refused";
+      return "connection refused";
     case Kind::unreachable:
-      return "cannot be reached";
+      return "host unreachable";
     case Kind::no_answer:
-      return "no answer";
+      return "no response";
     case Kind::not_resolved:
-      return "name not found";
+      return "host name not found";
     case Kind::name_unanswered:
-      return "no answer about the name";
+      return "DNS lookup timed out";
     case Kind::bad_address:
     case Kind::not_a_peer:
     case Kind::timeout:
@@ -39,7 +39,7 @@ TemporaryLink::TemporaryLink(net::Loop& loop, const std::string& address, net::D
                       if (!done) return fail(short_text(done.error()));
                       reached(std::move(*done));
                     }};
-  timer_ = loop_.timer_at(net::Loop::now() + limit, [this] { fail("no answer"); });
+  timer_ = loop_.timer_at(net::Loop::now() + limit, [this] { fail("no response"); });
 }
 
 void TemporaryLink::reached(net::Link link) {
@@ -57,7 +57,7 @@ void TemporaryLink::reached(net::Link link) {
 void TemporaryLink::finish() {
   if (std::exchange(over_, true)) return;
   timer_.cancel();
-  if (link_) link_->close(Close::normal, "that was all");
+  if (link_) link_->close(Close::normal, "finished");
 }
 
 void TemporaryLink::fail(const std::string& why) {

@@ -15,7 +15,7 @@ namespace duckduckgoose::node {
 namespace {
 
 std::string silence_text(Duration silence) {
-  return "no answer for " + wire::format_duration(silence);
+  return "no response for " + wire::format_duration(silence);
 }
 
 /// Names this node by the address that people are shown.
@@ -58,7 +58,7 @@ wire::NoMajority out_of_reach(const StatusInputs& facts, Instant now) {
     const auto peer = facts.peers.find(voter.id);
     if (peer && peer->answers(config.promise, now)) continue;
     std::string why = peer ? silence_text(now - peer->heard) : facts.peers.why_not(voter.id);
-    if (why.empty()) why = "not reached yet";
+    if (why.empty()) why = "not connected yet";
     away.unreachable.push_back({facts.names.name_of(voter.id), std::move(why)});
     const auto last = facts.observed.heard.find(voter.id);
     const Instant heard = last == facts.observed.heard.end() ? facts.context.began : last->second;
@@ -84,7 +84,7 @@ std::string why_gone(const StatusInputs& facts, Instant now) {
   std::string message = wire::message_of(cause, {}, ShownNames{facts}, facts.observed.why_silent);
   if (!voter) return message;
   const std::string name = facts.names.name_of(*voter);
-  return fmt::format("{}; {} has contact with a goose: ask it with --node {}", message, name, name);
+  return fmt::format("{}; {} can still reach a goose, so try --node {}", message, name, name);
 }
 
 /// All voters are nodes that never lead, although the settings of the cluster named them as
@@ -120,7 +120,7 @@ wire::NoGoose why_none(const StatusInputs& facts, Instant now) {
   }
   if (!supervisor.is_clean()) return wire::CleaningUp{facts.work.cleanup_text()};
   if (facts.context.settings.job && facts.context.keeper.is_silent()) {
-    return wire::CleaningUp{"waits for its keeper, which does not answer"};
+    return wire::CleaningUp{"is waiting for its keeper, which is not responding"};
   }
   if (const auto* aside = supervisor.aside().moved(now)) {
     return wire::StandingAside{.left = aside->until - now, .why = aside->why()};
@@ -129,7 +129,7 @@ wire::NoGoose why_none(const StatusInputs& facts, Instant now) {
     return wire::Electing{.term = raft.record().term,
                           .since_then =
                               "all voters were started with --observer or --witness, so "
-                              "none of them becomes the goose: start one without it"};
+                              "none can become the goose; start a node without these options"};
   }
   return wire::Electing{.term = raft.record().term, .since_then = why_gone(facts, now)};
 }
@@ -153,8 +153,8 @@ const Member* predecessor(const StatusInputs& facts) {
 
 std::string succession_text(const Member& old) {
   return fmt::format(
-      "this node waits until the goose has replaced the voter {} at {}, which was on this host "
-      "before",
+      "this node is waiting for the goose to replace voter {} at {}, which previously ran on this "
+      "host",
       wire::short_text(old.id), old.address);
 }
 
@@ -190,7 +190,7 @@ std::optional<std::string> why_not_ready(const StatusInputs& facts, Instant now)
   const Instant since = std::max(facts.observed.since, facts.observed.voters_since);
   const bool is_settled = config.members.size() % 2 == 1 && now - since >= config.promise;
   if (is_settled) return std::nullopt;
-  return "the goose has not decided yet whether this node is to vote";
+  return "the goose has not yet decided whether to make this node a voter";
 }
 
 /// A voter may refuse its vote just because its promise to the lost goose still binds it. So its
@@ -209,9 +209,9 @@ std::string why_no_names(const StatusInputs& facts) {
   const Configuration& config = facts.engine.config();
   const bool can_lead = config.has(me) && config.may_lead(me);
   return "the goose " + (goose ? facts.names.name_of(goose->id) + " " : std::string{}) +
-         "is of an older release that knows no services: " +
-         (can_lead ? "type `duckduckgoose handover --to " + shown_address(facts) + "`"
-                   : "hand over to a node that is up to date");
+         "runs an older version that does not support services; " +
+         (can_lead ? "run `duckduckgoose handover --to " + shown_address(facts) + "`"
+                   : "hand over to an upgraded node");
 }
 
 std::string cause_text(const Observed& observed, std::optional<NodeId> goose, const Names& names) {
@@ -232,19 +232,21 @@ Why why_of(const StatusInputs& facts, Instant now) {
     return why_of(wire::DiskFailed{what});
   }
   if (const auto by = raft.record().config.removed_by(raft.self().id)) {
-    return own_trouble(
-        *by == RemovedBy::upkeep
-            ? "the cluster replaced this node after a long silence; it joins again under a new id"
-            : "this node was removed from the cluster by an operator; " +
-                  reset_command(facts.context) + " makes it a new node",
-        "removed");
+    return own_trouble(*by == RemovedBy::upkeep
+                           ? "the cluster replaced this node after it was unreachable for too "
+                             "long; it is rejoining with a new ID"
+                           : "this node was removed from the cluster by an operator; to reuse it "
+                             "as a new node, run " +
+                                 reset_command(facts.context),
+                       "removed");
   }
   if (facts.work.supervisor().is_unkillable()) {
     const bool has_vip = facts.work.has_addresses().has_value();
-    return own_trouble(std::string{"a process that this node started survives SIGKILL"} +
-                           (has_vip ? ", or an address of --vip cannot be removed" : "") +
-                           "; until that is over no other node can be the goose",
-                       "undying");
+    return own_trouble(
+        std::string{"a process that this node started is still running after SIGKILL"} +
+            (has_vip ? ", or a virtual IP cannot be removed" : "") +
+            "; no other node can become the goose until this is resolved",
+        "undying");
   }
   if (!leads && (!leadership.leader || raft.leader() != nullptr))
     return why_of(why_none(facts, now));
@@ -266,11 +268,11 @@ Why why_of(const StatusInputs& facts, Instant now) {
     why.code = wire::code_of(failed);
   }
   if (const auto* work = facts.work.supervisor().aside().kept(now); work != nullptr && leads) {
-    add_own("this node cannot do the work, because " + work->why() +
-            ", and no other node can be the goose");
+    add_own("this node cannot run the workload because " + work->why() +
+            ", but no other node can take over as the goose");
   } else if (const auto* aside = facts.work.supervisor().aside().moved(now)) {
-    add_own("this node stays a duck for " + wire::format_duration(aside->until - now) +
-            ", because " + aside->why());
+    add_own("this node will remain a duck for another " +
+            wire::format_duration(aside->until - now) + " because " + aside->why());
   }
   why.parts.summary = why.message;
   return why;

@@ -14,7 +14,7 @@ constexpr Duration long_wait = std::chrono::seconds{10};
 
 /// The work of the cluster that a node cannot do.
 struct Lack {
-  std::string text;  ///< " runs without --vip 10.0.0.5". Empty: the node can do all work.
+  std::string text;  ///< " is running without --vip 10.0.0.5". Empty: it can do all work.
   LogLevel level = LogLevel::info;
 };
 
@@ -25,7 +25,7 @@ Lack lack_of(const Engine& engine, NodeId node) {
   if (profile == nullptr || profile->is_witness || profile->only_watches) return {};
   const auto undone = undone_by(engine.profiles(), node);
   if (!undone) return {};
-  return {.text = " runs without " + wire::options_text(*undone),
+  return {.text = " is running without " + wire::options_text(*undone),
           .level = profile->work.empty() ? LogLevel::info : LogLevel::warn};
 }
 
@@ -42,7 +42,7 @@ void EventLog::new_goose(const Leadership& leadership, std::optional<Duration> g
   const NodeId goose = leadership.leader->id;
   std::string text =
       (goose == engine_.id() ? "this node" : facts_.names.name_of(goose)) + " is the goose";
-  if (gap) text += ", after " + wire::format_duration(*gap) + " without one";
+  if (gap) text += " after " + wire::format_duration(*gap) + " without one";
   log_.info("goose", text + ": " + cause_text(facts_.observed, goose, facts_.names),
             {{"goose", wire::to_text(goose)},
              {"token", std::to_string(engine_.config().token(leadership.term).value)},
@@ -53,7 +53,7 @@ void EventLog::voters(const Configuration& before) {
   const Configuration& config = engine_.config();
   if (before.members == config.members && before.removed == config.removed) return;
   const auto text_of = [](const Member& it) {
-    return it.address + (it.may_lead ? "" : " (may not be the goose)");
+    return it.address + (it.may_lead ? "" : " (cannot be the goose)");
   };
   log_.info("voters", "the voters are " + joined(config.members, text_of),
             {{"config", to_text(config.stamp)}});
@@ -74,13 +74,13 @@ void EventLog::config_warnings(const Configuration& before) {
 
 void EventLog::linked(NodeId who) {
   const Lack lack = lack_of(engine_, who);
-  log_.repeat(
-      lack.level, "link", "link " + wire::to_text(who),
-      "linked to " + facts_.names.name_of(who) + (lack.text.empty() ? "" : ", which" + lack.text));
+  log_.repeat(lack.level, "link", "link " + wire::to_text(who),
+              "connected to " + facts_.names.name_of(who) +
+                  (lack.text.empty() ? "" : ", which" + lack.text));
   Lack mine = lack_of(engine_, engine_.id());
   if (!mine.text.empty() && mine.text != lack_logged_) {
     log_.write(mine.level, "work",
-               "this node" + mine.text + ": it is the goose only if no other node can be");
+               "this node" + mine.text + ", so it will become the goose only if no other node can");
   }
   lack_logged_ = std::move(mine.text);
 }
@@ -95,7 +95,7 @@ void EventLog::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
     log_.forget("trouble " + name);
   }
   if (!is_stopping) {
-    log_.repeat(LogLevel::info, "link", topic, "no link to " + name + " any more: " + lost.why);
+    log_.repeat(LogLevel::info, "link", topic, "disconnected from " + name + ": " + lost.why);
   }
 }
 
@@ -108,25 +108,26 @@ void EventLog::trace(const Trace& trace) {
   const std::string who = trace.other ? facts_.names.name_of(*trace.other) : "another node";
   const std::string why = trace.refusal ? ": " + std::string{to_text(*trace.refusal)} : "";
   if (by_us) {
-    return log_.repeat(LogLevel::warn, "refused", "refused " + who, who + " is refused" + why);
+    return log_.repeat(LogLevel::warn, "refused", "refused " + who, "rejected " + who + why);
   }
   const bool is_stale = trace.refusal == Refusal::old_copy || trace.refusal == Refusal::clone ||
                         trace.refusal == Refusal::old_incarnation;
-  const std::string hint =
-      "; if it is a backup, " + reset_command(facts_.context) + " makes it a new node";
+  const std::string hint = "; if this node was restored from a backup, run " +
+                           reset_command(facts_.context) + " to make it a new node";
   log_.repeat(LogLevel::error, "refused", "refused by " + who,
-              "this node is refused by " + who + why + (is_stale ? hint : ""));
+              "this node was rejected by " + who + why + (is_stale ? hint : ""));
 }
 
 void EventLog::waits(const std::string& message) {
   const bool is_long = net::Loop::now() - facts_.context.began >= long_wait;
   // Kubernetes replaces the next pod only when this one is ready, and this one waits for the next.
   const bool may_be_stuck = is_long && facts_.context.settings.joins_pods;
-  log_.repeat(is_long ? LogLevel::warn : LogLevel::info, "wait", "wait",
-              message + (may_be_stuck
-                             ? "; if you have mended the manifest, type `kubectl delete pod "
-                               "--selector app=duck`, because the other pods still have the old one"
-                             : ""));
+  log_.repeat(
+      is_long ? LogLevel::warn : LogLevel::info, "wait", "wait",
+      message + (may_be_stuck
+                     ? "; if you have fixed the manifest, run `kubectl delete pod --selector "
+                       "app=duck`, because the other pods are still using the old one"
+                     : ""));
 }
 
 }  // namespace duckduckgoose::node

@@ -136,10 +136,10 @@ std::optional<std::string> why_too_short(Duration promise, const wire::Histogram
     std::size_t enough = i;
     while (enough + 1 < bounds.size() && count_above(delays, enough) >= delays_min) ++enough;
     return fmt::format(
-        "this node was late by more than {} {} times since its start, because it had no core or "
-        "waited for its disk. If the promise is {}, that may cost a goose its lease, and its "
-        "keeper may kill it after a silence of {}: choose at least {}",
-        wire::format_duration(bounds.at(i)), count, wire::to_text(promise),
+        "this node has stalled {} times for more than {} since it started, waiting for a CPU or "
+        "its disk; with an election timeout of {}, a stalled goose might lose its lease or be "
+        "killed by its keeper after {}; set promise to at least {}",
+        count, wire::format_duration(bounds.at(i)), wire::to_text(promise),
         wire::format_duration(timeout), wire::to_text(4 * stall_of_delay * bounds.at(enough)));
   }
   return std::nullopt;

@@ -109,8 +109,8 @@ void add_machines(const StatusInputs& facts, wire::SharedName& shown,
 /// Why a machine with this runner does not take the service, as the `cause` of a SharedName.
 std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& runner) {
   if (!runner.cordoned) return machine + ": " + runner.why;
-  return "only " + machine + " waits for it, and is cordoned: type `duckduckgoose uncordon " +
-         machine + "`";
+  return "the only spare, " + machine + ", is cordoned; run `duckduckgoose uncordon " + machine +
+         "`";
 }
 
 /// The `cause` of a SharedName that the node `id` blocks.
@@ -118,17 +118,17 @@ std::string why_blocked(const StatusInputs& facts, const wire::SharedName& name,
   const std::string machine = shown_address_of(facts, id).value_or(wire::short_text(id));
   const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
   if (state == name.machines.end() || state->state != names::ServiceState::aside) {
-    return "it is still stopping on " + machine + ", and the next machine waits for that";
+    return "waiting for the service to finish stopping on " + machine;
   }
   // The hook of a unit is ours, and the runner knows what its operator has to do.
   const auto& runner = facts.name_exchange.sync().services().at(name.name).at(id).status;
   if (state->why && std::ranges::count(runner.job, "kind=unit") > 0) {
-    return machine + " has not confirmed its stop: " + *state->why;
+    return machine + " has not confirmed that the service has stopped: " + *state->why;
   }
   return machine +
-         " has not confirmed its stop. Mend its on-duck hook, or end the service there and type "
-         "`systemctl stop duckduckgoose@" +
-         name.name + "` there";
+         " has not confirmed that the service has stopped; on that machine, either fix the on-duck "
+         "hook, or stop the service manually and run `systemctl stop duckduckgoose@" +
+         name.name + "`";
 }
 
 /// Marks the service if it is disabled. Once it has stopped, that is also its `cause`, which is all
@@ -164,8 +164,9 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
   }
   if (promise > names::promise_max_with_names) {
     const std::string most = wire::to_text(names::promise_max_with_names);
-    shown.cause = "services need a promise of at most " + most + ", and it is " +
-                  wire::to_text(promise) + ": type `duckduckgoose set promise " + most + "`";
+    shown.cause = "services require an election timeout of at most " + most +
+                  ", but it is set to " + wire::to_text(promise) +
+                  "; run `duckduckgoose set promise " + most + "`";
   }
   if (view.delay > Duration{0}) shown.delay_ms = ms_of(view.delay);
   if (const auto id = view.blocker ? view.blocker : view.stopping) {
@@ -284,7 +285,7 @@ wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::SharedN
   if (!why_nowhere.empty()) status.cause = why_nowhere;
   if (!entry.goose || !why_nowhere.empty()) return status;
   if (entry.goose->id == status.id) {
-    status.cause = "its command on " + status.address + " has just ended, or has not begun";
+    status.cause = "its command on " + status.address + " has just exited or has not started yet";
     return status;
   }
   status.token = entry.token;

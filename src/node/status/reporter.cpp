@@ -64,7 +64,7 @@ void Reporter::learn_cause(const wire::PastTenure& tenure) {
   context_.history.learn(tenure);
   on_cause_();
   report();
-  context_.log.info("goose", "why the last goose is gone: " + tenure.cause);
+  context_.log.info("goose", "reason for the last failover: " + tenure.cause);
 }
 
 void Reporter::report() const {
@@ -184,7 +184,8 @@ void Reporter::run_change_hook() {
   const auto goose = engine_.leadership().leader;
   environment.push_back("DUCK_GOOSE=" + (goose ? facts_.names.name_of(goose->id) : std::string{}));
   if (os::tell_change(*context_.settings.on_change, environment)) return;
-  context_.log.warn("hook", "the process that runs the on-change hook is gone: restart this node");
+  context_.log.warn(
+      "hook", "cannot run the on-change hook: its helper process has exited; restart this node");
 }
 
 void Reporter::linked(const wire::Hello& theirs) {
@@ -199,12 +200,12 @@ void Reporter::linked(const wire::Hello& theirs) {
 void Reporter::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
   log_.link_ended(who, lost, is_stopping);
   if (engine_.config().has(who)) observed_.heard[who] = lost.heard;
-  // Without this an operator would read "no contact with the goose", and look for a fault in the
-  // network.
+  // Without this an operator would read that the goose "did not respond", and look for a fault in
+  // the network.
   if (!lost.refused) return;
   const std::string other = facts_.names.name_of(who);
   const bool is_by_us = lost.refused == Refuser::this_node;
-  observed_.refusals[who] = (is_by_us ? context_.address : other) + " refuses " +
+  observed_.refusals[who] = (is_by_us ? context_.address : other) + " rejected " +
                             (is_by_us ? other : context_.address) + " (" + lost.why + ")";
 }
 

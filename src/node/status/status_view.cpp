@@ -185,7 +185,7 @@ std::string different_addresses(const StatusInputs& facts) {
     if (first == nullptr) first = &profile;
     if (addresses_of(profile) == addresses_of(*first)) continue;
     return text_of(*first) + ", but " + text_of(profile) +
-           ": give all nodes the same DUCK_VIP, and start them again";
+           "; set the same DUCK_VIP on all nodes and restart them";
   }
   return {};
 }
@@ -245,7 +245,8 @@ std::string scarcity_text(const wire::Status& status, Duration shrink_after) {
   const Duration left = shrink_after - std::chrono::milliseconds{silences[1]};
   if (left <= Duration{0}) return {};
   return "; in " + wire::format_duration(left) +
-         " the goose drops the silent voters, and then one may fail again";
+         " the goose will drop the unreachable voters, so that the cluster can survive a failure "
+         "again";
 }
 
 }  // namespace

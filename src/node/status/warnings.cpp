@@ -31,8 +31,9 @@ void Warnings::check(Instant now) {
   if (voters_reminder_.is_due(!missing.empty(), now)) log_.warn("voters", missing);
   const auto undone = leads ? undone_by(engine_.profiles(), engine_.id()) : std::nullopt;
   if (work_reminder_.is_due(undone.has_value(), now)) {
-    log_.warn("work", "nobody does the work: this node is the goose and runs without " +
-                          wire::options_text(*undone) + ". Start a node that can do it");
+    log_.warn("work",
+              "the workload is not running: this node is the goose but was started without " +
+                  wire::options_text(*undone) + "; start a node that can run the workload");
   }
   check_observers();
 }
@@ -62,9 +63,9 @@ void Warnings::check_observers() {
     if (checks < checks_until_slow) continue;
     const std::string name = facts_.names.name_of(id);
     log_.repeat(LogLevel::warn, "slow", "slow " + name,
-                name + " answers too late to vote with a promise of " +
+                name + " responds too slowly to be a voter with an election timeout of " +
                     wire::to_text(config.promise) +
-                    ": choose a longer one with `duckduckgoose set promise`");
+                    "; raise the timeout with `duckduckgoose set promise`");
   }
 }
 

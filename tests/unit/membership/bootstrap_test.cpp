@@ -77,11 +77,11 @@ TEST(Start, resumes_a_record_with_a_cluster) {
       {"of another name",
        record_of("pond"),
        {.cluster = "lake"},
-       "settings: --cluster lake: the data here belong to cluster pond"},
+       "settings: --cluster lake: the data directory belongs to cluster pond"},
       {"init",
        record_of("pond"),
        {.init = true},
-       "settings: init: this node is in cluster pond already"},
+       "settings: init: this node is already in cluster pond"},
   });
 }
 
@@ -106,9 +106,9 @@ TEST(Start, refuses_to_join_other_hosts_with_a_cluster_of_one_known_on_loopback)
   known_elsewhere.known_on_loopback = false;
   check({
       {"alone", alone, told,
-       "settings: --join a:4001, b:4001: the data in /d are a cluster of this node alone, at "
-       "localhost:4001; run `duckduckgoose reset --data /d` to let it join the others, or start it "
-       "without --join"},
+       "settings: --join a:4001, b:4001: data directory /d belongs to a single-node cluster at "
+       "localhost:4001; run `duckduckgoose reset --data /d` to let this node join the others, or "
+       "start it without --join"},
       {"nodes on this host", alone, on_this_host, "resume"},
       {"recovered, or founded with init", alone, known_elsewhere, "resume"},
       {"with another voter", in_company, told, "resume"},
@@ -125,15 +125,19 @@ TEST(Start, founds_alone_on_loopback_or_when_told_to) {
       {"beyond loopback",
        fresh_record(),
        {.loopback_only = false},
-       "settings: a node that other machines can reach does not found a cluster by itself: run "
-       "`duckduckgoose init` once, on the first node, and start the others with --join HOST:PORT"},
+       "settings: a node that other machines can reach does not create a cluster automatically; "
+       "either run `duckduckgoose init` once on the first node and start the others with --join "
+       "HOST:PORT"},
       {"init", fresh_record(), {.loopback_only = false, .init = true}, "found default"},
       {"init and join",
        fresh_record(),
        {.join = {"a:1", "b:2"}, .init = true},
-       "options: init founds a cluster, and --join a:1, b:2 joins one"},
-      {"a witness", fresh_witness(), {}, "settings: a witness never leads"},
-      {"a witness, init", fresh_witness(), {.init = true}, "settings: a witness never leads"},
+       "options: init creates a new cluster, but --join a:1, b:2 joins an existing one"},
+      {"a witness", fresh_witness(), {}, "settings: a witness cannot create a cluster"},
+      {"a witness, init",
+       fresh_witness(),
+       {.init = true},
+       "settings: a witness cannot create a cluster"},
   });
 }
 
@@ -146,7 +150,7 @@ TEST(Start, founds_nothing_alone_if_the_node_belongs_to_a_cluster) {
     change(start);
     return start;
   };
-  const char* const refusal = "settings: no setting names the cluster of this node: write it";
+  const char* const refusal = "settings: no cluster is configured for this node; write it";
   check({
       {"bare", fresh_record(), told, refusal},
       {"beyond loopback", fresh_record(), with([](Start& it) { it.loopback_only = false; }),
@@ -189,24 +193,27 @@ TEST(Start, founds_with_all_nodes_that_join_names) {
       {"no addresses",
        fresh_record(),
        {.expect = 3},
-       "options: --expect 3 needs the addresses of all 3 in --join, and it has none"},
+       "options: --expect 3 requires --join to list all 3 nodes, but it lists none"},
       {"too few",
        fresh_record(),
        {.join = {"a:1", "b:1"}, .expect = 3},
-       "options: --expect 3 needs the addresses of all 3 in --join, and it has 2: a:1, b:1"},
+       "options: --expect 3 requires --join to list all 3 nodes, but it lists 2: a:1, b:1"},
       {"one twice",
        fresh_record(),
        {.join = {"a:1", "b:1", "a:1"}, .expect = 3},
-       "options: --expect 3: --join names a:1 twice"},
+       "options: --expect 3: --join lists a:1 twice"},
       {"even",
        fresh_record(),
        {.join = {"a:1", "b:1"}, .expect = 2},
-       "options: --expect 2: a cluster is founded by an odd number of nodes, at most 5"},
-      {"too many", fresh_record(), {.expect = 7}, "options: --expect 7: a cluster is founded by"},
+       "options: --expect 2: a cluster must be created with an odd number of nodes, at most 5"},
+      {"too many",
+       fresh_record(),
+       {.expect = 7},
+       "options: --expect 7: a cluster must be created with"},
       {"init",
        fresh_record(),
        {.expect = 3, .init = true},
-       "options: init founds a cluster of one"},
+       "options: init creates a single-node cluster"},
       {"a record", record_of("pond"), {.join = {"a:1"}, .expect = 3}, "resume"},
   });
 }

@@ -64,11 +64,11 @@ std::string choice_of(const std::vector<Heard>& heard) { return word_of(choose(h
 
 // If any target is in a cluster of the wanted name, the node joins that one, and founds none.
 TEST(Join, joins_the_cluster_of_its_name) {
-  EXPECT_EQ(choice_of({member("a:1", 1)}), "joins cluster pond through a:1");
+  EXPECT_EQ(choice_of({member("a:1", 1)}), "joining cluster pond through a:1");
   EXPECT_EQ(choice_of({fresh("c:1", 3), TargetSilent{"b:1", "refused"}, member("a:1", 1)}),
-            "joins cluster pond through a:1");
+            "joining cluster pond through a:1");
   EXPECT_EQ(choice_of({in_cluster(member("c:1", 3), "lake", ClusterId{5}), member("a:1", 1)}),
-            "joins cluster pond through a:1");
+            "joining cluster pond through a:1");
 }
 
 TEST(Join, takes_the_newest_configuration_that_it_was_told) {
@@ -78,7 +78,7 @@ TEST(Join, takes_the_newest_configuration_that_it_was_told) {
   const Enrolled& enrolled = std::get<Join>(choice).enrolled;
   EXPECT_EQ(enrolled.cluster, (Record::Cluster{"pond", ClusterId{99}}));
   EXPECT_EQ(enrolled.config.stamp, (ConfigVersion{Term{4}, 1}));
-  EXPECT_EQ(std::get<Join>(choice).message, "joins cluster pond through b:1");
+  EXPECT_EQ(std::get<Join>(choice).message, "joining cluster pond through b:1");
 }
 
 // The node joins even if that cluster has lost its majority, and then says so.
@@ -86,37 +86,37 @@ TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
   TargetAnswer answer = member("a:1", 1);
   answer.knows_leader = false;
   EXPECT_EQ(choice_of({answer}),
-            "joins cluster pond through a:1, which knows no goose now; one needs a majority of "
-            "2 voters");
+            "joining cluster pond through a:1, which currently sees no goose; electing one "
+            "requires a majority of the 2 voters");
 }
 
 // The exception is a cluster that never had a leader and does not name this node.
 TEST(Join, does_not_join_a_never_led_cluster_that_does_not_name_it) {
   TargetAnswer never_led = member("a:1", 1, {Term{0}, 1});
   EXPECT_EQ(choice_of({never_led}),
-            "again: waits for a node of cluster pond: a:1 (its cluster never had a goose)");
+            "again: is waiting to join cluster pond: a:1 (its cluster has never had a goose)");
   EXPECT_EQ(choice_of({never_led, in_cluster(member("b:1", 2), "pond", ClusterId{98})}),
-            "joins cluster pond through b:1");
+            "joining cluster pond through b:1");
   never_led.config.members.push_back({NodeId{7}, "g:1", true});
-  EXPECT_EQ(choice_of({never_led}), "joins cluster pond through a:1");
+  EXPECT_EQ(choice_of({never_led}), "joining cluster pond through a:1");
 }
 
 const std::string how_to_found =
-    "; to found a cluster give --expect (DUCK_EXPECT) to all its nodes, or type `duckduckgoose "
-    "init` on one";
+    "; to create a cluster, set --expect (DUCK_EXPECT) on all its nodes, or run `duckduckgoose "
+    "init` on one of them";
 
 // Only observers of that cluster are left. They start over under new ids, too. If they joined each
 // other, they would wait for a goose for ever.
 TEST(Join, does_not_join_a_cluster_of_which_all_voters_are_gone) {
   const TargetAnswer observer = member("c:1", 3);
   EXPECT_EQ(choice_of({fresh("a:1", 11), fresh("b:1", 12), observer}),
-            "again: waits for a node of cluster pond: a:1 (in no cluster yet), b:1 (in no cluster "
-            "yet), c:1 (its cluster has no voter left)" +
+            "again: is waiting to join cluster pond: a:1 (not in a cluster yet), b:1 (not in a "
+            "cluster yet), c:1 (its cluster has no voters left)" +
                 how_to_found);
   EXPECT_EQ(choice_of({fresh("a:1", 11), TargetSilent{"b:1", "refused"}, observer}),
-            "joins cluster pond through c:1");
+            "joining cluster pond through c:1");
   EXPECT_EQ(choice_of({fresh("a:1", 11), member("b:1", 2), observer}),
-            "joins cluster pond through b:1");
+            "joining cluster pond through b:1");
 }
 
 TEST(Discovery, comes_back_to_a_cluster_that_it_has_left_only_if_that_has_a_goose) {
@@ -124,9 +124,9 @@ TEST(Discovery, comes_back_to_a_cluster_that_it_has_left_only_if_that_has_a_goos
   answer.knows_leader = false;
   Discovery search{me, {"pond", {"a:1"}, {}, answer.cluster.id}};
   EXPECT_EQ(word_of(decide(search, {answer})),
-            "again: waits for a node of cluster pond: a:1 (its cluster has no voter left)");
+            "again: is waiting to join cluster pond: a:1 (its cluster has no voters left)");
   answer.knows_leader = true;
-  EXPECT_EQ(word_of(decide(search, {answer})), "joins cluster pond through a:1");
+  EXPECT_EQ(word_of(decide(search, {answer})), "joining cluster pond through a:1");
 }
 
 // A node with --join asks again for ever, and says what it waits for.
@@ -134,11 +134,11 @@ TEST(Join, waits_for_a_node_that_is_in_the_cluster) {
   EXPECT_EQ(
       choice_of(
           {TargetSilent{"a:1", "connection refused"}, TargetSilent{"b:1", "no answer for 5 s"}}),
-      "again: waits for a node of cluster pond: a:1 (connection refused), b:1 (no answer for 5 s)");
+      "again: is waiting to join cluster pond: a:1 (connection refused), b:1 (no answer for 5 s)");
   EXPECT_EQ(choice_of({fresh("a:1", 1)}),
-            "again: waits for a node of cluster pond: a:1 (in no cluster yet)" + how_to_found);
+            "again: is waiting to join cluster pond: a:1 (not in a cluster yet)" + how_to_found);
   EXPECT_EQ(choice_of({fresh("a:1", 7)}),
-            "again: waits for a node of cluster pond: a:1 (this node itself)");
+            "again: is waiting to join cluster pond: a:1 (this node itself)");
 }
 
 // Waiting for a node of another version is useless. But a silent one may be upgraded already.
@@ -147,24 +147,26 @@ TEST(Join, ends_if_no_target_speaks_its_protocol) {
   EXPECT_EQ(choice_of({newer}), "protocol: a:1: upgrade this node first");
   EXPECT_EQ(choice_of({newer, in_cluster(member("b:1", 2), "lake", ClusterId{5})}),
             "protocol: a:1: upgrade this node first");
-  EXPECT_EQ(choice_of({newer, member("b:1", 2)}), "joins cluster pond through b:1");
+  EXPECT_EQ(choice_of({newer, member("b:1", 2)}), "joining cluster pond through b:1");
   EXPECT_EQ(choice_of({newer, TargetSilent{"b:1", "refused"}}),
-            "again: waits for a node of cluster pond: b:1 (refused); a:1: upgrade this node first");
+            "again: is waiting to join cluster pond: b:1 (refused); a:1: upgrade this node first");
 }
 
 TEST(Join, joins_no_cluster_of_another_name) {
   const Heard lake = in_cluster(member("a:1", 1), "lake", ClusterId{5});
-  EXPECT_THAT(choice_of({lake}),
-              HasSubstr("settings: a:1 is in cluster lake, and this node is to join cluster pond"));
+  EXPECT_THAT(
+      choice_of({lake}),
+      HasSubstr(
+          "settings: a:1 is in cluster lake, but this node is configured to join cluster pond"));
   EXPECT_EQ(choice_of({lake, TargetSilent{"b:1", "refused"}}),
-            "again: waits for a node of cluster pond: b:1 (refused); a:1 is in cluster lake");
+            "again: is waiting to join cluster pond: b:1 (refused); a:1 is in cluster lake");
 }
 
 // Clusters are never merged, so only an operator knows which of the two is meant.
 TEST(Join, joins_neither_of_two_clusters_of_one_name) {
   EXPECT_THAT(choice_of({member("a:1", 1), in_cluster(member("b:1", 2), "pond", ClusterId{98})}),
               testing::AllOf(HasSubstr("again: "), HasSubstr("a:1"), HasSubstr("b:1"),
-                             HasSubstr("two clusters that are both named pond")));
+                             HasSubstr("different clusters that are both named pond")));
 }
 
 // A late answer and a lost disk may cause two foundings that both name this node. Neither has a
@@ -178,9 +180,9 @@ TEST(Join, chooses_among_clusters_that_were_never_led_and_name_it) {
   };
   const TargetAnswer older = founded("d:1", 500, 10);
   const TargetAnswer newer = founded("e:1", 400, 20);
-  EXPECT_THAT(choice_of({older, newer}), testing::StartsWith("joins cluster pond through e:1"));
-  EXPECT_THAT(choice_of({newer, older}), testing::StartsWith("joins cluster pond through e:1"));
-  EXPECT_EQ(choice_of({newer, member("c:1", 3), older}), "joins cluster pond through c:1")
+  EXPECT_THAT(choice_of({older, newer}), testing::StartsWith("joining cluster pond through e:1"));
+  EXPECT_THAT(choice_of({newer, older}), testing::StartsWith("joining cluster pond through e:1"));
+  EXPECT_EQ(choice_of({newer, member("c:1", 3), older}), "joining cluster pond through c:1")
       << "one that had a goose goes first";
 }
 
@@ -211,9 +213,10 @@ const std::vector<Heard> all_three{founder("a:1", 1), founder("b:1", 2), founder
 TEST(Founding, needs_two_rounds_with_the_same_answers) {
   Discovery search = founding();
   EXPECT_EQ(word_of(decide(search, all_three)),
-            "again: found all 3 nodes of cluster pond, and asks them once more before founding it");
+            "again: has found all 3 nodes of cluster pond and is checking them once more before "
+            "creating it");
   const Choice choice = decide(search, all_three);
-  EXPECT_EQ(word_of(choice), "founds cluster pond with a:1, b:1, g:1");
+  EXPECT_EQ(word_of(choice), "creating cluster pond with a:1, b:1, g:1");
   const std::vector<Founder> founders{
       {"a:1", {NodeId{1}, 1, true}}, {"b:1", {NodeId{2}, 2, true}}, {"g:1", me}};
   const Enrolled& enrolled = std::get<Join>(choice).enrolled;
@@ -229,7 +232,7 @@ TEST(Founding, begins_anew_when_a_round_shows_something_else) {
     Discovery search = founding();
     static_cast<void>(decide(search, all_three));
     EXPECT_THAT(word_of(decide(search, other)), testing::StartsWith("again: "));
-    EXPECT_THAT(word_of(decide(search, all_three)), testing::StartsWith("again: found all 3"));
+    EXPECT_THAT(word_of(decide(search, all_three)), testing::StartsWith("again: has found all 3"));
   }
 }
 
@@ -244,17 +247,18 @@ TEST(Founding, says_which_nodes_are_missing_and_why) {
   const std::pair<Heard, const char*> cases[]{
       {TargetSilent{"b:1", "refused"}, "b:1 (refused); found: a:1"},
       {TargetSilent{"b:1", "upgrade it first", true}, "b:1 (upgrade it first); found: a:1"},
-      {fresh("b:1", 2), "b:1 (was started without --expect 3); found: a:1"},
-      {founder("b:1", 2, others_told), "b:1 (has another --join: a:1, h:1, g:1); found: a:1"},
-      {founder("b:1", 2, slower), "b:1 (has another --promise); found: a:1"},
-      {founder("b:1", 2, smaller), "b:1 (has other limits); found: a:1"},
-      {never_led, "b:1 (its cluster never had a goose); found: a:1"},
-      {founder("b:1", 1), "another node at b:1, which is the same as a:1"}};
+      {fresh("b:1", 2), "b:1 (started without --expect 3); found: a:1"},
+      {founder("b:1", 2, others_told), "b:1 (different --join: a:1, h:1, g:1); found: a:1"},
+      {founder("b:1", 2, slower), "b:1 (different --promise); found: a:1"},
+      {founder("b:1", 2, smaller), "b:1 (different cluster settings); found: a:1"},
+      {never_led, "b:1 (its cluster has never had a goose); found: a:1"},
+      {founder("b:1", 1), "a separate node at b:1, which currently reaches the same node as a:1"}};
   for (const auto& [heard, why] : cases) {
     Discovery search = founding();
     for (int round = 0; round < 3; ++round) {
       EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), heard, founder("g:1", 7)})),
-                "again: waits to found cluster pond with all 3 nodes, or to join it; missing: " +
+                "again: is waiting for all 3 nodes to create cluster pond, or for an existing "
+                "cluster to join; missing: " +
                     std::string{why});
     }
   }
@@ -265,7 +269,7 @@ TEST(Founding, gives_way_to_a_cluster_that_is_there) {
   Discovery search = founding();
   static_cast<void>(decide(search, all_three));
   EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), member("b:1", 2), founder("g:1", 7)})),
-            "joins cluster pond through b:1");
+            "joining cluster pond through b:1");
 }
 
 // This node's own address may be new, and it may not know yet which slot it is.
@@ -273,13 +277,13 @@ TEST(Founding, waits_for_a_silent_slot_where_it_needs_its_own_to_join) {
   const std::vector<Heard> silent{founder("a:1", 1), member("b:1", 2),
                                   TargetSilent{"g:1", "no such name"}};
   Discovery search = founding();
-  EXPECT_EQ(word_of(decide(search, silent)), "joins cluster pond through b:1");
+  EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through b:1");
   search.find_own_slot();
   EXPECT_EQ(word_of(decide(search, silent)),
-            "again: waits to join cluster pond until it finds its own address in --join; no answer "
-            "from g:1 (no such name); --advertise HOST:PORT tells it");
+            "again: is looking for its own address in --join before joining cluster pond; cannot "
+            "reach g:1 (no such name); to skip this search, add --advertise HOST:PORT");
   EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), member("b:1", 2), founder("g:1", 7)})),
-            "joins cluster pond through b:1");
+            "joining cluster pond through b:1");
 }
 
 // The machine of that slot may be dead for good.
@@ -289,9 +293,10 @@ TEST(Founding, joins_without_its_slot_after_some_rounds) {
   Discovery search = founding();
   search.find_own_slot();
   for (unsigned round = 0; round < Discovery::rounds_without_slot_max; ++round) {
-    EXPECT_THAT(word_of(decide(search, silent)), testing::StartsWith("again: waits to join"));
+    EXPECT_THAT(word_of(decide(search, silent)),
+                testing::StartsWith("again: is looking for its own address"));
   }
-  EXPECT_EQ(word_of(decide(search, silent)), "joins cluster pond through b:1");
+  EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through b:1");
 }
 
 // A member of the old cluster has just asked for the node that was here.
@@ -301,7 +306,7 @@ TEST(Founding, waits_for_the_answer_of_a_new_target) {
   search.begin_round();
   for (const Heard& it : all_three) search.on_answer(it);
   EXPECT_TRUE(search.add_target("d:1"));
-  EXPECT_THAT(word_of(search.decide()), testing::StartsWith("again: found all 3"));
+  EXPECT_THAT(word_of(search.decide()), testing::StartsWith("again: has found all 3"));
 }
 
 TEST(Founding, takes_part_only_with_a_slot_of_its_own) {
@@ -309,8 +314,9 @@ TEST(Founding, takes_part_only_with_a_slot_of_its_own) {
   Discovery search = founding();
   for (int round = 0; round < 3; ++round) {
     EXPECT_EQ(word_of(decide(search, without)),
-              "again: waits to found cluster pond with all 3 nodes, or to join it; missing: the "
-              "address of this node in --join a:1, b:1, g:1; add it there, or give --advertise");
+              "again: is waiting for all 3 nodes to create cluster pond, or for an existing "
+              "cluster to join; missing: this node's address in --join a:1, b:1, g:1; add it to "
+              "the list or set --advertise");
   }
   EXPECT_FALSE(search.own_slot());
 }
@@ -323,7 +329,7 @@ TEST(Founding, knows_its_slot_by_its_own_answer_or_by_what_it_was_told) {
   const std::vector<Heard> deaf{founder("a:1", 1), founder("b:1", 2),
                                 TargetSilent{"g:1", "refused"}};
   static_cast<void>(decide(told, deaf));
-  EXPECT_EQ(word_of(decide(told, deaf)), "founds cluster pond with a:1, b:1, g:1");
+  EXPECT_EQ(word_of(decide(told, deaf)), "creating cluster pond with a:1, b:1, g:1");
 }
 
 TEST(Founding, does_not_take_a_common_name_for_its_slot) {
@@ -356,7 +362,7 @@ TEST(Discovery, counts_one_answer_of_each_target_in_a_round) {
   search.on_answer(TargetSilent{"b:1", "refused"});
   ASSERT_TRUE(search.is_complete());
   EXPECT_EQ(word_of(search.decide()),
-            "again: waits for a node of cluster pond: a:1 (refused), b:1 (refused)");
+            "again: is waiting to join cluster pond: a:1 (refused), b:1 (refused)");
 }
 
 TEST(Discovery, takes_more_targets_up_to_a_limit) {

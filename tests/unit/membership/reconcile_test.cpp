@@ -399,18 +399,19 @@ TEST(Reconciliation, says_why) {
                    Numbers{});
   };
   EXPECT_EQ(line({"", "1", "2 3", ""}),
-            "2 becomes a voter: two more nodes can vote, which makes 3 voters");
-  EXPECT_EQ(line({"", "1 2", "3", ""}), "3 becomes a voter: 2 voters survive no failure");
+            "promoting 2 to voter: two more nodes are available, for a total of 3 voters");
+  EXPECT_EQ(line({"", "1 2", "3", ""}), "promoting 3 to voter: 2 voters cannot survive a failure");
   EXPECT_EQ(line({"", "1 2 3 4", "", ""}),
-            "4 stops voting: 4 voters survive no more failures than 3");
+            "demoting 4 to observer: 4 voters cannot survive more failures than 3 can");
   EXPECT_EQ(line({"", "1 2 3~31s", "4", ""}),
-            "3 is removed: silent for 31s, and another node can take its place");
-  EXPECT_EQ(line({"", "1 2o~334ms", "", "", 5, {}, {}, "1"}),
-            "the last change of the voters is undone: the new voter 2 is silent for 334ms");
+            "removing 3: unreachable for 31s, and another node can take its place");
+  EXPECT_EQ(
+      line({"", "1 2o~334ms", "", "", 5, {}, {}, "1"}),
+      "reverting the last change to the voters: the new voter 2 has been unreachable for 334ms");
   EXPECT_EQ(line({"", "1 2o~334ms", "3", "", 5, {}, {}, "1 2 3"}),
-            "the last change of the voters is undone: only 1 of 2 voters answer");
+            "reverting the last change to the voters: only 1 of 2 voters are responding");
   EXPECT_EQ(line({"", "1 2 3 4 5", "", "", 3}),
-            "5 stops voting: there are 5 voters, and the limit is 3");
+            "demoting 5 to observer: there are 5 voters, but the limit is 3");
 }
 
 }  // namespace

@@ -212,11 +212,12 @@ TEST(Reconciliation, says_why_a_vote_moves) {
                    Numbers{});
   };
   EXPECT_EQ(line("1/a 2/a 3/b", "4/c"),
-            "4 becomes a voter: it gets the vote of 2, whose host has more votes than others");
+            "promoting 4 to voter: it replaces 2, whose host has more voters than other hosts");
   EXPECT_EQ(line("1 2 3-", "4"),
-            "4 becomes a voter: it gets the vote of 3, which cannot do the work");
+            "promoting 4 to voter: it replaces 3, which cannot run the workload");
   EXPECT_EQ(line("1/a 2/b 3/c~2min 4/d 5/d", ""),
-            "3 is removed: silent for 120s, and with fewer voters no host can end the cluster");
+            "removing 3: unreachable for 120s, and with fewer voters the cluster can survive more "
+            "host failures");
 }
 
 }  // namespace

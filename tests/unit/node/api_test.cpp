@@ -82,11 +82,11 @@ TEST_F(ThreeNodes, say_why_no_goose_took_a_change) {
   cluster.kill("b");
   const auto first = cluster.ask("c", "POST", "/handover", "{}");
   EXPECT_EQ(first.status, 202U) << first.body;
-  EXPECT_THAT(first.body, HasSubstr("this may be done or not"));
+  EXPECT_THAT(first.body, HasSubstr("might or might not have been applied"));
   const auto answer = cluster.ask("c", "POST", "/handover", "{}");
   EXPECT_EQ(answer.status, 503U) << answer.body;
-  EXPECT_THAT(answer.body, HasSubstr("This node has found no goose within 5 s: "));
-  EXPECT_THAT(answer.body, HasSubstr("(refused)"));
+  EXPECT_THAT(answer.body, HasSubstr("This node did not find a goose within 5 s: "));
+  EXPECT_THAT(answer.body, HasSubstr("(connection refused)"));
 }
 
 TEST_F(ThreeNodes, hold_no_longer_than_the_lease_lasts) {
@@ -140,7 +140,7 @@ TEST_F(ThreeNodes, let_nobody_stop_the_next_one_while_a_voter_is_dead) {
   cluster.run_for(5s);
   const auto no = cluster.ask("d", "GET", "/readyz");
   EXPECT_EQ(no.status, 503U);
-  EXPECT_THAT(no.body, HasSubstr("1 of 3 voters unreachable"));
+  EXPECT_THAT(no.body, HasSubstr("1 of 3 voters is unreachable"));
   EXPECT_TRUE(cluster.until([&] { return cluster.ask("d", "GET", "/readyz").status == 200U; }));
   EXPECT_EQ(cluster.status("a").voters_connected, 3U);
 }
@@ -189,7 +189,7 @@ TEST(Result, tells_that_the_goose_does_not_know_the_request) {
         received({.id = 1, .status = problem.status, .body = wire::to_json(problem)}));
   };
   EXPECT_TRUE(is_unknown_request(unknown_request("GET")));
-  EXPECT_FALSE(is_unknown("unknown_node", "No node has the id or address n9."));
+  EXPECT_FALSE(is_unknown("unknown_node", "No node has the ID or address n9."));
   EXPECT_TRUE(is_unknown("unknown_request", "In other words."));
   EXPECT_TRUE(is_unknown("unknown_node", "The goose takes no GET of this path."));
 }

@@ -95,10 +95,10 @@ TEST(Cluster, goose_without_a_majority_becomes_a_duck_and_says_why) {
   cluster.kill("c");
   ASSERT_TRUE(cluster.until([&] { return cluster.goose().empty(); }));
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").cause_code == "no_majority"; }));
-  EXPECT_THAT(cluster.status("a").cause, HasSubstr("2 of 3 voters unreachable"));
-  EXPECT_THAT(cluster.status("a").cause, HasSubstr("(refused)"));
+  EXPECT_THAT(cluster.status("a").cause, HasSubstr("2 of 3 voters are unreachable"));
+  EXPECT_THAT(cluster.status("a").cause, HasSubstr("(connection refused)"));
   EXPECT_EQ(cluster.status("a").cause_parts,
-            wire::CauseParts{.summary = "2 of 3 voters unreachable"});
+            wire::CauseParts{.summary = "2 of 3 voters are unreachable"});
   cluster.restart("b");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
 }

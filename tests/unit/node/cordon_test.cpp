@@ -68,7 +68,7 @@ TEST(Cordon, without_a_name_is_that_of_the_asked_node_and_outlives_restarts) {
   EXPECT_TRUE(is_shown_cordoned(cluster, "b", "b"));
   const auto again = cluster.ask("a", "POST", "/cordon", naming(cluster.id("b")));
   EXPECT_EQ(again.status, 200U);
-  EXPECT_THAT(again.body, HasSubstr("was cordoned before"));
+  EXPECT_THAT(again.body, HasSubstr("is already cordoned"));
 }
 
 TEST(Cordon, ends_only_when_an_operator_says_so) {
@@ -85,7 +85,7 @@ TEST(Cordon, ends_only_when_an_operator_says_so) {
   EXPECT_EQ(to_b.status, 200U) << to_b.body;
   const auto again = cluster.ask("a", "POST", "/uncordon", naming(cluster.id("b")));
   EXPECT_EQ(again.status, 200U);
-  EXPECT_THAT(again.body, HasSubstr("was not cordoned"));
+  EXPECT_THAT(again.body, HasSubstr("is not cordoned"));
 }
 
 TEST(Cordon, of_a_node_that_is_off_is_shown_and_can_end) {
@@ -113,7 +113,7 @@ TEST(Cordon, is_refused_for_the_last_node_that_may_lead) {
   EXPECT_THAT(second.body, HasSubstr("Only " + cluster["a"].address() + " can be the goose now"));
   const auto last = cluster.ask("b", "POST", "/cordon", naming(cluster.id("a")));
   EXPECT_EQ(last.status, 409U);
-  EXPECT_THAT(last.body, AllOf(HasSubstr("last_leader"), HasSubstr("Uncordon another one")));
+  EXPECT_THAT(last.body, AllOf(HasSubstr("last_leader"), HasSubstr("Uncordon another voter")));
   EXPECT_EQ(cluster.goose(), "a");
 }
 
@@ -159,7 +159,7 @@ TEST(Cordon, of_an_observer_is_noted_by_itself_and_shown_by_the_goose) {
   }
   const auto answer = cluster.ask("a", "POST", "/cordon", naming(cluster.id(observer)));
   EXPECT_EQ(answer.status, 200U) << answer.body;
-  EXPECT_THAT(answer.body, HasSubstr("does not vote now"));
+  EXPECT_THAT(answer.body, HasSubstr("is not currently a voter"));
   ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "a", observer); }));
   cluster.kill(observer);
   cluster.restart(observer);

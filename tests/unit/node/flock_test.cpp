@@ -209,7 +209,7 @@ TEST(WatchingDucks, are_all_removed_if_many_leave_at_once) {
   for (const std::string& name : last) cluster.begin_to_stop(name);
   for (const std::string& name : last) {
     ASSERT_TRUE(cluster.until([&] { return cluster.ended(name).has_value(); })) << name;
-    EXPECT_THAT(cluster.log(name), Not(HasSubstr("stays a member")));
+    EXPECT_THAT(cluster.log(name), Not(HasSubstr("is still a member")));
   }
 }
 

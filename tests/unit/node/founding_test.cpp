@@ -72,7 +72,7 @@ TEST_F(Founding, is_repeated_if_the_majority_is_lost_before_the_first_goose) {
   EXPECT_NE(cluster.id("b"), wire::to_text(NodeId{2}));
   EXPECT_EQ(cluster.status("b").role, wire::ShownRole::restarting)
       << "rule 6: what it had promised";
-  EXPECT_THAT(cluster.log("b"), HasSubstr("this node's cluster never had a goose"));
+  EXPECT_THAT(cluster.log("b"), HasSubstr("lost its quorum before it ever elected a goose"));
   EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
 }
 
@@ -105,7 +105,7 @@ TEST_F(Founding, is_joined_by_an_observer_of_a_cluster_that_is_gone) {
   ASSERT_TRUE(cluster.until([this] {
     return cluster.agree() && cluster.status("d").cluster_id == cluster.status("a").cluster_id;
   }));
-  EXPECT_THAT(cluster.log("d"), HasSubstr("all voters of this node's cluster are gone"));
+  EXPECT_THAT(cluster.log("d"), HasSubstr("all the voters in this node's cluster are gone"));
 }
 
 }  // namespace

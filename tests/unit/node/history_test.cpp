@@ -147,7 +147,7 @@ TEST_F(SavedHistory, begins_anew_if_the_file_cannot_be_read) {
   for (const char* text : {"", "{\"cluster_id\":\"00", "ELF\x7f"}) {
     write(text);
     run([](History& it) { EXPECT_TRUE(it.of(cluster, 100).tenures.empty()); });
-    EXPECT_THAT(said, HasSubstr("cannot be read and begins anew")) << text;
+    EXPECT_THAT(said, HasSubstr("cannot read the history in")) << text;
   }
   std::filesystem::remove(path + "/history");
   std::filesystem::create_directory(path + "/history");
@@ -163,7 +163,7 @@ TEST_F(SavedHistory, begins_anew_in_another_cluster) {
     it.began(cluster, tenure(2), true);
     EXPECT_EQ(it.of(cluster, 100).tenures.size(), 2U);
   });
-  EXPECT_THAT(said, HasSubstr("is that of another cluster and begins anew"));
+  EXPECT_THAT(said, HasSubstr("belongs to a different cluster"));
 }
 
 }  // namespace

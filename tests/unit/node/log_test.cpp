@@ -115,9 +115,10 @@ TEST(Log, counts_the_lines_that_were_not_read_in_time) {
         ++written;
         continue;
       }
-      EXPECT_THAT(line,
-                  EndsWith("level=warn event=log msg=\"" + lost + " lines are missing here: " +
-                           "standard error was not read in time\" count=" + lost));
+      EXPECT_THAT(
+          line,
+          EndsWith("level=warn event=log msg=\"dropped " + lost +
+                   " log lines because standard error was not read fast enough\" count=" + lost));
       missing += std::stoul(lost);
     }
   }

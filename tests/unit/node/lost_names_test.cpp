@@ -51,7 +51,7 @@ TEST_F(LostNames, were_on_the_machine_that_has_died_as_the_goose) {
   const auto away = static_cast<std::uint64_t>((cluster.world().now() - died) / 1ms);
   const auto all = turns();
   ASSERT_EQ(all.size(), 2U);
-  EXPECT_EQ(all[0].cause, machine + " fell silent");
+  EXPECT_EQ(all[0].cause, machine + " stopped responding");
   EXPECT_EQ(all[0].cause_code, "silent");
   EXPECT_FALSE(all[0].is_guess("gap_ms"));
   ASSERT_TRUE(all[0].gap_ms);
@@ -75,7 +75,7 @@ TEST_F(LostNames, were_on_the_machine_that_has_died_before_the_goose) {
   until_it_is_on_a_machine(*first, *second);
   const auto all = turns();
   ASSERT_EQ(all.size(), 2U);
-  EXPECT_EQ(all[0].cause, machine + " fell silent");
+  EXPECT_EQ(all[0].cause, machine + " stopped responding");
   ASSERT_TRUE(all[0].gap_ms);
   EXPECT_GT(*all[0].gap_ms, 3000U);
 }
@@ -96,7 +96,7 @@ TEST(NameHistory, know_that_a_command_had_to_end_without_a_goose) {
       .id = NodeId{2}, .until = began + 60s, .is_guess = false, .unnoticed = 1250ms};
   ASSERT_TRUE(turns.update({again}, Term{2}, began + 70s, goose));
   const wire::PastTenure turn = turns.of("mail").front();
-  EXPECT_EQ(turn.cause, "there was no goose, so its command on a:4001 ended");
+  EXPECT_EQ(turn.cause, "the service stopped on a:4001 for lack of a goose");
   EXPECT_EQ(turn.gap_ms, 11250U);
   EXPECT_TRUE(turn.is_guess("gap_ms")) << "the longest time that is possible";
 }

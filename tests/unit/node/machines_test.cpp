@@ -103,7 +103,7 @@ TEST_F(Machines, goose_without_the_command_hands_over_to_a_node_that_has_it) {
   start();
   const std::size_t able = start(worker());
   EXPECT_TRUE(becomes_goose(able));
-  EXPECT_THAT(log, HasSubstr("can do the work, and n1:4001 cannot"));
+  EXPECT_THAT(log, HasSubstr("can run the workload but n1:4001 cannot"));
   cluster.run_for(10s);
   EXPECT_EQ(cluster.goose(), able);
 }
@@ -132,7 +132,7 @@ TEST_F(Machines, handover_to_a_node_without_the_command_is_refused) {
   cluster.run_for(2s);
   const auto refused = post("/handover", "to", watcher);
   EXPECT_EQ(refused.status, 409U);
-  EXPECT_THAT(refused.body, HasSubstr("runs without a command"));
+  EXPECT_THAT(refused.body, HasSubstr("was started without a command"));
   EXPECT_EQ(cluster.goose(), 0U) << "the command was not interrupted";
   EXPECT_EQ(post("/handover", "to", able).status, 200U);
 }
@@ -143,12 +143,15 @@ TEST_F(Machines, cordon_of_the_last_node_with_the_command_warns_of_that) {
   start();
   ASSERT_TRUE(has_voters(3));
   cluster.run_for(2s);
-  EXPECT_THAT(post("/cordon", "node", able).body, HasSubstr("Only n1:4001 can do the work now"));
-  EXPECT_THAT(post("/cordon", "node", 0).body, HasSubstr("Nobody does the work now"));
-  EXPECT_THAT(log, Not(HasSubstr("nobody does the work: this node")));
+  EXPECT_THAT(post("/cordon", "node", able).body,
+              HasSubstr("Only n1:4001 can run the workload now"));
+  EXPECT_THAT(post("/cordon", "node", 0).body, HasSubstr("workload is not running anywhere"));
+  EXPECT_THAT(log, Not(HasSubstr("the workload is not running: this node")));
   cluster.run_for(20s);
-  EXPECT_THAT(log, HasSubstr("nobody does the work: this node is the goose and runs without a "
-                             "command"));
+  EXPECT_THAT(
+      log,
+      HasSubstr(
+          "the workload is not running: this node is the goose but was started without a command"));
 }
 
 TEST_F(Machines, goose_is_followed_by_the_highest_priority_and_stays_when_that_one_returns) {
@@ -184,7 +187,7 @@ TEST_F(Machines, observer_never_gets_a_vote_and_nobody_calls_it_slow) {
   cluster.run_for(60s);
   EXPECT_EQ(leading().voters, 3U);
   EXPECT_EQ(leading().observers, 2U);
-  EXPECT_THAT(log, Not(HasSubstr("answers too late to vote")));
+  EXPECT_THAT(log, Not(HasSubstr("responds too slowly to be a voter")));
 }
 
 TEST_F(Machines, voter_that_only_watches_now_gives_its_vote_to_another_node) {
@@ -239,7 +242,7 @@ TEST_F(Machines, status_says_when_two_silent_voters_of_five_are_dropped) {
   cluster.kill_both(3);
   cluster.kill_both(4);
   ASSERT_TRUE(cluster.run_until([&] { return leading().voters_connected == 3U; }, 10s));
-  const std::string soon = "the goose drops the silent voters, and then one may fail again";
+  const std::string soon = "the goose will drop the unreachable voters";
   EXPECT_THAT(leading().cause, HasSubstr(" s " + soon));
   ASSERT_TRUE(cluster.run_until([&] { return leading().tolerates == 1U; }, 150s));
   EXPECT_THAT(leading().cause, Not(HasSubstr(soon)));

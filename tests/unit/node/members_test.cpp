@@ -208,7 +208,7 @@ TEST(Members, node_that_upkeep_dropped_returns_under_a_new_id) {
   EXPECT_EQ(cluster.status("c").role, ShownRole::joining) << "no operator has removed it";
   ASSERT_TRUE(cluster.until([&] { return cluster["c"].id() != old && cluster.agree(); }));
   EXPECT_EQ(cluster.status("c").starts, 1U);
-  EXPECT_THAT(cluster.log("c"), HasSubstr(" becomes "));
+  EXPECT_THAT(cluster.log("c"), HasSubstr("event=new_id"));
 }
 
 }  // namespace

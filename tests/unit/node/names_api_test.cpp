@@ -42,7 +42,7 @@ TEST_F(SharedNames, are_an_empty_list_in_a_cluster_without_names) {
     EXPECT_EQ(cluster.ask(node, "GET", "/names").body, R"({"names":[]})");
     const auto answer = cluster.ask(node, "GET", "/names/mail/status");
     EXPECT_EQ(answer.status, 404U);
-    EXPECT_THAT(answer.body, HasSubstr("No machine has mail or waits for it."));
+    EXPECT_THAT(answer.body, HasSubstr("No machine is running mail or waiting to run it."));
     EXPECT_EQ(code(node, "GET", "/names/mail/goose"), 404U);
     EXPECT_EQ(code(node, "POST", "/names/mail/handover", "{}"), 404U);
   }
@@ -186,15 +186,16 @@ TEST_F(SharedNames, move_where_an_operator_wants_them) {
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   const auto alone = cluster.ask("c", "POST", "/names/mail/handover", "{}");
   EXPECT_EQ(alone.status, 409U);
-  EXPECT_THAT(alone.body, HasSubstr("No other machine waits for mail."));
+  EXPECT_THAT(alone.body, HasSubstr("There is no spare to take over mail."));
   NameRunner second{cluster, "c", "mail"};
   ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
   const auto to = [&](const std::string& node) {
     return cluster.ask("c", "POST", "/names/mail/handover",
                        R"({"to":")" + cluster.id(node) + R"("})");
   };
-  EXPECT_THAT(to("a").body, HasSubstr("does not wait for mail"));
-  EXPECT_THAT(to("b").body, HasSubstr("mail is on " + cluster["b"].address() + " already."));
+  EXPECT_THAT(to("a").body, HasSubstr("is not a spare for mail"));
+  EXPECT_THAT(to("b").body,
+              HasSubstr("mail is on " + cluster["b"].address() + ", so there is nothing to move."));
   const auto moved = to("c");
   EXPECT_EQ(moved.status, 200U) << moved.body;
   EXPECT_THAT(moved.body, HasSubstr("mail is on " + cluster["c"].address() + "."));
@@ -213,7 +214,8 @@ TEST_F(SharedNames, move_only_when_their_command_has_ended) {
   first.clings(true);
   const auto asked = cluster.ask("a", "POST", "/names/mail/handover", "{}");
   EXPECT_EQ(asked.status, 202U) << asked.body;
-  EXPECT_THAT(asked.body, HasSubstr("mail leaves " + cluster["b"].address() + " as soon as"));
+  EXPECT_THAT(asked.body,
+              HasSubstr("mail will move off " + cluster["b"].address() + " as soon as"));
   EXPECT_TRUE(first.has_name());
   first.clings(false);
   EXPECT_TRUE(cluster.until([&] { return second.has_name(); }));
@@ -256,8 +258,8 @@ TEST_F(SharedNames, say_so_while_their_machine_is_silent) {
   EXPECT_EQ(mail.runners, 1U);
   const wire::NameStatus it = status("c", "mail");
   EXPECT_FALSE(it.goose);
-  EXPECT_THAT(it.cause, HasSubstr("its machine localhost:"));
-  EXPECT_THAT(it.cause, HasSubstr(" is silent; free in "));
+  EXPECT_THAT(it.cause, HasSubstr("localhost:"));
+  EXPECT_THAT(it.cause, HasSubstr(" is not responding; another machine can take over in "));
   EXPECT_EQ(code("a", "GET", "/names/mail/duck"), 503U);
   ASSERT_TRUE(cluster.until([&] { return second.has_name(); }));
   EXPECT_EQ(status("a", "mail").goose->id, cluster["c"].id());
@@ -269,7 +271,7 @@ TEST_F(SharedNames, need_a_short_promise_and_say_so) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return !names("a").names.empty(); }));
   EXPECT_THAT(status("c", "mail").cause,
-              HasSubstr("a promise of at most 5s, and it is 6s: type `duckduckgoose set promise"));
+              HasSubstr("at most 5s, but it is set to 6s; run `duckduckgoose set promise"));
   EXPECT_FALSE(runner.has_name());
 }
 
@@ -309,7 +311,7 @@ TEST_F(SharedNames, have_a_history) {
   const wire::PastTenure last = turns("a")[0];
   EXPECT_EQ(last.goose.id, cluster["c"].id());
   EXPECT_EQ(last.cause_code, "moved");
-  EXPECT_EQ(last.cause, "an operator moved it away from " + cluster["b"].address());
+  EXPECT_EQ(last.cause, "an operator moved the service from " + cluster["b"].address());
   EXPECT_EQ(last.because, "a new disk");
   EXPECT_FALSE(last.until);
   const wire::PastTenure before = turns("a")[1];

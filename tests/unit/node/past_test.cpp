@@ -55,7 +55,7 @@ TEST_F(Past, goose_that_has_just_started_hears_why_the_last_one_is_gone) {
   cluster.kill("b");
   cluster.restart("a");
   ASSERT_TRUE(leads("a"));
-  const std::string why = "no contact with the goose " + dead;
+  const std::string why = "the previous goose, " + dead + ", did not respond";
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").cause.contains(why); }));
   const auto tenures = seen_by("a");
   EXPECT_THAT(tenures[0].cause, HasSubstr(why));

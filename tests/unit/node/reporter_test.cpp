@@ -32,7 +32,7 @@ TEST(Reporter, warns_of_a_voter_that_is_missing) {
   const std::string lost = cluster.status("c").address;
   cluster.kill("c");
   ASSERT_TRUE(cluster.until([&] {
-    return !lines_with(cluster.log("a"), {"event=voters", "1 of 3 voters unreachable: " + lost})
+    return !lines_with(cluster.log("a"), {"event=voters", "1 of 3 voters is unreachable: " + lost})
                 .empty();
   }));
 }
@@ -47,8 +47,9 @@ TEST(Reporter, warns_as_long_as_there_is_no_goose_after_growing_pauses) {
     warnings = lines_with(cluster.log("a"), {"event=no_goose", "no goose for "});
     return warnings.size() == 3;
   }));
-  EXPECT_THAT(warnings, Each(AllOf(HasSubstr("level=warn"), HasSubstr("2 of 3 voters unreachable"),
-                                   Not(HasSubstr("recover")))));
+  EXPECT_THAT(warnings,
+              Each(AllOf(HasSubstr("level=warn"), HasSubstr("2 of 3 voters are unreachable"),
+                         Not(HasSubstr("recover")))));
   const auto seconds = [](const std::string& line) {
     return std::stod(line.substr(line.find("no goose for ") + 13));
   };
@@ -93,8 +94,8 @@ TEST(Reporter, explains_in_few_lines_that_the_data_are_old) {
   }
   const std::size_t before = cluster.log("a").size();
   cluster.start_as("old", cluster.settings("backup"));
-  ASSERT_TRUE(
-      cluster.until([&] { return cluster.log("old").contains("an old copy of the data"); }));
+  const std::string why = "the data directory is an old copy";
+  ASSERT_TRUE(cluster.until([&] { return cluster.log("old").contains(why); }));
   cluster.run_for(4s);
   // For each of two other nodes two sentences at once, and then one after 1, 2 and 4 s.
   EXPECT_LE(lines_with(cluster.log("old"), {"event=link"}).size(), 10U);

@@ -67,7 +67,7 @@ TEST_F(RunnerServer, end_if_they_say_something_wrong) {
   twice.greet("mail");
   twice.greet("web");
   EXPECT_TRUE(cluster.until([&] { return twice.has_ended; }));
-  EXPECT_THAT(cluster.log("a"), HasSubstr("a runner said something wrong"));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("a runner that sent an invalid message"));
 }
 
 TEST_F(RunnerServer, end_after_the_hello_if_there_is_no_common_version) {
@@ -93,7 +93,7 @@ TEST_F(RunnerServer, are_for_a_limited_number_of_names) {
     runners.emplace_back(cluster).greet("name" + std::to_string(i));
     cluster.run_for(1ms);
   }
-  EXPECT_THAT(runners.back().heard, HasSubstr("this node has 256 services already"));
+  EXPECT_THAT(runners.back().heard, HasSubstr("reached its limit of 256 services"));
   EXPECT_TRUE(runners.back().has_ended);
   EXPECT_FALSE(runners.front().has_ended);
 }
@@ -104,7 +104,7 @@ TEST_F(RunnerServer, are_for_a_limited_number_of_runners_at_the_same_time) {
   const auto is_refused = [&] {
     runners.emplace_back(cluster).greet("mail");
     cluster.run_for(1ms);
-    return runners.back().heard.contains("this node has too many runners already");
+    return runners.back().heard.contains("already has too many runners");
   };
   for (std::size_t i = 0; i < node::RunnerServer::runners_max; ++i) ASSERT_FALSE(is_refused()) << i;
   for (int i = 0; i < 2; ++i) EXPECT_TRUE(is_refused());

@@ -19,7 +19,7 @@ TEST(Start, with_a_port_in_use_touches_no_data) {
   const ProcessExit failure = cluster.why_not(settings);
   EXPECT_EQ(failure.exit_code, exit_code::in_use);
   EXPECT_THAT(failure.message,
-              AllOf(HasSubstr(cluster["a"].address()), HasSubstr("another process")));
+              AllOf(HasSubstr(cluster["a"].address()), HasSubstr("already in use")));
   EXPECT_FALSE(cluster.disk().has("/b"));
 }
 
@@ -84,7 +84,7 @@ TEST(Start, on_all_addresses_is_shown_as_localhost) {
   const wire::Status status = cluster.status("a");
   EXPECT_EQ(status.address, "localhost" + port);
   EXPECT_EQ(status.goose->address, status.address);
-  EXPECT_EQ(status.cause, status.address + " founded the cluster");
+  EXPECT_EQ(status.cause, status.address + " created the cluster");
 }
 
 TEST(Start, under_another_cluster_name_is_refused) {
@@ -113,17 +113,18 @@ TEST(Start, logs_the_data_directory_the_settings_and_the_cluster) {
   Settings settings = cluster.settings("a");
   settings.sources = {{"port", "0", "--port"}, {"cluster", "default", "default"}};
   cluster.start_as("a", settings);
-  EXPECT_THAT(cluster.log("a"), HasSubstr("its data are in /a"));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("data directory /a"));
   EXPECT_THAT(cluster.log("a"), HasSubstr("port = 0 (--port)"));
-  EXPECT_THAT(cluster.log("a"), HasSubstr("founds cluster default"));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("creating single-node cluster default"));
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a"; }));
   cluster.start("b", {"a"});
   cluster.start("c", {"a"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("c").voters == 3U; }));
   for (const char* name : {"a", "b", "c"}) cluster.kill(name);
   cluster.restart("c");
-  EXPECT_THAT(cluster.log("c"),
-              HasSubstr("resumes cluster default: a goose needs 1 more of localhost:"));
+  EXPECT_THAT(
+      cluster.log("c"),
+      HasSubstr("rejoining cluster default: a quorum needs 1 more of these voters: localhost:"));
   EXPECT_THAT(cluster.log("c"), Not(HasSubstr("reset"))) << "an operator might type it in a hurry";
 }
 
@@ -145,8 +146,8 @@ TEST(Start, founds_a_cluster_with_tokens_of_the_present_time) {
 TEST(Joiner, waits_for_ever_and_names_the_silent_targets) {
   TestCluster cluster;
   cluster.start("b", {"localhost:1"});
-  ASSERT_TRUE(
-      cluster.until([&] { return cluster.status("b").cause.contains("localhost:1 (refused)"); }));
+  ASSERT_TRUE(cluster.until(
+      [&] { return cluster.status("b").cause.contains("localhost:1 (connection refused)"); }));
   EXPECT_EQ(cluster.status("b").cause_code, "waiting_to_found");
   EXPECT_EQ(cluster.status("b").role, wire::ShownRole::waiting);
   cluster.run_for(500ms);
@@ -164,7 +165,7 @@ TEST(Joiner, works_in_a_cluster_without_a_majority) {
   cluster.start("d", {"a"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("d").cluster_id.has_value(); }));
   EXPECT_EQ(cluster.status("d").cluster_id, cluster.status("a").cluster_id);
-  EXPECT_THAT(cluster.log("d"), HasSubstr("knows no goose now"));
+  EXPECT_THAT(cluster.log("d"), HasSubstr("currently sees no goose"));
 }
 
 TEST(Joiner, ends_if_the_cluster_has_another_name) {

@@ -73,9 +73,12 @@ TEST(Strangers, that_send_a_malformed_frame_lose_only_their_link) {
   cluster.found({"a"}, 1);
   const auto token = cluster.status("a").token;
   const std::vector<std::pair<std::string, std::string>> malformed{
-      {"", "not JSON at byte 0: incomplete JSON"}, {"{", "not JSON at byte 1: incomplete JSON"},
-      {"[]", "a frame must be an object"},         {"nonsense", "not JSON at byte 0: syntax error"},
-      {R"({"type":5})", "type: must be a string"}, {R"({"type":"hello"})", "protocol: is missing"}};
+      {"", "invalid JSON at byte 0: incomplete JSON"},
+      {"{", "invalid JSON at byte 1: incomplete JSON"},
+      {"[]", "a frame must be an object"},
+      {"nonsense", "invalid JSON at byte 0: syntax error"},
+      {R"({"type":5})", "type: must be a string"},
+      {R"({"type":"hello"})", "protocol: missing required key"}};
   for (const auto& [frame, why] : malformed) {
     Stranger stranger{cluster, "a"};
     stranger.say(frame);
@@ -85,7 +88,7 @@ TEST(Strangers, that_send_a_malformed_frame_lose_only_their_link) {
   stranger.say(wire::encode(member_of(stranger.theirs())));
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == 1U; }));
   stranger.say("{\"type\":\"heartbeat\"}");
-  EXPECT_EQ(stranger.end(), "saves: is missing");
+  EXPECT_EQ(stranger.end(), "saves: missing required key");
   EXPECT_EQ(cluster.goose(), "a");
   EXPECT_EQ(cluster.status("a").token, token);
 }
@@ -164,7 +167,7 @@ TEST(Strangers, that_were_greeted_before_it_joined_are_not_linked) {
   cluster.restart("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   early.say(wire::encode(member));
-  EXPECT_THAT(early.end(), HasSubstr("it has joined a cluster meanwhile"));
+  EXPECT_THAT(early.end(), HasSubstr("it has joined a cluster since"));
 }
 
 TEST(Strangers, of_another_cluster_are_refused_with_a_reason) {
@@ -268,7 +271,7 @@ TEST(Strangers, of_another_cluster_at_a_voters_address_are_the_cause_in_status) 
   cluster.start_as("other", place);
   cluster.kill("b");
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").cause_code == "foreign_cluster"; }));
-  EXPECT_THAT(cluster.status("a").cause, HasSubstr("another cluster"));
+  EXPECT_THAT(cluster.status("a").cause, HasSubstr("a different cluster"));
   EXPECT_EQ(cluster.status("other").mode, wire::Mode::goose);
 }
 
@@ -283,7 +286,7 @@ TEST(Strangers, of_another_cluster_with_the_same_name_are_noticed_by_a_lone_vote
   for (const char* name : {"a", "b"}) {
     EXPECT_TRUE(cluster.until([&] {
       return cluster.status(name).cause.contains(
-          "is in another cluster that is also named default");
+          "belongs to a different cluster that is also named default");
     })) << name;
     EXPECT_EQ(cluster.status(name).mode, wire::Mode::goose) << name;
   }
@@ -304,7 +307,7 @@ TEST(Strangers, at_the_address_of_a_lost_voter_are_dialled_after_growing_waits) 
   // Each line says how many lines were left out before it.
   const std::string& log = cluster.log("new");
   int refused = 0;
-  const std::string refusal = "waits for this host's old node";
+  const std::string refusal = "still expects the previous node";
   for (auto at = log.find(refusal); at != std::string::npos; at = log.find(refusal, at + 1)) {
     ++refused;
     const auto count = log.find(" (", at);
@@ -332,7 +335,7 @@ TEST(Strangers, that_are_clones_are_refused_and_both_nodes_say_so) {
   cluster.found({"a", "b", "c"}, 3);
   copy(cluster, "c", "clone");
   cluster.start("clone");
-  const std::string text = "copies of its data";
+  const std::string text = "copies of the same data directory";
   ASSERT_TRUE(cluster.until([&] { return cluster.log("clone").contains(text); }));
   EXPECT_TRUE(cluster.log("clone").contains("`duckduckgoose reset --data "));
   ASSERT_TRUE(cluster.until([&] { return cluster.log("a").contains(text); }));
@@ -351,7 +354,7 @@ TEST(Strangers, that_are_clones_of_the_goose_do_not_change_its_address) {
   ASSERT_EQ(cluster.ask("b", "POST", "/handover", to_a).status, 200U);
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   cluster.start("clone");
-  ASSERT_TRUE(cluster.until([&] { return cluster.log("b").contains("copies of its data"); }));
+  ASSERT_TRUE(cluster.until([&] { return cluster.log("b").contains("copies of the same data"); }));
   EXPECT_EQ(cluster.status("b").goose->address, cluster["a"].address());
 }
 
@@ -375,8 +378,8 @@ TEST(Strangers, with_an_old_copy_of_the_data_are_refused) {
   cluster.kill("old");
   cluster.restart(
       "old");  // now it has more starts than the others have seen, but still fewer saves
-  ASSERT_TRUE(
-      cluster.until([&] { return cluster.log("old").contains(": an old copy of the data"); }));
+  const std::string why = ": the data directory is an old copy";
+  ASSERT_TRUE(cluster.until([&] { return cluster.log("old").contains(why); }));
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a" || cluster.goose() == "b"; }));
   EXPECT_GE(cluster.status(cluster.goose()).term->value, term->value);
 }

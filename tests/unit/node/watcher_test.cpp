@@ -53,7 +53,7 @@ TEST_F(Watcher, gives_its_names_up_and_gets_none_while_it_is_cordoned) {
     const std::string whom = R"({"node":")" + cluster.id(name) + R"("})";
     const auto cordon = cluster.ask("b", "POST", "/cordon", whom);
     EXPECT_EQ(cordon.status, 200U) << cordon.body;
-    EXPECT_THAT(cordon.body, HasSubstr("never the goose anyway"));
+    EXPECT_THAT(cordon.body, HasSubstr("never becomes the goose anyway"));
     ASSERT_TRUE(cluster.until([&] { return other.has_name(); }, 10s)) << name;
     EXPECT_TRUE(shown(name, name).cordoned.value_or(false)) << name;
     other.end();

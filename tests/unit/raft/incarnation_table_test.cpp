@@ -100,10 +100,12 @@ TEST(Message, that_was_refused_is_told_to_its_sender_and_traced_on_both_sides) {
   Raft raft = node();
   const Message foreign = beat({.id = n2, .to = n3});
   const Effects here = raft.step(at(1ms), Received{foreign});
-  EXPECT_EQ(to_text(here.trace.front()), "refused 0000000000000002: to another node");
+  EXPECT_EQ(to_text(here.trace.front()),
+            "refused 0000000000000002: the message was meant for a different node");
   Raft sender = node({.self = n2});
   const Effects there = sender.step(at(1ms), Received{here.send.front()});
-  EXPECT_EQ(to_text(there.trace.front()), "was refused by 0000000000000001: to another node");
+  EXPECT_EQ(to_text(there.trace.front()),
+            "was refused by 0000000000000001: the message was meant for a different node");
   EXPECT_TRUE(there.send.empty());
 }
 

@@ -167,7 +167,7 @@ TEST(NextGoose, is_not_needed_if_it_could_not_remove_the_one_before) {
   EXPECT_EQ(it.tenures, 0U) << it.log;
   EXPECT_EQ(it.cluster.goose(), goose);
   EXPECT_THAT(answers, testing::SizeIs(2));
-  EXPECT_THAT(answers, testing::Each(HasSubstr("does not answer")));
+  EXPECT_THAT(answers, testing::Each(HasSubstr("is not responding")));
 }
 
 }  // namespace

@@ -215,7 +215,7 @@ TEST(SimCluster, a_goose_says_which_nodes_are_too_far_away_to_vote) {
   cluster.start(cluster.add(settings));
   settings.expect.reset();
   for (int i = 0; i < 2; ++i) cluster.start(cluster.add(settings));
-  const auto is_said = [&] { return log.contains("10.0.0.3:4001 answers too late to vote"); };
+  const auto is_said = [&] { return log.contains("10.0.0.3:4001 responds too slowly"); };
   EXPECT_TRUE(cluster.run_until(is_said, 30s)) << log;
   EXPECT_EQ(cluster.status(0).voters, 1U);
 }

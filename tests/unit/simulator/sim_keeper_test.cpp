@@ -145,7 +145,7 @@ TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is
   EXPECT_EQ(std::ranges::count(it.programs, old + " on-duck starts"), 1);
   it.expect_cleaned_up_first(old);
   EXPECT_TRUE(it.cluster.status(it.goose).healthy);
-  EXPECT_THAT(log, Not(HasSubstr("the keeper is late")));
+  EXPECT_THAT(log, Not(HasSubstr("the keeper has not reacted")));
 }
 
 // n2 answers late, and n3 answers in time. So the lease is longer as soon as n3 has a vote, too. If
@@ -157,9 +157,9 @@ TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters
   const std::size_t second = it.cluster.add(it.settings);
   bool is_saving = false;
   it.cluster.on_line = [&](std::size_t, std::string_view line) {
-    if (line.contains("two more nodes can vote")) {
+    if (line.contains("two more nodes are available")) {
       world.call(it.cluster[second].process(), [&] { world.spend(150ms); });
-    } else if (line.contains("2 voters survive no failure")) {
+    } else if (line.contains("2 voters cannot survive a failure")) {
       is_saving = true;
       world.faults.save_time = 1500ms;
     }
@@ -177,7 +177,7 @@ TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters
 TEST(SimKeeper, runs_a_hook_that_was_stopped_again_before_the_next_goose_begins) {
   Working it{[](supervise::JobSettings&) {}, 1};
   it.cluster.on_line = [&](std::size_t, std::string_view line) {
-    if (line.contains("two more nodes can vote")) it.cluster.world.faults.save_time = 1500ms;
+    if (line.contains("two more nodes are available")) it.cluster.world.faults.save_time = 1500ms;
     if (line.contains("event=stood_still")) it.cluster.world.faults.save_time = 1ms;
   };
   it.cluster.world.programs.behaviour = [&](const fake::Program& program) {
