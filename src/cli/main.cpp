@@ -30,7 +30,7 @@ namespace {
 /// A full disk may have cut what was printed, for example a key that is written to a file.
 int success_if_printed() {
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code::success;
-  cli::print_error("the output could not be written");
+  cli::print_error("cannot write to standard output");
   return exit_code::disk;
 }
 

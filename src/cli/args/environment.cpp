@@ -48,9 +48,9 @@ std::optional<std::pair<std::string, std::string>> key_and_value(std::string_vie
 Environment::Environment(Variables variables) : variables_{std::move(variables)} {
   const auto port = variables_.find("DUCK_PORT");
   if (port != variables_.end() && port->second.starts_with("tcp://")) {
-    warnings_.push_back("DUCK_PORT is " + wire::quoted(port->second) +
-                        ", which Kubernetes sets for a Service named duck: ignored; to choose the "
-                        "port, use --port or give the Service another name");
+    warnings_.push_back("ignoring DUCK_PORT: " + wire::quoted(port->second) +
+                        " was set by Kubernetes for a Service named duck; to choose the port, use "
+                        "--port or rename the Service");
     variables_.erase(port);
   }
 }
@@ -78,7 +78,7 @@ Environment Environment::changed(const std::vector<std::string_view>& without,
 }
 
 std::string Environment::UnknownVariable::warning() const {
-  return name + " is no setting of this version: ignored" +
+  return "ignoring " + name + ": this version has no such setting" +
          (meant.empty() ? "" : "; did you mean " + std::string{meant} + "?");
 }
 

@@ -220,14 +220,15 @@ Expected<void> confirm(const Values& values, const std::string& cluster,
   if (const auto given = values.find(Opt::confirm)) {
     typed = given->text;
   } else if (may_ask) {
-    std::cout << "Type the cluster's name to go on: " << std::flush;
+    std::cout << "Type the cluster's name to continue: " << std::flush;
     if (has_something_to_read()) std::getline(std::cin, typed);
     if (!is_terminal(STDIN_FILENO)) std::cout << "\n" << std::flush;
   }
   if (typed == cluster) return {};
-  return refuse(exit_code::usage,
-                "{0}: the cluster's name is {1}, and {2} was given; type {1}, or add --confirm {1}",
-                not_done, cluster, wire::quoted(typed));
+  return refuse(
+      exit_code::usage,
+      "{0}: {2} does not match the cluster's name; enter {1} at the prompt, or add --confirm {1}",
+      not_done, cluster, wire::quoted(typed));
 }
 
 }  // namespace duckduckgoose::cli

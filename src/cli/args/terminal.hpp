@@ -107,7 +107,7 @@ void print_error(std::string_view message);
 /// Asks the user to type the cluster's name before an action that cannot be undone. --confirm gives
 /// the name without the question. A script may also write the name to standard input within 5 s.
 /// With --quiet or --json there is no question. A wrong name is an error with exit code 2, whose
-/// message begins with `not_done`, such as "not recovered".
+/// message begins with `not_done`, such as "recovery cancelled".
 [[nodiscard]] Expected<void> confirm(const Values& values, const std::string& cluster,
                                      std::string_view not_done);
 

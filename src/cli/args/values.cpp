@@ -19,10 +19,10 @@
 namespace duckduckgoose::cli {
 
 std::string flaw_in_path(std::string_view path) {
-  if (path.starts_with('~')) return "begins with ~, which only a shell replaces: write it in full";
+  if (path.starts_with('~')) return "starts with ~, which only a shell expands; use the full path";
   if (path.contains('$') || path.contains(" #")) return wire::common_mistake(path);
   const std::string meant = wire::normalize(path);
-  return meant == path ? "" : "has more around it than a path: write " + meant;
+  return meant == path ? "" : "contains stray characters; use " + meant;
 }
 
 bool is_placeholder(std::string_view value) {
@@ -51,7 +51,7 @@ std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view 
 }
 
 std::unexpected<CliError> refuse_value(const SettingValue& value, std::string_view flaw) {
-  return bad_value(value, wire::quoted(value.text).append(" ").append(flaw));
+  return bad_value(value, fmt::format("invalid value {}: {}", wire::quoted(value.text), flaw));
 }
 
 std::optional<bool> yes_or_no(std::string_view word) {
@@ -87,8 +87,7 @@ Expected<bool> Values::is_on(Opt opt) const {
   if (!value) return false;
   if (has_flag(opt) && !spec_of(opt).has_value()) return true;
   if (const auto answer = yes_or_no(value->text)) return *answer;
-  return refuse_value(*value,
-                      "is neither on nor off: write 1, true, yes or on, else 0, false, no or off");
+  return refuse_value(*value, "expected yes or no (or true/false, on/off, 1/0)");
 }
 
 std::optional<int> whole_number(std::string_view text, int min, int max) {
@@ -127,7 +126,7 @@ Expected<std::vector<std::string>> Values::list(Opt opt) const {
   if (!value) return std::vector<std::string>{};
   std::vector<std::string> items = wire::items_in(value->text);
   if (items.empty() || !wire::common_mistake(value->text).empty()) {
-    return refuse_value(*value, "is no list: write items with commas between them");
+    return refuse_value(*value, "expected a comma-separated list");
   }
   return items;
 }
@@ -140,7 +139,7 @@ Expected<std::optional<std::string>> Values::word(Opt opt) const {
   const std::vector<std::string> known = wire::items_in(spec_of(opt).words);
   if (std::ranges::find(known, word) == known.end()) {
     const std::string others = fmt::format("{}", fmt::join(known.begin(), known.end() - 1, ", "));
-    return refuse_value(*value, fmt::format("is none of {} or {}", others, known.back()));
+    return refuse_value(*value, fmt::format("expected {} or {}", others, known.back()));
   }
   return word;
 }
@@ -165,12 +164,12 @@ Expected<std::uint16_t> Values::port() const {
 Expected<SettingValue> Values::data_directory() const {
   if (auto value = find(Opt::data)) {
     if (wire::normalize(value->text).empty()) {
-      return bad_value(*value, "the name of the data directory is empty");
+      return bad_value(*value, "the data directory path is empty");
     }
     const std::string flaw = flaw_in_path(value->text);
     std::error_code error;
     if (!flaw.empty() && !std::filesystem::exists(value->text, error)) {
-      return refuse_value(*value, flaw);
+      return bad_value(*value, wire::quoted(value->text) + " " + flaw);
     }
     return *std::move(value);
   }
@@ -181,10 +180,9 @@ Expected<SettingValue> Values::data_directory() const {
     return SettingValue{.text = state->substr(0, state->find(':')), .source = "STATE_DIRECTORY"};
   }
   if (*port_number == 0) {
-    return refuse(
-        exit_code::usage,
-        "--port 0 takes another port at each start, so the data directory cannot be named "
-        "after it; name one with --data DIR");
+    return refuse(exit_code::usage,
+                  "--port 0 requires --data DIR, because the default data directory is named after "
+                  "the port, which would change on every start");
   }
   const std::filesystem::path mine =
       std::filesystem::path{"duckduckgoose"} / std::to_string(*port_number);
@@ -198,7 +196,7 @@ Expected<SettingValue> Values::data_directory() const {
   if (!home) {
     return refuse(
         exit_code::configuration,
-        "there is no place for the data: HOME is not set; name a directory with --data DIR");
+        "cannot choose a data directory because HOME is not set; specify one with --data DIR");
   }
   return SettingValue{.text = (std::filesystem::path{*home} / ".local/state" / mine).string(),
                       .source = "default"};
@@ -212,15 +210,15 @@ Expected<std::string> Values::node_to_ask() const {
   if (!port_number) return std::unexpected(port_number.error());
   if (*port_number == 0) {
     return refuse(exit_code::usage,
-                  "DUCK_PORT is 0, so no port is known to ask at; use --node HOST:PORT");
+                  "cannot determine the node's port because DUCK_PORT is 0; use --node HOST:PORT");
   }
   return "localhost:" + std::to_string(*port_number);
 }
 
 Expected<void> check_name(const std::string& typed, Capitals capitals) {
   const auto refused = [&typed](const std::string& why, std::string_view meant) {
-    return refuse(exit_code::usage, "--name: {} {}{}", wire::quoted(typed), why,
-                  meant.empty() ? "" : ": type " + std::string{meant});
+    return refuse(exit_code::usage, "--name: invalid service name {}: {}{}", wire::quoted(typed),
+                  why, meant.empty() ? "" : "; use " + std::string{meant});
   };
   constexpr std::string_view of_unit = ".service";
   std::string meant = capitals == Capitals::taken ? typed : wire::to_lower(typed);
@@ -229,20 +227,20 @@ Expected<void> check_name(const std::string& typed, Capitals capitals) {
   meant = meant.substr(0, meant.find('@'));
   if (!names::is_name(meant)) meant.clear();
   if (typed.ends_with(of_unit)) {
-    return refused("is the name of a unit, and not of what it runs", meant);
+    return refused("this is the name of a systemd unit", meant);
   }
   if (typed.contains('@')) {
-    return refused("has an @: a service belongs to no machine, because it moves", meant);
+    return refused("it must not contain @, because a service is not tied to one machine", meant);
   }
   if (!names::is_name(typed)) {
-    const std::string letters = capitals == Capitals::taken ? "letters" : "small letters";
-    return refused("is no name: a name has 1 to 64 " + letters +
-                       ", digits, '.', '_' and '-', and begins with a letter or a digit",
+    const std::string letters = capitals == Capitals::taken ? "letters" : "lowercase letters";
+    return refused("expected 1 to 64 " + letters +
+                       ", digits, '.', '_' or '-', starting with a letter or a digit",
                    "");
   }
   if (typed != meant) {
     return refused(
-        "has capital letters, and would be another service than " + meant + " on the next machine",
+        "it contains uppercase letters, so it would not match " + meant + " on other machines",
         meant);
   }
   return {};

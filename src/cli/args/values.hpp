@@ -97,7 +97,7 @@ class Values {
 [[nodiscard]] std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view rule);
 
 /// Makes the error for a bad value, like bad_value(). The message quotes the value and appends
-/// `flaw`, such as "is no port: a whole number from 1 to 65535".
+/// `flaw`, such as "expected a number from 1 to 255".
 [[nodiscard]] std::unexpected<CliError> refuse_value(const SettingValue& value,
                                                      std::string_view flaw);
 

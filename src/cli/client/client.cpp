@@ -126,7 +126,8 @@ Expected<MembersAnswer> ask_all_pages(const TargetNode& asked) {
     if (*page.next <= std::exchange(last, *page.next)) break;
     target = "/members?after=" + wire::to_text(*page.next);
   }
-  return std::unexpected(not_understood(asked, "its list of members does not end"));
+  return std::unexpected(
+      not_understood(asked, "its member list has too many pages or repeats itself"));
 }
 
 /// The address of the node that the user calls `name`, without a port.
@@ -188,7 +189,7 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
                                  const std::string& typed) {
   const std::string word = wire::normalize(typed);
   if (!word.empty() && values.has_flag(Opt::node)) {
-    return refuse(exit_code::usage, "NODE and --node name the same thing; give one of them");
+    return refuse(exit_code::usage, "specify either NODE or --node, not both");
   }
   const auto timeout = values.duration(Opt::timeout);
   if (!timeout) return std::unexpected(timeout.error());
@@ -204,8 +205,8 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
   }
   if (!address && wire::parse_duration(word)) {
     return refuse(exit_code::usage, wire::quoted(word) +
-                                        " stands where a NODE may stand: a time needs its option, "
-                                        "such as --timeout or --since");
+                                        " looks like a duration, not a node; pass it with an "
+                                        "option such as --timeout or --since");
   }
   if (!address) return std::unexpected(address.error());
   return target_at(values, *std::move(address), timeout->value_or(timeout_default));
@@ -253,14 +254,14 @@ Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view meth
   if (answer.error().has_other_secret) message += trust::advice_about_secret;
   const Kind kind = answer.error().kind;
   if (kind == Kind::not_resolved || kind == Kind::name_unanswered) {
-    message += "; check the name, or give the IP address of that host";
+    message += "; check the hostname, or use the IP address instead";
   } else if (exit_code_for(kind) == exit_code::nobody) {
-    message += "; start the node there, or ask another one with --node";
+    message += "; start that node, or query a different one with --node";
   }
   if (kind == Kind::not_a_peer && asked.credentials) {
     message +=
-        "; asked with the secret of this machine, or of --secret-file. --insecure asks without "
-        "TLS, which is for closed labs";
+        "; the request used TLS with the shared secret from this machine or --secret-file. To "
+        "connect without TLS, use --insecure (on isolated test networks only)";
   }
   return std::unexpected(CliError{.exit_code = exit_code_for(kind),
                                   .message = std::move(message),
@@ -269,21 +270,22 @@ Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view meth
 
 CliError not_understood(const TargetNode& asked, std::string_view why) {
   return {.exit_code = exit_code::protocol,
-          .message =
-              asked.address + " does not answer like a node of this version: " + std::string{why}};
+          .message = asked.address +
+                     " sent a response that this version does not understand: " + std::string{why}};
 }
 
 CliError error_in(const TargetNode& asked, const net::ClientResponse& answer) {
   const auto problem = wire::parse_problem(answer.body);
   if (!problem) {
-    return not_understood(
-        asked, "it answered " + std::to_string(answer.status) + " without a readable reason");
+    return not_understood(asked, "HTTP status " + std::to_string(answer.status) +
+                                     " without a readable error message");
   }
   // All paths that a command asks for exist in this release.
   if (problem->type == "not_found") {
-    return {.exit_code = exit_code::protocol,
-            .message = asked.address +
-                       " runs an older release that does not know this request: ask another node"};
+    return {
+        .exit_code = exit_code::protocol,
+        .message = asked.address +
+                   " runs an older version that does not support this request; try another node"};
   }
   // Asking again would give the same answer, so the exit code says "no" and not "try again".
   constexpr auto final_types =
@@ -338,8 +340,8 @@ Expected<MembersAnswer> ask_members(const Values& values, const TargetNode& aske
       return known_to_goose;
     }
   }
-  all->incomplete = "other nodes without a vote may be missing: " + name +
-                    " knows only the voters, and the goose cannot be asked from here";
+  all->incomplete = "the member list might be missing some observers: " + name +
+                    " knows only the voters, and the goose is unreachable from this machine";
   return all;
 }
 
@@ -353,7 +355,7 @@ Expected<NodeId> node_meant(const std::string& word, const std::vector<wire::Mem
   if (meant.empty()) meant = nodes_at(word, members);
   if (meant.size() == 1) return meant.front();
   if (meant.empty() && !incomplete.empty()) {
-    return refuse(exit_code::try_again, "no node {} is known; {}", wire::quoted(word), incomplete);
+    return refuse(exit_code::try_again, "cannot find node {}; {}", wire::quoted(word), incomplete);
   }
   if (meant.empty()) {
     return refuse(exit_code::no, "the cluster has no node {}; its nodes are {}", wire::quoted(word),
@@ -363,7 +365,7 @@ Expected<NodeId> node_meant(const std::string& word, const std::vector<wire::Mem
   std::ranges::copy_if(members, std::back_inserter(several), [&](const wire::MemberStatus& it) {
     return std::ranges::find(meant, it.id) != meant.end();
   });
-  return refuse(exit_code::usage, "{} means several nodes: {}; give the address or the id of one",
+  return refuse(exit_code::usage, "{} matches several nodes: {}; specify one by its address or ID",
                 wire::quoted(word), names_of(several));
 }
 

@@ -82,8 +82,8 @@ void find_port(ParsedCommand& call) {
   }
   call.values = call.values.in(call.values.environment().changed({}, settings));
   if (is_read_only(call.command) || call.values.has_flag(Opt::quiet)) return;
-  print_error("asks " + local(port) + ", as " + std::string{settings_file} +
-              " has DUCK_PORT=" + std::to_string(port));
+  print_error("using " + local(port) + " because " + std::string{settings_file} +
+              " sets DUCK_PORT=" + std::to_string(port));
 }
 
 /// A node with DUCK_LISTEN=10.0.0.1 does not answer at localhost. A node that does answer there is
@@ -145,7 +145,7 @@ std::string other_ports(const ParsedCommand& call) {
                          !std::ifstream{std::string{settings_file}}.is_open();
   if (ports.empty() && is_closed) {
     return "; " + std::string{settings_file} +
-           " may have another DUCK_PORT, but this user cannot read it";
+           " might set a different DUCK_PORT, but you do not have permission to read it";
   }
   // Also a node whose port stands in its unit or in its command line has a socket there. That of a
   // killed node stays, so there may be many.
@@ -157,7 +157,7 @@ std::string other_ports(const ParsedCommand& call) {
   std::string text;
   for (const std::uint16_t it : ports) {
     text +=
-        (text.empty() ? "; another node of this machine may answer with --node " : " or --node ") +
+        (text.empty() ? "; to reach another node on this machine, try --node " : " or --node ") +
         local(it);
   }
   return text;

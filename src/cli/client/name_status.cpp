@@ -17,22 +17,22 @@ std::string length_text(std::optional<std::uint64_t> since_ms, std::optional<boo
   return (longer.value_or(false) ? "over " : "") + wire::format_duration(span_of(*since_ms));
 }
 
-/// "a:4001, b:4001 and 3 more wait for it"
+/// "spares: a:4001, b:4001 and 3 more"
 std::string waiting_text(const wire::SharedName& name) {
-  if (name.waiting.empty()) return "no other machine waits for it";
+  if (name.waiting.empty()) return "no spare is available";
   std::string text = joined(name.waiting, place_of<wire::WaitingNode>);
   const bool has_machine = name.goose && !name.free_in_ms;
   const std::uint64_t waiting = name.runners - std::min<std::uint64_t>(name.runners, has_machine);
   if (waiting > name.waiting.size()) {
     text += " and " + std::to_string(waiting - name.waiting.size()) + " more";
   }
-  return text + (waiting == 1 ? " waits for it" : " wait for it");
+  return (waiting == 1 ? "spare: " : "spares: ") + text;
 }
 
 /// "b:4001: its runner was killed", for a machine that does not wait for the service.
 std::string text_of_absent(const wire::MachineState& machine) {
   const bool is_aside = machine.state == names::ServiceState::aside;
-  return place_of(machine) + (is_aside ? " stands aside" : "") +
+  return place_of(machine) + (is_aside ? " is standing aside" : "") +
          (machine.why ? ": " + *machine.why : "");
 }
 
@@ -42,10 +42,10 @@ bool is_absent(const wire::MachineState& machine) {
 }
 
 constexpr const char* differs_text =
-    "its machines have different settings: `duckduckgoose status --all`";
+    "settings differ between machines; see `duckduckgoose status --all`";
 
 std::string leaves_text(const wire::SharedName& name) {
-  return "leaves " + place_of(*name.goose) + " as soon as its command there has ended";
+  return "will move from " + place_of(*name.goose) + " as soon as it has stopped there";
 }
 
 /// The worst trouble of the service, for an operator. Empty: there is none.
@@ -88,14 +88,14 @@ Table::Row row_of(const wire::SharedName& name, bool shows_addresses) {
   return row;
 }
 
-/// "it is running, at 10.0.0.7"
+/// "it is running (virtual IP 10.0.0.7)"
 std::string state_text(const wire::NameStatus& status) {
   const names::ServiceState state = status.state.value_or(names::ServiceState::unknown);
   if (state == names::ServiceState::unknown) {
-    return "its state is unknown, because a runner or a node is of an older release";
+    return "its state is unknown because a runner or node is running an older version";
   }
   return "it is " + std::string{wire::word_of(state)} +
-         (status.vips.empty() ? "" : ", at " + joined(status.vips)) +
+         (status.vips.empty() ? "" : " (virtual IP " + joined(status.vips) + ")") +
          (status.why ? ": " + *status.why : "");
 }
 
@@ -135,9 +135,9 @@ std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& nam
 std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word, CliError why) {
   const auto found = name_like(std::move(asked), word);
   if (!found) return std::nullopt;
-  why.message = found->name + " is no node but a service" +
-                (found->goose ? ", which is on " + place_of(*found->goose) : "") +
-                ". Commands take a service behind --name, as in `duckduckgoose status --name " +
+  why.message = found->name + " is a service" +
+                (found->goose ? " (currently on " + place_of(*found->goose) + ")" : "") +
+                ", not a node; specify it with --name, as in `duckduckgoose status --name " +
                 found->name + "`";
   return why;
 }
@@ -146,7 +146,7 @@ CliError with_other_spelling(TargetNode asked, const std::string& name, CliError
   const auto found = name_like(std::move(asked), name);
   if (!found || found->name == name) return why;
   if (name != wire::to_lower(name)) why.exit_code = exit_code::usage;
-  why.message += " Small and capital letters make different services: type " + found->name + ".";
+  why.message += " Service names are case-sensitive: did you mean " + found->name + "?";
   return why;
 }
 
@@ -171,12 +171,12 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
   const bool is_unhealthy = status.goose && !status.cause.empty();
   if (status.goose) {
     first += " is on " + place_of(*status.goose);
-    if (status.since_ms) first += " for " + length_text(status.since_ms, status.longer);
+    if (status.since_ms) first += " (for " + length_text(status.since_ms, status.longer) + ")";
     if (status.token) first += ", token " + std::to_string(status.token->value);
   } else if (known != nullptr && is_switched_off(*known)) {
     first += " has been " + disabled_text(*known->disabled);
   } else {
-    first += " is on no machine" + (status.cause.empty() ? "" : ": " + status.cause);
+    first += " is down" + (status.cause.empty() ? "" : ": " + status.cause);
   }
   std::vector<std::string> lines{paint(Style::plain, first)};
   const bool fails = status.state == names::ServiceState::failing;
@@ -207,8 +207,8 @@ std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& name
     const bool is_there = it.goose && it.goose->id == cordoned;
     if (!is_there || !it.waiting.empty() || it.cause) continue;
     const bool has_unready = std::ranges::any_of(it.machines, &wire::MachineState::unready);
-    lines.push_back(it.name + " stays on " + place_of(*it.goose) + ", because no other machine " +
-                    (has_unready ? "is ready for it (DUCK_READY)" : "waits for it"));
+    lines.push_back(it.name + " stays on " + place_of(*it.goose) + " because " +
+                    (has_unready ? "no spare is ready (DUCK_READY)" : "it has no spare"));
   }
   return lines;
 }

@@ -64,20 +64,20 @@ std::vector<std::string> warnings(const wire::Status& status) {
   if (status.vip_trouble) lines.push_back(*status.vip_trouble);
   if (!status.frees_vip.value_or(true)) {
     lines.push_back("if " + status.address +
-                    " falls silent, its address moves up to 1.5 s later than the goose: the kernel "
-                    "there does not guard it");
+                    " stops responding, its virtual IP will move up to 1.5 s after the failover, "
+                    "because its kernel cannot release the IP when the lease expires");
   }
   if (status.undone && status.goose) {
-    lines.push_back("nobody does the work: " + place_of(*status.goose) + " runs without " +
-                    wire::options_text(*status.undone));
+    lines.push_back("the workload is not running: the goose, " + place_of(*status.goose) +
+                    ", was started without " + wire::options_text(*status.undone));
   }
   if (status.fatal_host && status.goose) {
     lines.push_back(status.fatal_host->host + " has " + std::to_string(status.fatal_host->votes) +
                     " of " + std::to_string(status.voters.value_or(0)) +
-                    " votes: if it fails, there is no goose");
+                    " votes: if it fails, the cluster loses quorum");
     if (const auto& better = status.fatal_host->better_voters) {
-      lines.back() +=
-          ". After `duckduckgoose set voters " + std::to_string(*better) + "` any host may fail";
+      lines.back() += "; to survive the failure of any one host, run `duckduckgoose set voters " +
+                      std::to_string(*better) + "`";
     }
   }
   return lines;
@@ -128,7 +128,8 @@ std::string voters_text(const wire::Status& status) {
   std::string text = count_text(*status.voters, "voter");
   if (status.voters_connected) text = std::to_string(*status.voters_connected) + " of " + text;
   const auto connected = status.voters_connected.value_or(*status.voters);
-  if (2 * connected <= *status.voters) return text + ", no majority";
+  if (2 * connected <= *status.voters) return text + ", no quorum";
+  if (status.tolerates == 0U) return text + ", cannot survive a failure";
   if (status.tolerates) text += ", survives " + failures_text(*status.tolerates);
   return text;
 }
@@ -157,12 +158,13 @@ std::vector<std::string> member_lines(const std::vector<wire::MemberStatus>& mem
   for (const wire::MemberStatus& member : members) {
     if (member.trouble) {
       lines.push_back(
-          paint(Style::plain, "  no link to " + member.address + ": " + *member.trouble));
+          paint(Style::plain, "  not connected to " + member.address + ": " + *member.trouble));
     }
     if (member.cordoned.value_or(false)) {
-      lines.push_back(paint(Style::plain, "  " + member.address +
-                                              " is cordoned, so it is not the goose before " +
-                                              "`duckduckgoose uncordon " + member.address + "`"));
+      lines.push_back(
+          paint(Style::plain, "  " + member.address +
+                                  " is cordoned and cannot become the goose until you run " +
+                                  "`duckduckgoose uncordon " + member.address + "`"));
     }
   }
   return lines;
@@ -189,13 +191,13 @@ std::vector<std::string> status_lines(const wire::Status& status, const Colorize
   }
   if (!knows_all) {
     lines.emplace_back(
-        "  and perhaps other nodes that do not vote: `duckduckgoose members` lists all");
+        "  there might be other observers; run `duckduckgoose members` for the full list");
   }
   const auto observers_shown = static_cast<std::uint64_t>(
       std::ranges::count(status.members, false, &wire::MemberStatus::voter));
   if (const std::uint64_t all = status.observers.value_or(0); all > observers_shown) {
-    lines.push_back("  and " + std::to_string(all - observers_shown) +
-                    " more observers: `duckduckgoose members` lists all");
+    lines.push_back("  and " + count_text(all - observers_shown, "more observer") +
+                    "; run `duckduckgoose members` for the full list");
   }
   return lines;
 }

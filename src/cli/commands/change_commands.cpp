@@ -32,8 +32,8 @@ CliError unfinished(const ParsedCommand& call, const TargetNode& asked, const st
   if (name) check += " --name " + name->text;
   if (call.values.find(Opt::node)) check += " --node " + shell_word(asked.address);
   return {.exit_code = exit_code::try_again,
-          .message = "this may still go on: " + text + " `duckduckgoose " + check +
-                     "` shows the end: look there before you repeat it"};
+          .message = "the change might still be in progress: " + text + " Run `duckduckgoose " +
+                     check + "` to check the result before you retry"};
 }
 
 /// The node has not answered in time. If it answers other questions, it works on the change: a
@@ -46,11 +46,11 @@ CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError err
   if (!now) return error;
   const auto& goose = now->status.goose;
   if (call.command.name != "handover" || !goose) {
-    return unfinished(call, asked, asked.address + " has not finished it yet.");
+    return unfinished(call, asked, asked.address + " has not completed it yet.");
   }
   return unfinished(call, asked,
                     (name ? name->text + " is on " : "the goose is ") + place_of(*goose) +
-                        ". If its command there still runs, that ends first.");
+                        ". Any command that is still running there must stop first.");
 }
 
 /// Asks for a change as an operator, and prints the result with show_change().
@@ -75,7 +75,7 @@ Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& asked, No
   if (is_risky(status, gone)) {
     const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
     if (!is_silent) print_line(warning_of(status, gone));
-    if (const auto sure = confirm(call.values, status.cluster, "not removed"); !sure) {
+    if (const auto sure = confirm(call.values, status.cluster, "removal cancelled"); !sure) {
       return std::unexpected(sure.error());
     }
   }
@@ -103,16 +103,21 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
   if (time != times.end()) {
     const auto length = wire::parse_duration(value);
     if (!length) return refused(length.error().reason);
-    if (*length % 1ms != Duration{0}) return refused("only whole milliseconds, not " + value);
+    if (*length % 1ms != Duration{0}) {
+      return refused("invalid duration " + wire::quoted(value) + ": expected whole milliseconds");
+    }
     request.*time->second = static_cast<std::uint64_t>(*length / 1ms);
   } else if (setting == "voters") {
     const auto number = whole_number(value, 1, Configuration::members_max);
-    if (!number) return refused(wire::quoted(value) + " is not a number from 1 to 63");
+    if (!number) {
+      return refused("invalid value " + wire::quoted(value) + ": expected a number from 1 to 63");
+    }
     request.voters = static_cast<std::uint64_t>(*number);
   } else {
-    return refuse(exit_code::usage, "set: " + wire::quoted(setting) +
-                                        " is not a setting; the settings are promise, voters, "
-                                        "replace-after and shrink-after");
+    return refuse(
+        exit_code::usage,
+        "set: unknown setting {}: expected promise, voters, replace-after or shrink-after",
+        wire::quoted(setting));
   }
   if (const auto flaw = wire::flaw_in(request)) return refused(*flaw);
   return request;

@@ -69,7 +69,7 @@ namespace duckduckgoose::cli {
 
 // With --elector these commands ask the store that has the record of a name, and no node.
 
-/// Describes the record of a name: "mail is on b since 2026-12-23 12:03:07, because a was silent".
+/// Describes the record of a name: "mail is on b (since 2026-12-23 12:03:07) because a was silent".
 [[nodiscard]] std::string record_text(const std::string& name,
                                       const elector::ReadResult& read_result);
 

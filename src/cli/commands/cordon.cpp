@@ -45,11 +45,11 @@ NameList leaving(NameList names, NodeId node) {
   return names;
 }
 
-/// "mail and web are still there"
+/// "mail, web have not moved yet"
 std::string still_there_text(const NameList& left) {
   std::vector<std::string> names(left.size());
   std::ranges::transform(left, names.begin(), &wire::SharedName::name);
-  return few_of(names) + (left.size() == 1 ? " is" : " are") + " still there";
+  return few_of(names) + (left.size() == 1 ? " has" : " have") + " not moved yet";
 }
 
 std::string why_still_there(const TargetNode& asked, const NameList& names, NodeId node) {
@@ -60,11 +60,11 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
         return it.id == node && it.cordoned.value_or(false);
       });
   if (is_cordoned) {
-    return "the command has not ended. To go on waiting, type the same command again";
+    return "the machine is still stopping its services; run this command again to keep waiting";
   }
-  return "an older release cordons no node that is never the goose. `duckduckgoose handover "
-         "--name " +
-         leaving(names, node).front().name + "` moves that service";
+  return "older versions cannot cordon a node that never becomes the goose; run `duckduckgoose "
+         "handover --name " +
+         leaving(names, node).front().name + "` to move that service";
 }
 
 /// Returns when the machine has no name left that another one waits for. The result is the list of
@@ -85,7 +85,7 @@ Expected<NameList> await_names(const ParsedCommand& call, TargetNode asked, Node
       const bool may_answer_later = code == exit_code::try_again || code == exit_code::nobody;
       if (!may_answer_later) return NameList{};  // a release without names
       if (!is_over) continue;
-      return refuse(exit_code::try_again, "nobody says which services are still there: {}",
+      return refuse(exit_code::try_again, "cannot check whether the services have moved: {}",
                     names.error().message);
     }
     const auto left = leaving(*names, node);
@@ -93,14 +93,14 @@ Expected<NameList> await_names(const ParsedCommand& call, TargetNode asked, Node
     if (auto can = check_blocks(call.values, left); !can) return std::unexpected(can.error());
     const std::string what = still_there_text(left);
     if (is_over) {
-      return refuse(exit_code::try_again, "{}, because {}", what,
+      return refuse(exit_code::try_again, "{} because {}", what,
                     why_still_there(asked, *names, node));
     }
     if (!is_quiet && !is_json && Clock::now() >= silent_until) {
       const bool has_delay =
           std::ranges::any_of(left, [](const auto& it) { return it.delay_ms.has_value(); });
-      print_line(what + ". This waits until the command has ended" +
-                 (has_delay ? ", up to " + time_until(end + extra) : ""));
+      print_line(what + "; waiting " + (has_delay ? "up to " + time_until(end + extra) + " " : "") +
+                 "for the machine to stop its services");
       silent_until = Clock::time_point::max();
     }
   }
@@ -202,7 +202,7 @@ std::optional<Obstacle> obstacle_to_service(const OtherMember& member, const std
   if (!has_state && std::ranges::count(figures.names, name) == 0) return std::nullopt;
   const std::string why = has_state && !runner->why.empty() ? " (" + runner->why + ")" : "";
   const names::ServiceState state = has_state ? runner->state : unknown;
-  return Obstacle{name, address + " is not taking it" + why,
+  return Obstacle{name, address + " is not taking over" + why,
                   state == waiting || state == running || is_down(state)};
 }
 
@@ -216,14 +216,14 @@ bool is_set_up_for(const wire::MemberStatus& member, const std::vector<std::stri
 /// None: the member is not set up for `undone`, the work that the present goose cannot do.
 std::optional<Obstacle> obstacle_to_goose_work(const OtherMember& member,
                                                const std::vector<std::string>& undone) {
-  const std::string what = "the work of the goose (" + wire::options_text(undone) + ")";
+  const std::string what = "the goose's workload (" + wire::options_text(undone) + ")";
   const std::string& address = member.listed.address;
   if (!member.status) return Obstacle{what, address + " is unreachable"};
   const bool is_witness = member.status->role == wire::ShownRole::witness;
   if (is_witness || !is_set_up_for(member.listed, undone)) return std::nullopt;
   if (member.listed.cordoned.value_or(false)) return Obstacle{what, address + " is cordoned"};
   if (!member.status->healthy) return Obstacle{what, address + " is unhealthy"};
-  return Obstacle{what, address + " is not becoming the goose", true};
+  return Obstacle{what, address + " has not become the goose", true};
 }
 
 /// Finds out why `services`, or the command, hooks and VIPs of the goose, have not left the node.

@@ -57,7 +57,7 @@ class StoreClient {
     });
     loop_.run();
     if (shown) return *std::move(shown);
-    return refuse(exit_code::nobody, "{} does not answer: {}", place_, trouble_);
+    return refuse(exit_code::nobody, "{} is not responding: {}", place_, trouble_);
   }
 
   /// Tries to replace the record. Only the next read shows if that has worked.
@@ -93,7 +93,7 @@ Expected<std::unique_ptr<StoreClient>> open_store(const ParsedCommand& call,
   for (const Opt opt : call.command.options) {
     if (!call.values.has_flag(opt) || std::ranges::find(options, opt) != options.end()) continue;
     return refuse(exit_code::usage,
-                  "{} is about nodes, and with --elector none is asked: leave it out",
+                  "{} cannot be used with --elector, because no node is contacted",
                   spec_of(opt).flag);
   }
   return StoreClient::open(call);
@@ -123,7 +123,7 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
   if (!before) return std::unexpected(before.error());
   const std::string from = machine_in(*before);
   if (from.empty()) return refuse(exit_code::no, record_text(name, *before));
-  if (from == to) return name + " is on " + to + " already";
+  if (from == to) return name + " is on " + to + " already; nothing to do";
   auto now = before;
   bool has_begun_to_stop = false;
   for (bool is_asked = false; net::Loop::now() < end; now = store.read()) {
@@ -134,8 +134,9 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
     const std::string_view why = is_over ? std::string_view{now->record->why} : "";
     if (why == elector::not_undone || (why == elector::was_silent && has_begun_to_stop)) {
       return refuse(exit_code::no,
-                    "{0} is on {1}, but {2} has not confirmed its stop. If its on-duck hook has "
-                    "failed, what that undoes may be on both machines: look at {2} at once",
+                    "{0} is on {1}, but {2} has not confirmed that it stopped the service; if its "
+                    "on-duck hook failed, the resources that the hook releases might be active on "
+                    "both machines, so check {2} immediately",
                     name, machine, from);
     }
     has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->heir.empty());
@@ -143,22 +144,22 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
       return fmt::format("{} is on {}", name, machine);
     }
     if (is_over) {
-      return refuse(exit_code::no, "{} is on {}, and not on {}", name, machine, to);
+      return refuse(exit_code::no, "{} is on {} instead of {}", name, machine, to);
     }
     if (machine.empty() || !now->record->asks.empty() || !now->record->heir.empty()) {
       is_asked = true;
       std::this_thread::sleep_for(read_interval);
     } else if (is_asked) {  // the holder has found no successor
-      const std::string who = to == elector::anybody ? "no other machine waits for it"
-                                                     : fmt::format("{} does not wait for it", to);
-      return refuse(exit_code::no, "{} stays on {}, because {}", name, from, who);
+      const std::string who = to == elector::anybody ? "no other machine is waiting for it"
+                                                     : fmt::format("{} is not waiting for it", to);
+      return refuse(exit_code::no, "cannot move {} from {}: {}", name, from, who);
     } else {  // also if another write was earlier than the last question
       const auto swap = handover_write(*now, to);
       if (!swap) return std::unexpected(swap.error());
       store.swap(*swap);
     }
   }
-  return refuse(exit_code::try_again, "the handover has not ended within {}{}",
+  return refuse(exit_code::try_again, "the handover did not finish within {}{}",
                 wire::to_text(timeout), now ? ": " + record_text(name, *now) : "");
 }
 
@@ -185,12 +186,12 @@ struct SwapAttempt {
 };
 
 std::unexpected<CliError> flaw(const std::string& message) {
-  return refuse(exit_code::no, "the script cannot be used: {}", message);
+  return refuse(exit_code::no, "the script failed the test: {}", message);
 }
 
 /// `what`: the record that stays as it is.
 std::unexpected<CliError> does_not_write(const StoreClient& store, const std::string& what) {
-  return flaw("`swap` does not replace " + what +
+  return flaw("`swap` did not replace " + what +
               (store.trouble().empty() ? "" : ": " + store.trouble()));
 }
 
@@ -203,15 +204,15 @@ Expected<void> race(StoreClient& a, StoreClient& b, std::string version) {
     thread.join();
     if (mine.has_won() && other.has_won()) {
       return flaw(
-          "two machines have replaced the same record. `swap` must compare and write in one step "
-          "of the store");
+          "two machines both replaced the same record; `swap` must compare and write in a single "
+          "atomic operation");
     }
     const auto now = a.read();
     if (!now) return std::unexpected(now.error());
     has_winner = has_winner || now->version != version;
     version = now->version;
   }
-  if (!has_winner) return does_not_write(a, "the record if two machines try it at once");
+  if (!has_winner) return does_not_write(a, "the record when two machines tried simultaneously");
   return {};
 }
 
@@ -224,23 +225,24 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
   if (!first.seen) return std::unexpected(first.seen.error());
   for (const elector::ReadResult& read_result : {*before, *first.seen}) {
     if (read_result.version.empty() || read_result.record) continue;
-    return flaw("`read` must print the record and nothing else, and it prints " +
+    return flaw("`read` must print only the record, but it printed " +
                 wire::quoted(read_result.version));
   }
   if (!first.has_won()) return does_not_write(a, "the record");
   // The first write may have made the record, and stores do that with another request.
   const SwapAttempt second{a, first.seen->version};
   if (!second.seen) return std::unexpected(second.seen.error());
-  if (!second.has_won()) return does_not_write(a, "the record that it has just written");
+  if (!second.has_won()) return does_not_write(a, "the record that it had just written");
   for (const std::string& version : {to_text(new_record()), std::string{}}) {
     if (!SwapAttempt{a, version}.has_won()) continue;
-    return flaw("`swap` must replace the record only if it is still " +
-                std::string{version.empty() ? "missing, when OLD is empty" : "OLD"});
+    return flaw(version.empty()
+                    ? "when OLD is empty, `swap` must write the record only if none exists"
+                    : "`swap` must replace the record only if it still equals OLD");
   }
   if (auto good = race(a, b, second.seen->version); !good) return std::unexpected(good.error());
-  return "the script can be used: in " + std::to_string(races) +
-         " races of two machines none has replaced the record of the other. To write and read "
-         "takes " +
+  return "the script passed the test: in " + std::to_string(races) +
+         " races between two machines, neither overwrote the other's record. A write followed by a "
+         "read took " +
          wire::format_duration(took);
 }
 
@@ -248,23 +250,24 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
 
 std::string record_text(const std::string& name, const elector::ReadResult& read_result) {
   if (!read_result.record) {
-    return "the store has no record of " + name +
-           (read_result.version.empty() ? "" : ", but other text") +
-           ": the first `duckduckgoose run --elector` writes one";
+    return "the store has no lease record for " + name +
+           (read_result.version.empty() ? "" : " (it contains other text instead)") +
+           "; the first `duckduckgoose run --elector` will create one";
   }
   const elector::LeaseRecord& record = *read_result.record;
   const std::string cause = elector::cause_of(record);
-  const std::string because = cause.empty() ? "" : ", because " + cause;
+  const std::string because = cause.empty() ? "" : " because " + cause;
   if (!record.holder.empty()) {
-    return name + " is on " + machine_in(read_result) + " since " +
-           local_text(acquired_at(record)) + because;
+    return name + " is on " + machine_in(read_result) + " (since " +
+           local_text(acquired_at(record)) + ")" + because;
   }
   if (!record.heir.empty()) {
-    return name + " moves to " + std::string{elector::machine_of(record.heir)} + because;
+    return name + " is moving to " + std::string{elector::machine_of(record.heir)} + because;
   }
-  if (record.wait == Duration{0}) return name + " is on no machine" + because;
-  return "the record of " + name + " is new, so all machines wait for " +
-         wire::format_duration(record.wait) + ": an earlier holder may still run";
+  if (record.wait == Duration{0}) return name + " is down" + because;
+  return "the lease record for " + name + " is new, so all machines wait " +
+         wire::format_duration(record.wait) +
+         " in case a previous holder is still running the service";
 }
 
 Expected<int> run_status_of_record(const ParsedCommand& call) {
@@ -300,7 +303,7 @@ Expected<int> run_handover_of_record(const ParsedCommand& call) {
 Expected<int> run_try_elector(const ParsedCommand& call) {
   const std::string& place = call.arguments.front();
   if (!place.starts_with("script:")) {
-    return refuse(exit_code::usage, "this tries a script: write script:FILE");
+    return refuse(exit_code::usage, "invalid script {}: expected script:FILE", wire::quoted(place));
   }
   const ParsedCommand tried{
       .command = call.command,
@@ -321,8 +324,8 @@ Expected<int> run_store(const ParsedCommand& call) {
   if (!lease) return std::unexpected(lease.error());
   if (!*lease) {
     return refuse(exit_code::usage,
-                  "{} is no store: type kubernetes:NAME or kubernetes:NAMESPACE/NAME, such as "
-                  "kubernetes:mail",
+                  "invalid store {}: expected kubernetes:NAME or kubernetes:NAMESPACE/NAME, such "
+                  "as kubernetes:mail",
                   wire::quoted(call.arguments.front()));
   }
   const kubernetes::ApiAccess access = api_access_in(call.values.environment());
@@ -337,7 +340,8 @@ Expected<int> run_store(const ParsedCommand& call) {
   } else if (what == "watch") {
     done = std::unexpected(kubernetes::watch_lease(access, **lease, [] { print_line("changed"); }));
   } else {
-    return refuse(exit_code::usage, "{} is none of read, swap and watch", wire::quoted(what));
+    return refuse(exit_code::usage, "invalid operation {}: expected read, swap or watch",
+                  wire::quoted(what));
   }
   if (!done) return refuse(done.error().exit_code, std::move(done.error().message));
   return exit_code::success;

@@ -36,18 +36,19 @@ std::string warning_of(const wire::Status& status, NodeId gone) {
   const wire::MemberStatus* const member = status.find(gone);
   const std::string name = member == nullptr ? "this node" : member->address;
   const std::uint64_t before = tolerance_without(status, gone).before;
-  const std::string without =
-      before == 0 ? " survives no failure, with or without " + name
-                  : " survives " + failures_text(before) + " now, and without " + name + " none";
-  return "Cluster " + status.cluster + without +
-         ": the next host that is lost may take the cluster with it.";
+  const std::string without = before == 0 ? "cannot survive any failure, with or without " + name
+                                          : "can currently survive " + failures_text(before) +
+                                                ". Without " + name + " it cannot survive any";
+  return "Cluster \"" + status.cluster + "\" " + without +
+         ": losing one more host might bring the cluster down.";
 }
 
 std::string to_text(const FaultTolerance& tolerance) {
   const auto [before, after] = tolerance;
-  if (before == after) return "The cluster survives " + failures_text(after) + ", as before.";
-  return "The cluster survived " + failures_text(before) + " before, and survives " +
-         (after == 0 ? "none" : std::to_string(after)) + " now.";
+  const std::string now =
+      after == 0 ? "cannot survive any failure" : "survives " + failures_text(after);
+  if (before == after) return "The cluster still " + now + ".";
+  return "The cluster now " + now + " (previously " + std::to_string(before) + ").";
 }
 
 }  // namespace duckduckgoose::cli

@@ -28,7 +28,7 @@ struct FaultTolerance {
 /// The warning for a user who asks for a removal that is_risky().
 [[nodiscard]] std::string warning_of(const wire::Status& status, NodeId gone);
 
-/// A sentence such as "The cluster survived 2 failures before, and survives 1 now."
+/// A sentence such as "The cluster now survives 1 failure (previously 2)."
 [[nodiscard]] std::string to_text(const FaultTolerance& tolerance);
 
 }  // namespace duckduckgoose::cli

@@ -26,10 +26,10 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
   const std::string where = place_of(*now.goose);
   const std::string is_there = name.empty() ? where + " is the goose" : name + " is on " + where;
   if (before.goose && before.goose->id == now.goose->id) {
-    return refuse(exit_code::no, "no other machine has taken over: {} again", is_there);
+    return refuse(exit_code::no, "no other machine took over: {} again", is_there);
   }
   if (name.empty() && request.to && *request.to != wire::to_text(now.goose->id)) {
-    return refuse(exit_code::no, "the wanted node did not take over: {}", is_there);
+    return refuse(exit_code::no, "the requested node did not take over: {}", is_there);
   }
   return net::ClientResponse{.status = 200,
                              .body = wire::to_json(wire::Done{.detail = is_there + "."})};
@@ -70,7 +70,7 @@ Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode 
   const auto delayed = with_delay(asked, name);
   end += extra_wait(values, delayed);
   if (!delayed.empty() && !values.has_flag(Opt::quiet) && !values.has_flag(Opt::json)) {
-    print_line(name + " has not stopped yet. This waits for that, up to " + time_until(end));
+    print_line(name + " is still stopping; waiting up to " + time_until(end));
   }
   for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
     if (!delayed.empty()) {
@@ -112,9 +112,10 @@ Expected<void> check_on_duck_hook(const Values& values, const std::string& addre
   const auto there = ask_status_at(values, address, goose_query_timeout, name);
   if (!there || !there->status.on_duck_failure) return {};
   return refuse(exit_code::no,
-                "the on-duck hook {0}has failed on {1} ({2}), and the next machine has begun all "
-                "the same. What the hook undoes may be on both machines now: look at {1} at once",
-                name.empty() ? "" : "of " + name + " ", address, *there->status.on_duck_failure);
+                "the on-duck hook {0}failed on {1} ({2}), but the next machine took over anyway; "
+                "the resources that the hook releases might now be active on both machines, so "
+                "check {1} immediately",
+                name.empty() ? "" : "for " + name + " ", address, *there->status.on_duck_failure);
 }
 
 Expected<void> check_blocks(const Values& values, std::span<const wire::SharedName> names) {
@@ -124,8 +125,8 @@ Expected<void> check_blocks(const Values& values, std::span<const wire::SharedNa
     const auto there = ask_status_at(values, address, goose_query_timeout, it.name);
     if (!there || !there->status.on_duck_failure) continue;
     return refuse(exit_code::no,
-                  "{0} did not stop cleanly on {1} ({2}), so no other machine gets {0}; run "
-                  "`duckduckgoose status --name {0}` for the fix",
+                  "{0} did not stop cleanly on {1} ({2}), so no other machine can take it over; "
+                  "run `duckduckgoose status --name {0}` for the fix",
                   it.name, address, *there->status.on_duck_failure);
   }
   return {};
@@ -137,10 +138,10 @@ Expected<int> run_handover(const ParsedCommand& call) {
   if (!name) return std::unexpected(name.error());
   auto to = call.values.find(Opt::to);
   if (to && to->text.empty()) {
-    return refuse(exit_code::usage, "--to needs a NODE; without --to the goose chooses");
+    return refuse(exit_code::usage, "--to requires a NODE; omit --to to let the goose choose");
   }
   if (const std::string& word = call.arguments.front(); !word.empty()) {
-    if (to) return refuse(exit_code::usage, "NODE and --to name the same thing; give one of them");
+    if (to) return refuse(exit_code::usage, "specify either NODE or --to, not both");
     to = SettingValue{.text = word, .source = "NODE"};
   }
   wire::HandoverRequest request;

@@ -84,7 +84,7 @@ std::vector<SeenBy> ask_all(const ParsedCommand& call, const TargetNode& asked,
     }
   }
   if (!silent.empty()) {
-    print_error("without the history of " + joined(silent) + ", which did not answer");
+    print_error("the history might be incomplete: no response from " + joined(silent));
   }
   return seen;
 }
@@ -100,7 +100,7 @@ Expected<StatusAnswer> ask_any_status(const ParsedCommand& call, TargetNode& ask
   if (!seed) return answer;
   auto other = target_at(call.values, *seed, asked.timeout);
   if (!other) return answer;
-  print_error(asked.address + " does not answer, so " + *seed + " was asked");
+  print_error(asked.address + " is not responding; querying " + *seed + " instead");
   asked = *std::move(other);
   return ask_status(asked);
 }
@@ -120,10 +120,10 @@ std::string no_goose_text(const std::vector<wire::PastTenure>& tenures, const st
   if (tenures.empty()) text += " yet";
   if (!tenures.empty() && tenures.front().until) {
     const wire::WallTime since = *tenures.front().until;
-    text += " since " + local_text(since) + ", for " +
-            wire::format_duration(std::max(now - since, 0ms));
+    text += " since " + local_text(since) + " (" +
+            wire::format_duration(std::max(now - since, 0ms)) + " ago)";
   }
-  return why.empty() ? text : text + ", because " + why;
+  return why.empty() ? text : text + ": " + why;
 }
 
 /// The history on the disk of this machine, for the case that no node answers.
@@ -178,7 +178,7 @@ std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenu
 
 Expected<int> run_history(const ParsedCommand& call) {
   const auto limit = call.values.number(Opt::limit, 1, tenures_max, tenures_default,
-                                        "is not a number from 1 to 100");
+                                        "expected a number from 1 to 100");
   if (!limit) return std::unexpected(limit.error());
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
@@ -190,7 +190,7 @@ Expected<int> run_history(const ParsedCommand& call) {
   const auto kept = answer || *name ? std::nullopt : kept_history(call);
   if (!answer && !kept) return std::unexpected(answer.error());
   const int code = answer ? exit_code::success : answer.error().exit_code;
-  if (kept) print_error("no node answers, so this is the history on the disk of this machine");
+  if (kept) print_error("no node is responding; showing the history saved on this machine");
   wire::NameStatus status = answer ? answer->status : wire::NameStatus{};
   if (kept) status.cluster_id = kept->cluster_id;
 
@@ -221,7 +221,7 @@ Expected<int> run_history(const ParsedCommand& call) {
   // Programs that read the table want a line for each tenure.
   const std::size_t columns = is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
   if (!present) {
-    const std::string text = *name ? **name + " is on no machine" : paint(Style::red, no_goose);
+    const std::string text = *name ? **name + " is down" : paint(Style::red, no_goose);
     for (const std::string& line : folded(text, columns, 2)) print_line(line);
   }
   if (present || !tenures.empty()) {

@@ -30,9 +30,8 @@ namespace {
 Expected<int> make_file(const std::string& path) {
   const auto made = trust::make_secret_file(path);
   if (!made) return refuse(exit_code::disk, made.error());
-  print_line(path +
-             " has a new secret, and only its owner can read it. Copy the file to the other "
-             "machines of the cluster.");
+  print_line("Generated a new secret in " + path +
+             ", readable only by its owner. Copy the file to the other machines in the cluster.");
   return exit_code::success;
 }
 
@@ -42,7 +41,9 @@ void warn_if_others_can_read_output() {
   struct stat output{};
   if (fstat(STDOUT_FILENO, &output) != 0 || !S_ISREG(output.st_mode)) return;
   if ((output.st_mode & (S_IRGRP | S_IROTH)) == 0) return;
-  print_error("other users can read the file with this key; type: chmod go-r FILE");
+  print_error(
+      "the output file contains a private key but is readable by other users; run `chmod go-r "
+      "FILE`");
 }
 
 Expected<int> print_certificate(const ParsedCommand& call) {
@@ -51,8 +52,8 @@ Expected<int> print_certificate(const ParsedCommand& call) {
   const auto file = find_secret_file(call.values, false);
   if (!file) {
     return refuse(exit_code::configuration,
-                  "there is no secret to make a certificate from: type `duckduckgoose secret {}`, "
-                  "or name a secret file with --secret-file",
+                  "cannot issue a certificate: no shared secret found; run `duckduckgoose secret "
+                  "{}` to generate one, or specify its file with --secret-file",
                   default_secret_file);
   }
   const auto read = trust::read_secret_file(file->text);
@@ -75,12 +76,11 @@ Expected<int> run_init(const ParsedCommand& call) {
   // The service has other data and settings than this shell. So its node would go on waiting.
   const auto data = data_of_node(call);
   if (data && *data != settings->data) {
-    return refuse(
-        exit_code::usage,
-        "the service of this machine has its data in {}, and this would found a cluster in {}: "
-        "write DUCK_EXPECT=3 into /etc/default/duckduckgoose on each machine of the cluster and "
-        "restart the service, or name the data of another node with --data DIR",
-        *data, settings->data);
+    return refuse(exit_code::usage,
+                  "this would create a cluster in {1}, but this machine's systemd unit uses the "
+                  "data directory {0}; set DUCK_EXPECT=3 in /etc/default/duckduckgoose on every "
+                  "machine and restart the unit, or use --data DIR to initialise a different node",
+                  *data, settings->data);
   }
   const auto done = node::init(*settings);
   if (!done) return refused(done.error());
@@ -92,7 +92,7 @@ Expected<int> run_reset(const ParsedCommand& call) {
   const auto data = data_of_node(call);
   if (!data) return std::unexpected(data.error());
   if (!may_exist(*data)) {
-    print_line("nothing to reset: there is no " + *data);
+    print_line("nothing to reset: " + *data + " does not exist");
     return exit_code::success;
   }
   store::SystemFiles files;
@@ -101,11 +101,12 @@ Expected<int> run_reset(const ParsedCommand& call) {
   const auto kept = directory->reset();
   if (!kept) return refused(kept.error());
   if (*kept) {
-    print_line(directory->path() + " starts over as a new node. Its record is kept as " + **kept +
-               "; to undo this, rename it to `record` before the node starts");
+    print_line("reset " + directory->path() +
+               ": the node will start as a new node. The old state file was saved as " + **kept +
+               "; to undo the reset, rename it to `record` before starting the node");
   } else {
-    print_line("there is no record in " + directory->path() +
-               "; the next start there is that of a new node");
+    print_line("nothing to reset: there is no state file in " + directory->path() +
+               ", so the node will start as a new node");
   }
   return exit_code::success;
 }
@@ -117,8 +118,10 @@ Expected<int> run_record(const ParsedCommand& call) {
   const auto found = store::read_record(files, *data);
   if (!found) return refused(found.error());
   if (!found->record) {
-    return refuse(exit_code::no, "there is no record in " + *data +
-                                     ": no node has run there; name another directory with --data");
+    return refuse(exit_code::no,
+                  "there is no state file in {}, so no node has run there; use --data to specify "
+                  "another directory",
+                  *data);
   }
   if (!call.values.has_flag(Opt::json)) {
     std::fputs(found->text.c_str(), stdout);
@@ -144,10 +147,10 @@ Expected<int> run_copy_to(const ParsedCommand& call) {
   if (!error) fs::rename(unfinished, copy, error);
   if (error) {
     fs::remove(unfinished, ignored);
-    return refuse(exit_code::disk, "cannot copy this program into the folder {}: {}",
+    return refuse(exit_code::disk, "cannot copy the binary to directory {}: {}",
                   wire::quoted(folder.string()), error.message());
   }
-  print_line("this program is now also " + copy.string());
+  print_line("copied the binary to " + copy.string());
   return exit_code::success;
 }
 
@@ -164,8 +167,8 @@ Expected<int> run_secret(const ParsedCommand& call) {
   const bool has_role = call.values.has_flag(Opt::role);
   if (path.empty() != has_role) {
     return refuse(exit_code::usage,
-                  "`duckduckgoose secret` needs a FILE for a new secret, or --for operator or "
-                  "--for node for a certificate");
+                  "`duckduckgoose secret` requires either a FILE (to generate a secret) or --for "
+                  "operator or --for node (to issue a certificate)");
   }
   return has_role ? print_certificate(call) : make_file(path);
 }

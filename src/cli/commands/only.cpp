@@ -54,18 +54,18 @@ class Hold {
   /// started late here, it might already have run on another machine.
   Expected<bool> acquire() {
     const auto not_run = [&](const std::string& why) {
-      return refuse(exit_code::try_again, "{}, so the command was not run here", why);
+      return refuse(exit_code::try_again, "did not run the command: {}", why);
     };
     const auto first = ask_status(asked_, name_);
     if (!first && !name_.empty() && first.error().exit_code == exit_code::no) {
-      return not_run("no machine has " + name_ + " or waits for it");
+      return not_run("no machine is running or waiting for " + name_);
     }
     if (!first) return std::unexpected(first.error());
     status_ = first->status;
     if (!status_.goose) {
       const std::string why = status_.cause.empty() ? "" : " (" + status_.cause + ")";
-      return not_run((name_.empty() ? "no goose is known to " + status_.address
-                                    : name_ + " is on no machine") +
+      return not_run((name_.empty() ? status_.address + " sees no goose"
+                                    : name_ + " is not active on any machine") +
                      why);
     }
     if (status_.mode != wire::Mode::goose || !status_.token) {
@@ -81,10 +81,12 @@ class Hold {
     const bool is_held = renew(asked_.timeout);
     if (final_error_) return std::unexpected(*final_error_);
     if (!is_held) {
-      return not_run(status_.address +
-                     (name_.empty() ? " is the goose and gave no hold: it may be handing over"
-                                    : " has " + name_ +
-                                          " and gave no hold: the service may be about to move"));
+      return not_run(
+          status_.address +
+          (name_.empty()
+               ? " is the goose but did not agree to hold the leadership; it might be handing over"
+               : " has " + name_ +
+                     " but did not agree to hold it; the service might be about to move"));
     }
     return true;
   }
@@ -123,9 +125,10 @@ class Hold {
     const auto ago = status_.was_goose_ms;
     if (!ago || std::chrono::milliseconds{*ago} >= cron_skew_max) return;
     const std::string what = name_.empty() ? "was the goose" : "had " + name_;
-    print_error(status_.address + " " + what + " until " + std::to_string(*ago) + " ms ago. If " +
-                status_.goose->address.value_or("the next goose") + " was asked before it " + what +
-                ", the command was run on no machine");
+    print_error(fmt::format(
+        "the command might not have run on any machine: {} {} until {} ms ago, and {} might have "
+        "been checked before it took over",
+        status_.address, what, *ago, status_.goose->address.value_or("the next goose")));
   }
 
   TargetNode asked_;
@@ -294,11 +297,12 @@ Expected<TargetNode> trusted_node(const Values& values) {
   if (!*is_insecure && !asked->credentials && !is_on_this_machine(*asked)) {
     const bool is_here = net::is_here(wire::parse_address(asked->address)->host);
     return refuse(exit_code::unauthorised,
-                  "{} is {}, and without the secret its answer could be forged: run `only` as a "
-                  "user who can read the secret file, or {}; --insecure is for closed labs",
-                  asked->address, is_here ? "no loopback address" : "on another machine",
-                  is_here ? "let the node listen on all addresses (DUCK_LISTEN=::)"
-                          : "ask the node on this machine");
+                  "cannot trust {}: it is {}, so its response could be forged without the shared "
+                  "secret; run `only` as a user who can read the secret file, or {} (use "
+                  "--insecure only on an isolated test network)",
+                  asked->address, is_here ? "not a loopback address" : "on another machine",
+                  is_here ? "make the node listen on all addresses (DUCK_LISTEN=::)"
+                          : "contact the local node");
   }
   return asked;
 }
@@ -306,7 +310,8 @@ Expected<TargetNode> trusted_node(const Values& values) {
 }  // namespace
 
 Expected<int> run_only(const ParsedCommand& call) {
-  const auto on_duck = call.values.number(Opt::exit_code, 0, 255, 0, "is no exit code: 0 to 255");
+  const auto on_duck =
+      call.values.number(Opt::exit_code, 0, 255, 0, "expected a number from 0 to 255");
   if (!on_duck) return std::unexpected(on_duck.error());
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
@@ -333,34 +338,36 @@ Expected<int> run_only(const ParsedCommand& call) {
   Run run{*std::move(containment), Descriptor{signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC)}, hold,
           call.main_words};
   if (net::Loop::now() >= keeper::KillDeadlines{hold.until(), hold.promise()}.keeper) {
-    return refuse(exit_code::try_again, "the hold was over before {} could be started: try again",
+    return refuse(exit_code::try_again, "the lease expired before {} could be started; try again",
                   call.program.front());
   }
   // The program is in the background of a terminal, which would stop it at its first read.
   if (!run.start({.words = call.program,
                   .environment = os::environment_with(hold.variables()),
                   .keeps_input = isatty(STDIN_FILENO) == 0})) {
-    return refuse(exit_code::try_again, os::last_error("to start " + call.program.front()));
+    return refuse(exit_code::try_again, os::last_error("starting " + call.program.front()));
   }
   const End end = run_while_held(run, hold);
   const bool has_left_others = end == End::by_itself && run.has_left_others();
   run.kill_all();
   if (has_left_others && !run.was_late(hold)) {
-    print_error(fmt::format(
-        "{} has left processes in the background, which were killed, because another machine may "
-        "run the command next. Let it wait for them: `wait` in a shell, `sendmail -odf` for a mail",
-        call.program.front()));
+    print_error(
+        fmt::format("killed the background processes that {} left behind, because another machine "
+                    "might run the command next; make the command wait for them (use `wait` in a "
+                    "shell, or `sendmail -odf` for mail)",
+                    call.program.front()));
   }
   if (end == End::survived_signal) {
     const int number = *run.stop_signal();
     return refuse(exit_code::signalled + number,
-                  "{} did not end after signal {} before the hold was over: it was killed",
+                  "killed {}: it received signal {} but did not exit before the lease expired",
                   call.program.front(), number);
   }
   if (end == End::hold_is_over || run.was_late(hold)) {
     return refuse(exit_code::try_again,
-                  "the hold could not be kept until " + call.program.front() +
-                      " had ended: it was told to end, and killed if it did not");
+                  "stopped {} before it finished because the lease could not be renewed (sent "
+                  "SIGTERM, then SIGKILL if needed)",
+                  call.program.front());
   }
   if (*run.exit_code() == 0) return exit_code::success;
   return refuse(*run.exit_code(), {});

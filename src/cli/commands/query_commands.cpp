@@ -43,16 +43,16 @@ bool is_waited_for(const wire::NameStatus& status, bool must_be_goose, bool must
 /// `name`: none stands for the leadership of the cluster.
 std::string why_not_yet(const wire::NameStatus& status, bool must_be_goose,
                         const std::optional<std::string>& name) {
-  if (name && !status.goose) return *name + " is on no machine";
+  if (name && !status.goose) return *name + " is still down";
   if (name && (!must_be_goose || status.mode == wire::Mode::goose)) {
     const auto state = status.state.value_or(names::ServiceState::unknown);
     return fmt::format("{} is still not running (state: {}{})", *name, wire::word_of(state),
                        status.why ? "; " + *status.why : "");
   }
-  if (name) return *name + " is not on " + status.address;
-  if (!status.goose) return "there is no goose";
-  if (status.role == wire::ShownRole::joining) return status.address + " has not joined yet";
-  return status.address + (must_be_goose ? " is not the goose" : " may not vote yet");
+  if (name) return *name + " is still not on " + status.address;
+  if (!status.goose) return "there is still no goose";
+  if (status.role == wire::ShownRole::joining) return status.address + " still has not joined";
+  return status.address + (must_be_goose ? " is still not the goose" : " is still unable to vote");
 }
 
 std::string goose_text(const wire::Status& status, const std::optional<std::string>& name) {
@@ -102,7 +102,7 @@ Expected<int> run_status(const ParsedCommand& call) {
   if (!name) return std::unexpected(name.error());
   if (call.values.has_flag(Opt::all)) {
     if (!*name) return run_status_of_all(call);
-    return refuse(exit_code::usage, "--all and --name exclude each other; give one of them");
+    return refuse(exit_code::usage, "--all and --name cannot be used together");
   }
   const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
   if (!asked) return std::unexpected(asked.error());
@@ -112,7 +112,7 @@ Expected<int> run_status(const ParsedCommand& call) {
     // No machine has the name or waits for it. 1 would mean that another machine has it.
     if (*name && why.exit_code == exit_code::no) why.exit_code = exit_code::try_again;
     if (!*name && why.exit_code == exit_code::nobody) {
-      why.message += "; `duckduckgoose status --all` asks all nodes";
+      why.message += "; to query all nodes, run `duckduckgoose status --all`";
     }
     return std::unexpected(why);
   }
@@ -136,7 +136,7 @@ Expected<int> run_status(const ParsedCommand& call) {
 
 Expected<int> run_wait(const ParsedCommand& call) {
   if (call.values.has_flag(Opt::goose) && call.values.has_flag(Opt::any)) {
-    return refuse(exit_code::usage, "--goose and --any exclude each other; give one of them");
+    return refuse(exit_code::usage, "--goose and --any cannot be used together");
   }
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
@@ -178,12 +178,12 @@ Expected<int> run_wait(const ParsedCommand& call) {
     std::this_thread::sleep_for(std::clamp(asked->timeout - since(begin), Duration{0}, interval));
   }
   if (!last && error && *name && error->exit_code == exit_code::no) {
-    return refuse(exit_code::try_again, "{} This has not changed within {}", error->message,
+    return refuse(exit_code::try_again, "{} Gave up waiting after {}.", error->message,
                   wire::to_text(asked->timeout));
   }
   if (!last && error) return std::unexpected(*error);
   if (!last)
-    return refuse(exit_code::try_again, "--timeout 0s leaves no time to ask {}", asked->address);
+    return refuse(exit_code::try_again, "--timeout 0s leaves no time to query {}", asked->address);
   const bool has_cause = !last->cause.empty() && (!last->goose || must_be_goose);
   const std::string why = has_cause ? ": " + last->cause : "";
   return refuse(exit_code::try_again, "{} after {}{}", why_not_yet(*last, must_be_goose, *name),

@@ -42,9 +42,9 @@ struct Poll {
 /// but only n1 can vote, because the other two are new nodes with other ids.
 std::optional<std::string> why_no_vote(const wire::Status& there, const Record& mine,
                                        NodeId voter) {
-  if (there.cluster_id != mine.cluster.id) return "is not in this cluster";
-  if (there.id != voter) return "is a new node without a vote";
-  if (there.role == wire::ShownRole::removed) return "was removed";
+  if (there.cluster_id != mine.cluster.id) return "not in this cluster";
+  if (there.id != voter) return "a new node that has no vote";
+  if (there.role == wire::ShownRole::removed) return "removed";
   return std::nullopt;
 }
 
@@ -86,7 +86,7 @@ Poll ask_others(const Record& record) {
     const auto& answer = elsewhere == answers.end() ? answers.at(it.address) : elsewhere->second;
     const auto why = answer ? why_no_vote(answer->status, record, it.id)
                             : std::optional{reason_in(answer.error())};
-    poll.voters.push_back(it.address + " (" + why.value_or("answers") + ")");
+    poll.voters.push_back(it.address + " (" + why.value_or("responding") + ")");
     if (!why) ++poll.answering;
   }
   for (const auto& [address, answer] : answers) {
@@ -99,16 +99,19 @@ Poll ask_others(const Record& record) {
 
 /// Why there is nothing to recover in this data directory. None: there may be.
 std::optional<std::string> why_not(const Record& record, const std::string& path) {
-  if (record.is_fresh()) return path + " is in no cluster: there is nothing to recover";
+  if (record.is_fresh()) return "nothing to recover: the node in " + path + " is not in a cluster";
   const std::string elsewhere =
-      ". Run recover on the data of a voter that may lead. If none is left, reset all nodes, and "
-      "found a new cluster; name only machines that still run in --join";
-  if (!record.node.may_lead) return path + " is a witness, which never leads" + elsewhere;
+      "; run `duckduckgoose recover` on a voter that can become the goose. If none is left, reset "
+      "all nodes and create a new cluster, listing only running machines in --join";
+  if (!record.node.may_lead) {
+    return "the node in " + path + " is a witness, which cannot become the goose" + elsewhere;
+  }
   if (!record.config.has(record.node.id)) {
-    return "the node in " + path + " had no vote in cluster " + record.cluster.name + elsewhere;
+    return "the node in " + path + " was not a voter in cluster " + record.cluster.name + elsewhere;
   }
   if (record.config.is_single()) {
-    return "cluster " + record.cluster.name + " has one voter, which is this node: start it";
+    return "nothing to recover: this node is the only voter in cluster " + record.cluster.name +
+           ", so just start it";
   }
   return std::nullopt;
 }
@@ -116,19 +119,19 @@ std::optional<std::string> why_not(const Record& record, const std::string& path
 std::optional<std::string> why_not_lost(const Poll& poll, const Record& record) {
   const std::string& name = record.cluster.name;
   if (poll.knows_goose) {
-    return "cluster " + name + " is not lost: " + *poll.knows_goose + " knows its goose";
+    return "cluster " + name + " does not need recovery: " + *poll.knows_goose + " sees a goose";
   }
   if (poll.follows_another) {
-    return *poll.follows_another + " is in another cluster " + name +
-           ", which has a goose; recovered, this node would be a second one. Run "
-           "`duckduckgoose reset` here, and let this node join that cluster";
+    return *poll.follows_another + " belongs to another cluster named " + name +
+           " that already has a goose, so recovering this node would create a second goose; run "
+           "`duckduckgoose reset` here, then join this node to that cluster";
   }
   const std::size_t voters = record.config.members.size();
   if (poll.answering + 1 < majority_of(voters)) return std::nullopt;
-  return "cluster " + name + " is not lost: with this node " + std::to_string(poll.answering + 1) +
+  return "cluster " + name + " does not need recovery: " + std::to_string(poll.answering + 1) +
          " of " + std::to_string(voters) +
-         " voters are there; start it. If no goose comes, stop the other nodes, and recover this "
-         "one then";
+         " voters are available, including this node; start this node. If no goose is elected, "
+         "stop the other nodes and then recover this one";
 }
 
 /// The last goose of the cluster may have died just before `asked`, and commands of names may still
@@ -142,8 +145,8 @@ void wait_for_grants(Instant asked) {
   const Duration left = end - net::Loop::now();
   if (left <= Duration{0}) return;
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(left).count();
-  print_line("Waits " + std::to_string(seconds) +
-             " s. If the cluster had services, they have ended on other machines by then.");
+  print_line("Waiting " + std::to_string(seconds) +
+             " s so that any services on other machines have time to stop.");
   // The clock of sleep_for() may be faster than this one.
   for (Duration rest = left; rest > Duration{0}; rest = end - net::Loop::now()) {
     std::this_thread::sleep_for(rest);
@@ -152,7 +155,7 @@ void wait_for_grants(Instant asked) {
 
 std::unexpected<CliError> no_record(const std::string& path) {
   return refuse(exit_code::configuration,
-                "there is no record in {}: name another directory with --data", path);
+                "there is no state file in {}; use --data to specify another directory", path);
 }
 
 }  // namespace
@@ -177,15 +180,15 @@ Expected<int> run_recover(const ParsedCommand& call) {
   const std::string& name = record.cluster.name;
   const std::size_t voters = record.config.members.size();
   print_line("Cluster " + name + " (" + wire::to_text(record.cluster.id) + ") has " +
-             std::to_string(voters) + " voters: this one, " + joined(poll.voters) + ".");
+             std::to_string(voters) + " voters: this node, " + joined(poll.voters) + ".");
   print_line(fmt::format(
-      "If you go on, this node becomes a new cluster {} of its own, with higher tokens.\n"
-      "The other nodes join it if their --join leads here. A node that does not join needs\n"
-      "`duckduckgoose reset`. If a node that this machine cannot reach still runs, there may\n"
-      "be two geese. If the cluster goes on elsewhere, do not recover: put one of its nodes\n"
-      "into --join, and start this one.",
+      "If you continue, this node becomes the only voter of a new cluster {}, with higher\n"
+      "fencing tokens. Other nodes join it automatically if their --join points to this node;\n"
+      "run `duckduckgoose reset` on any that do not. If a node is still running but unreachable\n"
+      "from this machine, you risk a split brain (two geese). If the cluster is still running\n"
+      "elsewhere, do not recover: add one of its nodes to --join and start this node instead.",
       name));
-  if (const auto sure = confirm(call.values, name, "not recovered"); !sure) {
+  if (const auto sure = confirm(call.values, name, "recovery cancelled"); !sure) {
     return std::unexpected(sure.error());
   }
   wait_for_grants(asked);
@@ -197,7 +200,7 @@ Expected<int> run_recover(const ParsedCommand& call) {
   if (const auto saved = directory->save(alone); !saved) return refused(saved.error());
   if (const auto noted = directory->set_cordoned(false); !noted) return refused(noted.error());
   print_line("recovered cluster " + name + " (" + wire::to_text(alone.cluster.id) + ") in " +
-             directory->path() + ": start this node, and let the others join it");
+             directory->path() + "; start this node, then let the other nodes join it");
   return exit_code::success;
 }
 

@@ -1,5 +1,7 @@
 #include "cli/commands/commands.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <csignal>
@@ -57,17 +59,18 @@ Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
     const std::string flag{spec_of(opt).flag};
     if (has_elector) {
       return refuse(exit_code::usage,
-                    "{} is about a node, and with --elector no node runs: leave it out", flag);
+                    "{} is a node option and cannot be used with --elector, which runs no node",
+                    flag);
     }
     return refuse(exit_code::usage,
-                  "{} is an option of a node, and `run --name` uses the node that runs on this "
-                  "machine: leave it out here, and give it to `duckduckgoose`",
+                  "{} is a node option, but `run --name` uses the existing local node; pass the "
+                  "option to the `duckduckgoose` command that starts that node",
                   flag);
   }
   if (!call.values.has_flag(Opt::on_change)) return {};
   return refuse(exit_code::usage,
-                "--on-change is about the goose of the cluster: give it to `duckduckgoose`, which "
-                "runs the node of this machine");
+                "--on-change applies to the cluster's goose, not to a service; pass it to the "
+                "`duckduckgoose` command that starts the local node");
 }
 
 /// The environment for a name. The settings of the node are often in the environment of the whole
@@ -135,7 +138,8 @@ Expected<runner::Settings> settings_of(const ParsedCommand& call, const std::str
   const auto port = call.values.port();
   if (!port) return std::unexpected(port.error());
   if (*port == 0) {
-    return refuse(exit_code::usage, "--port 0 names no node: give the port of the node here");
+    return refuse(exit_code::usage,
+                  "--port 0 cannot be used for a service; specify the port of the local node");
   }
   const auto priority = priority_in(call.values);
   if (!priority) return std::unexpected(priority.error());
@@ -206,8 +210,9 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   Log log = exit_log(settings.log);
   if (!has_terminal() && !settings.job->has_command()) {
     settings.ignore = [&log](int signal) {
-      log.info("signal", std::string{signal == SIGHUP ? "SIGHUP" : "SIGUSR1"} +
-                             " does nothing to a runner without a command; SIGTERM stops it");
+      log.info("signal", fmt::format("ignoring {}: this runner has no command to forward it to; "
+                                     "use SIGTERM to stop the runner",
+                                     signal == SIGHUP ? "SIGHUP" : "SIGUSR1"));
     };
   }
   const auto runner_main = [&](int channel, os::SharedLiveness liveness) {
@@ -227,12 +232,12 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
   const auto port = elector ? std::nullopt : std::optional{*call.values.port()};
   record_groups(settings.name, units);
   record_runner(environment, settings.name, port, std::nullopt);
-  const int exit_code =
-      keeper::keep(settings.job->programs, log, runner_main, settings.ignore,
-                   {.child = "the runner",
-                    .owner = settings.name,
-                    .told = elector ? "its record is freed" : "its node was told",
-                    .not_told = elector ? "its record was not freed" : "its node was not reached"});
+  const int exit_code = keeper::keep(
+      settings.job->programs, log, runner_main, settings.ignore,
+      {.child = "the runner",
+       .owner = settings.name,
+       .told = elector ? "the release of its lease was requested" : "its node was notified",
+       .not_told = elector ? "its lease was not released" : "its node could not be reached"});
   if (elector) {
     elector->free_record(*settings.external_store, settings.job->programs.containment.run_id(),
                          log_error);

@@ -36,7 +36,7 @@ namespace {
 std::function<void(int)> log_ignored_signals(Log& log) {
   return [&log](int signal) {
     const std::string name = signal == SIGHUP ? "SIGHUP" : "SIGUSR1";
-    log.info("signal", name + " does nothing to a node without a terminal; SIGTERM stops it");
+    log.info("signal", "ignoring " + name + ": the node has no terminal; use SIGTERM to stop it");
   };
 }
 
@@ -62,12 +62,13 @@ Expected<void> check_no_service_options(const ParsedCommand& call) {
     const auto given = call.values.find(opt);
     if (!given) continue;
     const bool is_flag = call.values.has_flag(opt);
-    return refuse(is_flag ? exit_code::usage : exit_code::configuration,
-                  "{} is for a service, and the goose's own work has no name: {}", given->source,
-                  is_flag ? "start the node alone, and beside it `duckduckgoose run --name NAME` "
-                            "with this option"
-                          : "move this line, and the command or the address, into a file such as "
-                            "/etc/duckduckgoose/names.d/web");
+    return refuse(
+        is_flag ? exit_code::usage : exit_code::configuration,
+        "{} applies only to a named service, not to the goose's own workload; {}", given->source,
+        is_flag
+            ? "start the node separately, then pass this option to `duckduckgoose run --name NAME`"
+            : "move this setting, along with the command or virtual IP, to a service file such as "
+              "/etc/duckduckgoose/names.d/web");
   }
   return {};
 }
@@ -85,8 +86,8 @@ Expected<node::Settings> settings_without_job(const ParsedCommand& call) {
   if (!has_no_keeper) return std::unexpected(has_no_keeper.error());
   if (*has_no_keeper && wants_job(call)) {
     return refuse(exit_code::usage,
-                  "--no-keeper does not go with --vip, a command, a hook or a health command, "
-                  "because only the keeper can end them in time");
+                  "--no-keeper cannot be used with --vip, a command, a hook or a health check, "
+                  "because only the keeper can stop them in time");
   }
   return settings;
 }

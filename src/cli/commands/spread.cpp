@@ -60,8 +60,8 @@ Expected<NameList> carry_out(const Values& values, const TargetNode& asked, cons
     if (answer ? answer->status == http_accepted
                : answer.error().exit_code == exit_code::try_again) {
       return refuse(exit_code::try_again,
-                    "{0} is still on {1}: its command has not ended yet. `duckduckgoose status "
-                    "--name {0}` shows when it has moved. Type the same command again then",
+                    "{0} is still stopping on {1}; wait until `duckduckgoose status --name {0}` "
+                    "shows that it has moved, then run this command again",
                     move.name, place_of(move.from));
     }
     if (!answer) return std::unexpected(answer.error());
@@ -122,7 +122,8 @@ Expected<int> run_spread(const ParsedCommand& call) {
       continue;
     }
     if (!is_quiet) {
-      print_line(move->name + " moves from " + place_of(move->from) + " to " + place_of(move->to));
+      print_line("moving " + move->name + " from " + place_of(move->from) + " to " +
+                 place_of(move->to));
     }
     barred.moved.insert(move->name);
     names = carry_out(call.values, *by_operator, *move);

@@ -65,7 +65,7 @@ Expected<CheckOptions> check_options_in(const Values& values) {
     if (!done) return std::unexpected(done.error());
   }
   if (timeout == Duration{0}) {
-    return refuse_value(*values.find(Opt::health_timeout), "is no time in which a check can end");
+    return refuse_value(*values.find(Opt::health_timeout), "the timeout must be greater than zero");
   }
   if (timeout) options.timeout = *timeout;
   return options;

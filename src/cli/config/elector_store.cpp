@@ -19,6 +19,7 @@
 #include "os/process/program.hpp"
 #include "runner/free_record.hpp"
 #include "store/fresh.hpp"
+#include "wire/error.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
@@ -32,8 +33,8 @@ Expected<Duration> lease_time_in(const Values& values) {
   if (!wait) return std::unexpected(wait.error());
   if (!*wait) return elector::wait_default;
   if (**wait >= elector::wait_min && **wait <= elector::wait_max) return **wait;
-  return refuse_value(*given,
-                      "is out of range: --lease is 5s to 10m, and the same on all machines");
+  return refuse_value(
+      *given, "the lease duration must be between 5s and 10m, and the same on all machines");
 }
 
 std::string name_of_machine() {
@@ -62,8 +63,8 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   if (!given) {
     if (!call.values.has_flag(Opt::lease)) return std::nullopt;
     return refuse(exit_code::usage,
-                  "--lease goes with --elector; the time for a cluster of nodes is its promise: "
-                  "`duckduckgoose set promise`");
+                  "--lease requires --elector; for a cluster of nodes, set the election timeout "
+                  "with `duckduckgoose set promise` instead");
   }
   const auto name = call.values.find(Opt::name);
   Elector it;
@@ -72,8 +73,10 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   if (!lease) return std::unexpected(lease.error());
   if (*lease) {
     if (name && name->text != (*lease)->name) {
-      return refuse(exit_code::usage, "--name " + name->text + " does not go with " + it.place_ +
-                                          ", because the name is that of the Lease: leave it out");
+      return refuse(
+          exit_code::usage,
+          "--name {} conflicts with {}: the service is named after the Lease, so omit --name",
+          name->text, it.place_);
     }
     it.kubernetes_ = {.access = api_access_in(call.values.environment()),
                       .lease = **lease,
@@ -81,21 +84,20 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   } else if (given->text.starts_with(script)) {
     const std::string path = given->text.substr(script.size());
     if (const std::string flaw = flaw_in_path(path); !flaw.empty()) {
-      return refuse_value(*given, flaw);
+      return bad_value(*given, wire::quoted(given->text) + " " + flaw);
     }
     if (!name) {
-      return refuse(exit_code::usage,
-                    "a script can have many records: say which one with --name, such as --name "
-                    "mail");
+      return refuse(
+          exit_code::usage,
+          "a store script requires --name to select the lease record, for example --name mail");
     }
     it.file_.name = name->text;
     it.file_.words = {std::filesystem::absolute(path).lexically_normal()};
     if (auto can = check_program(it.file_.words.front()); !can) return std::unexpected(can.error());
   } else {
-    return refuse_value(
-        *given,
-        "is no place for a record: write kubernetes:LEASE or kubernetes:NAMESPACE/LEASE, or "
-        "script:FILE for any other store");
+    return refuse_value(*given,
+                        "expected kubernetes:LEASE, kubernetes:NAMESPACE/LEASE or, for any other "
+                        "store, script:FILE");
   }
   const auto wait = lease_time_in(call.values);
   if (!wait) return std::unexpected(wait.error());
@@ -104,7 +106,7 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   it.file_.main_words = call.main_words;
   if (call.command.takes(Opt::probe_port) && call.values.find(Opt::probe_port)) {
     const auto port = call.values.number(Opt::probe_port, 1, UINT16_MAX, 0,
-                                         "is no port: a whole number from 1 to 65535");
+                                         "expected a port number from 1 to 65535");
     if (!port) return std::unexpected(port.error());
     it.probe_port_ = static_cast<std::uint16_t>(*port);
   }
@@ -123,7 +125,7 @@ Expected<void> Elector::start_script() {
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   file_.run_id = wire::hex_text(*run_id);
   auto channels = elector::start_script(file_);
-  if (!channels) return refuse(exit_code::try_again, "cannot ask {}: {}", place_, channels.error());
+  if (!channels) return refuse(exit_code::try_again, "cannot run {}: {}", place_, channels.error());
   channels_ = *std::move(channels);
   return {};
 }

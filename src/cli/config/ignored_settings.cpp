@@ -60,16 +60,16 @@ std::string why_line_is_ignored(std::string_view line, const std::string& place,
                                 bool follows_comment, std::string_view option) {
   const std::string_view beginning = beginning_of(line);
   if (lacks_prefix(beginning, option)) {
-    return place + " has no effect: write DUCK_" + std::string{beginning};
+    return place + " has no effect without the DUCK_ prefix; use DUCK_" + std::string{beginning};
   }
   if (!means(beginning, option)) return {};
   if (follows_comment) {
     return "systemd before version 254 ignores " + place +
-           ", because the comment above it ends with a backslash";
+           " because the comment above it ends with a backslash";
   }
   if (!is_lost(beginning)) return {};
-  return "systemd ignores " + place + ", because it begins with " + wire::quoted(beginning) +
-         " and not like DUCK_JOIN=";
+  return "systemd ignores " + place + " because it starts with " + wire::quoted(beginning) +
+         " instead of a plain assignment such as DUCK_JOIN=";
 }
 
 std::string without_quoting(std::string_view text) {
@@ -118,11 +118,11 @@ std::string why_ignored(std::string_view text, std::string_view option) {
   const std::string file{settings_file};
   const wire::Encoding encoding = wire::encoding_of(text);
   if (encoding == wire::Encoding::utf16) {
-    return "systemd cannot read " + file + ", because it is in UTF-16: save it as UTF-8";
+    return "systemd cannot read " + file + " because it is encoded in UTF-16; save it as UTF-8";
   }
   if (encoding == wire::Encoding::utf8_with_mark) {
     return "systemd ignores line 1 of " + file +
-           ", because it begins with a byte order mark: save it as UTF-8 without one";
+           " because it starts with a byte order mark (BOM); save the file as UTF-8 without a BOM";
   }
   bool follows_comment = false;  // Whether the line above is a comment, or a value,
   bool follows_value = false;    // that ends with a backslash and so goes on here.
@@ -132,8 +132,8 @@ std::string why_ignored(std::string_view text, std::string_view option) {
     const std::string_view line = without_indentation(indented);
     const bool is_comment = !follows_value && (line.starts_with('#') || line.starts_with(';'));
     if (!is_comment && !wire::is_utf8(line)) {
-      return "systemd ignores all lines of " + file + ", because line " + std::to_string(number) +
-             " is not in UTF-8: save the file as UTF-8";
+      return "systemd ignores all of " + file + " because line " + std::to_string(number) +
+             " is not valid UTF-8; save the file as UTF-8";
     }
     if (!is_comment && !follows_value) {
       const std::string place = "line " + std::to_string(number) + " of " + file;
@@ -163,12 +163,12 @@ std::optional<std::string> why_join_is_lost(const Environment& environment) {
 
 std::string how_to_name_cluster(const Environment& environment) {
   const auto why = why_join_is_lost(environment);
-  const std::string nodes = " its nodes into " + std::string{settings_file} +
-                            ", like DUCK_JOIN=a:4001,b:4001,c:4001 and DUCK_EXPECT=3, or ";
+  const std::string nodes = " the cluster's nodes in " + std::string{settings_file} +
+                            " (for example, DUCK_JOIN=a:4001,b:4001,c:4001 and DUCK_EXPECT=3), or ";
   const std::string alone =
-      "DUCK_ALONE=yes if this node is to be alone; a container gets these with --env";
-  if (!why) return "write" + nodes + alone;
-  return *why + " Write" + nodes + "remove that line and write " + alone;
+      "set DUCK_ALONE=yes to run a single node; for a container, pass these variables with --env";
+  if (!why) return "list" + nodes + alone;
+  return *why + " List" + nodes + "remove that line and " + alone;
 }
 
 std::vector<std::string> ignored_settings(const Values& values) {
@@ -178,12 +178,12 @@ std::vector<std::string> ignored_settings(const Values& values) {
   messages.push_back(why_lines_are_ignored(environment));
   const auto hosts = values.find(Opt::allowed_hosts);
   if (hosts && hosts->text.contains('*')) {
-    messages.push_back(hosts->source + ": a name with a * fits no host, so write each in full");
+    messages.push_back(hosts->source + ": wildcards (*) never match; list each host name in full");
   }
   const auto host = values.written(Opt::host);
   if (host && is_placeholder(host->text)) {
-    messages.push_back(host->source + " is " + wire::quoted(host->text) +
-                       ", which nothing has replaced: ignored. Write the name of the machine");
+    messages.push_back("ignoring " + host->source + ": " + wire::quoted(host->text) +
+                       " is an unexpanded placeholder; set it to the machine's name");
   }
   std::erase(messages, "");
   return messages;

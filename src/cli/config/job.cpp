@@ -41,8 +41,8 @@ Expected<void> check_join(const Values& values, const os::VirtualAddress& addres
     return {};
   }
   return bad_value(*join, address.text +
-                              " is an address of --vip, which leads to another node after each "
-                              "change of the goose: name the addresses that the nodes keep");
+                              " is a virtual IP (--vip), which moves whenever the goose changes; "
+                              "use the nodes' permanent addresses");
 }
 
 Expected<std::vector<os::VirtualAddress>> virtual_addresses(const ParsedCommand& call) {
@@ -50,11 +50,10 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const ParsedCommand&
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
   if (words->size() > addresses_max) {
-    return bad_value(
-        *values.find(Opt::vip),
-        std::to_string(words->size()) + " addresses are more than " +
-            std::to_string(addresses_max) +
-            ": give the others to a second service, or route their network to one of these");
+    return bad_value(*values.find(Opt::vip),
+                     fmt::format("too many virtual IPs ({}, maximum {}); move the rest to a second "
+                                 "service, or route their network through one of these addresses",
+                                 words->size(), addresses_max));
   }
   std::vector<os::VirtualAddress> addresses;
   for (const std::string& word : *words) {
@@ -76,7 +75,7 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const ParsedCommand&
     // manager tries again.
     if (!os::has_interface(*address)) {
       return refuse_address(exit_code::try_again,
-                            "this machine has no interface " + address->interface);
+                            "this machine has no interface named " + address->interface);
     }
     address->is_guarded = !call.is_dry_run && os::AddressGuard::works_for(*address);
     addresses.push_back(*std::move(address));
@@ -88,26 +87,29 @@ void signal_only_first_process(supervise::JobSettings& settings) {
   settings.programs.kill_mode = os::KillMode::mixed;
   if (!os::stays_in_shell(settings.programs.command)) return;
   settings.warnings.emplace_back(
-      "with DUCK_KILL_MODE=mixed only the shell of the command gets SIGTERM, and then its programs "
-      "are killed: write `exec` before the last program, as in CMD=cd /srv && exec celery worker");
+      "with DUCK_KILL_MODE=mixed, only the command's shell gets SIGTERM, and the programs it "
+      "started are then killed; put `exec` before the last program, as in CMD=cd /srv && exec "
+      "celery worker");
 }
 
 /// Sets up the command for --warm, or says why that is not possible.
 Expected<void> make_warm(supervise::JobSettings& settings, const Values& values) {
   os::Job& job = settings.programs;
   const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
-  if (!settings.has_command()) return refused("needs a command, which runs all the time");
+  if (!settings.has_command()) {
+    return refused("requires a command to keep running on every machine");
+  }
   if (!values.find(Opt::name) && !values.find(Opt::elector)) {
-    return refused("needs --name, because the command has to survive a restart of its node");
+    return refused("requires --name, because the command must survive a restart of its node");
   }
   if (job.on_goose.empty() != job.on_duck.empty()) {
-    return refused("needs --on-goose and --on-duck, or none of them if CMD uses the library");
+    return refused("requires both --on-goose and --on-duck, or neither if CMD uses the library");
   }
   if (settings.once || settings.on_exit != supervise::OnExit::restart) {
-    return refused("starts the command again after each end: leave --once and --on-exit out");
+    return refused("always restarts the command, so it cannot be used with --once or --on-exit");
   }
   if (values.word(Opt::contain) == "pidns") {
-    return refused("does not go with --contain pidns, where no hook reaches the command");
+    return refused("cannot be used with --contain pidns, which hides the command from the hooks");
   }
   if (job.on_goose.empty()) {  // the command uses the library
     // These hooks are simple commands, so they also run in an image without a shell.
@@ -123,11 +125,12 @@ Expected<Duration> takeover_delay_in(const Values& values) {
   if (!delay) return std::unexpected(delay.error());
   if (delay->value_or(Duration{0}) == Duration{0}) return Duration{0};
   const SettingValue given = *values.find(Opt::takeover_delay);
-  if (**delay > names::delay_max) return refuse_value(given, "is longer than 5 min");
+  if (**delay > names::delay_max) return refuse_value(given, "the maximum takeover delay is 5m");
   if (!values.find(Opt::elector)) return **delay;
-  return bad_value(given,
-                   "a service with a store has no takeover delay: write DUCK_GRACE (--grace) with "
-                   "the time that it needs to stop, and a DUCK_LEASE of at least twice that time");
+  return bad_value(
+      given,
+      "a takeover delay is not supported with an external store; set DUCK_GRACE (--grace) to the "
+      "time the service needs to stop, and DUCK_LEASE to at least twice that");
 }
 
 }  // namespace
@@ -149,9 +152,10 @@ Expected<os::Containment> containment_in(const ParsedCommand& call) {
   if (containment) return *std::move(containment);
   if (!wanted || call.is_dry_run)
     return refuse(exit_code::configuration, std::move(containment.error()));
-  return refuse(exit_code::configuration,
-                "--contain {} does not work here: {}; choose another, or leave --contain out",
-                **word, containment.error());
+  return refuse(
+      exit_code::configuration,
+      "cannot use --contain {} on this machine: {}; choose another method or omit --contain",
+      **word, containment.error());
 }
 
 bool wants_job(const ParsedCommand& call) {

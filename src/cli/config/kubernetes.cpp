@@ -47,7 +47,7 @@ Expected<std::string> object_name_in(const Values& values, Opt opt) {
   const auto given = values.find(opt);
   if (!given) return {};
   if (kubernetes::is_object_name(given->text)) return given->text;
-  return refuse_value(*given, "is not a valid Kubernetes name; set it through the downward API");
+  return refuse_value(*given, "expected a Kubernetes object name; set it through the downward API");
 }
 
 }  // namespace
@@ -65,8 +65,8 @@ Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text
   const auto space = kubernetes::own_namespace({});
   if (!space) {
     return refuse(exit_code::configuration,
-                  "{} means the namespace of the pod, but this is no pod with a service account: "
-                  "there is no {}/namespace",
+                  "cannot determine the namespace for {}: not running in a pod with a service "
+                  "account ({}/namespace does not exist)",
                   text, kubernetes::ApiAccess{}.account);
   }
   lease->space = *space;
@@ -75,9 +75,9 @@ Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text
 
 Expected<supervise::MakePublisher> publisher_in(const Values& values) {
   if (const auto port = values.find(Opt::probe_port); port && !values.find(Opt::elector)) {
-    return bad_value(
-        *port,
-        "it goes with --elector. A node answers /healthz, /readyz and /metrics on its own port");
+    return bad_value(*port,
+                     "this option requires --elector; a node serves /healthz, /readyz and /metrics "
+                     "on its own port");
   }
   const auto given = values.find(Opt::kubernetes_service);
   if (!given) return {};
@@ -86,8 +86,8 @@ Expected<supervise::MakePublisher> publisher_in(const Values& values) {
   auto ports = parse_slice_ports(given->text.substr(std::min(colon + 1, given->text.size())));
   if (!kubernetes::is_object_name(name) || ports.empty()) {
     return refuse_value(*given,
-                        "is no Service with the port of your application: write mail:8080, or "
-                        "mail:http=8080,dns=53/udp if the ports of the Service have names");
+                        "expected a Service name and your application's port, such as mail:8080, "
+                        "or mail:http=8080,dns=53/udp if the Service has named ports");
   }
   const auto node = object_name_in(values, Opt::kubernetes_node);
   if (!node) return std::unexpected(node.error());
@@ -97,7 +97,7 @@ Expected<supervise::MakePublisher> publisher_in(const Values& values) {
   const auto space = kubernetes::own_namespace(access);
   if (!access.server || !space) {
     return refuse(exit_code::configuration,
-                  "{} works only in a pod of Kubernetes that has a service account", given->source);
+                  "{} works only in a Kubernetes pod that has a service account", given->source);
   }
   const kubernetes::ServiceSettings settings{
       std::move(access), {*space, name}, std::move(ports), *node, *pod};

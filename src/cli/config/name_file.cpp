@@ -124,17 +124,18 @@ std::string setting_meant_by(std::string_view typed) {
 std::string why_ignored_here(const std::string& key, std::string_view value) {
   const auto options = all_options();
   if (std::ranges::find(options, key, &OptionSpec::variable) != options.end()) {
-    return key + " is a setting of the node, and has no effect on a service: ignored";
+    return "ignoring " + key + ": it is a node setting and has no effect on a service";
   }
   if (key == "USER" || key == "GROUP") {
-    return key + " has no effect here: the command runs as the user of its unit";
+    return "ignoring " + key + ": the command runs as the user of its systemd unit";
   }
   // Somebody may have copied a line of a unit: Environment=DUCK_VIP=10.0.0.7@eth0
   const std::string inner = wire::to_upper(value.substr(0, value.find('=')));
   const std::string meant = setting_meant_by(key == "ENVIRONMENT" ? inner : key);
   if (!key.starts_with(duck_prefix)) {
-    return key + " is no setting: " + (meant.empty() ? "ignored" : "write " + meant) +
-           ". A variable of the command belongs into its unit";
+    return "ignoring unknown setting " + key +
+           (meant.empty() ? "" : " (did you mean " + meant + "?)") +
+           "; set environment variables for the command in its systemd unit";
   }
   return Environment::UnknownVariable{key, meant}.warning();
 }
@@ -202,16 +203,17 @@ NamedStore store_in_name_file(std::string_view text) {
 }
 
 std::string cannot_be_read(const std::string& path, int error) {
-  const std::string why = error == 0        ? "it is no file"
-                          : error == EACCES ? "no permission"
+  const std::string why = error == 0        ? "not a regular file"
+                          : error == EACCES ? "permission denied"
                                             : std::generic_category().message(error);
-  return path + " cannot be read (" + why + ")";
+  return "cannot read " + path + " (" + why + ")";
 }
 
 Expected<NameFile> parse_whole_file(const os::TextFile& file, const std::string& path) {
   if (!file.is_cut) return parse_name_file(file.text, path);
   return refuse(exit_code::configuration,
-                "{} is longer than 1 MiB: it should have a few lines, such as {}", path, example);
+                "{} is larger than 1 MiB; it should contain only a few lines, such as {}", path,
+                example);
 }
 
 bool is_mount(std::string_view unit) {
@@ -242,20 +244,20 @@ std::expected<std::vector<std::string>, std::string> parse_units(std::string_vie
   for (const std::string& word : wire::items_in(value)) {
     if (is_mount(word)) {
       return std::unexpected(
-          "a mount cannot move with a service. duckduckgoose does not reset a machine that hangs, "
-          "so it cannot protect a disk that two machines can mount. Keep the data on each machine, "
-          "or on a file server that all machines mount all the time");
+          "mount units cannot fail over, because duckduckgoose does not reset a hung machine and "
+          "so cannot protect a disk that two machines can mount; keep the data on each machine, or "
+          "on a file server that is always mounted on all machines");
     }
     std::string unit = unit_of(word);
     if (unit.empty()) {
       return std::unexpected(
-          "it must be one or more services of systemd, such as nginx.service or redis,shop");
+          "expected one or more systemd services, such as nginx.service or redis,shop");
     }
     if (std::ranges::find(units, unit) != units.end()) {
-      return std::unexpected("it has " + unit + " twice: leave one out");
+      return std::unexpected(unit + " is listed twice");
     }
     if (units.size() == units_max) {
-      return std::unexpected(fmt::format("a service has at most {} units", units_max));
+      return std::unexpected(fmt::format("a service can have at most {} units", units_max));
     }
     units.push_back(std::move(unit));
   }
@@ -290,7 +292,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
     const auto setting = setting_in(line);
     if (!setting) {
       return refuse(exit_code::configuration,
-                    "{} is no setting: it begins with {}, and not like {}", place,
+                    "{}: invalid line starting with {}: expected a setting such as {}", place,
                     wire::quoted(line.substr(0, line.find(' '))), example);
     }
     const auto& [key, value, variable] = *setting;
@@ -304,14 +306,14 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
     } else if (key == "UNIT") {
       auto units = parse_units(value);
       if (!units) {
-        return refuse(exit_code::configuration, "{}: UNIT is {}; {}", place, wire::quoted(value),
-                      units.error());
+        return refuse(exit_code::configuration, "{}: invalid UNIT {}: {}", place,
+                      wire::quoted(value), units.error());
       }
       file.units = *std::move(units);
     } else if (key == "HOLD") {
       const auto holds = value.empty() ? false : yes_or_no(value);
       if (!holds) {
-        return refuse(exit_code::configuration, "{}: HOLD is {}; it must be yes or no", place,
+        return refuse(exit_code::configuration, "{}: invalid HOLD {}: expected yes or no", place,
                       wire::quoted(value));
       }
       only_holds = *holds;
@@ -327,16 +329,16 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
   const int kinds = int{has_command} + int{!file.units.empty()} + int{only_holds};
   if (kinds > 1) {
     return refuse(exit_code::configuration,
-                  "{} has two of CMD, UNIT and HOLD=yes: a service is a command or a unit of "
-                  "systemd, or it runs nothing. So leave one of them out",
+                  "{} sets more than one of CMD, UNIT and HOLD=yes; keep only one, because a "
+                  "service runs a command, systemd units or nothing at all",
                   path);
   }
   if (kinds == 0) {
     // It may be a misspelt CMD, or the ExecStart= of a unit.
     const std::string ignored = file.warnings.empty() ? "" : "; " + file.warnings.front();
     return refuse(exit_code::configuration,
-                  "{} names no command: write {}, UNIT=nginx.service for a service of systemd, or "
-                  "HOLD=yes if nothing is to run{}",
+                  "{} does not define what to run; set {} for a command, UNIT=nginx.service for a "
+                  "systemd unit, or HOLD=yes to run nothing{}",
                   path, example, ignored);
   }
   file.command = command.value_or("");
@@ -348,7 +350,8 @@ Expected<NameFile> read_name_file(const std::string& name, const std::string& fo
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file) {
     return refuse(exit_code::configuration,
-                  "there is no command for {}: {}; write {} into it, or type a command after --",
+                  "no command to run for {}: {}; add a line such as {} to that file, or specify a "
+                  "command after --",
                   name, cannot_be_read(path, file.error()), example);
   }
   return parse_whole_file(*file, path);
@@ -365,18 +368,20 @@ std::expected<NamedStore, std::string> read_trusted_store(const std::string& nam
   const std::string path = folder + "/" + name;
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file && file.error() == EACCES) {
-    return std::unexpected(cannot_be_read(path, EACCES) + ": if it names a store, ask with sudo");
+    return std::unexpected(cannot_be_read(path, EACCES) +
+                           "; if the service uses an external store, retry with sudo");
   }
   if (!file || file->is_cut) return NamedStore{};
   NamedStore store = store_in_name_file(file->text);
   if (!store.place.empty() && !file->is_trusted) {
-    return std::unexpected(path +
-                           " names a store, but another user can change that file, so its script "
-                           "is not run: ask as that user, or add --elector");
+    return std::unexpected(
+        path +
+        " specifies an external store, but its script was not run because another user can modify "
+        "that file; run this command as that user, or add --elector");
   }
   // The caller may stand in a folder to which everybody can write.
   if (store.place.starts_with("script:") && !store.place.starts_with("script:/")) {
-    return std::unexpected(path + " has a relative path in DUCK_ELECTOR: write the whole one");
+    return std::unexpected(path + " has a relative path in DUCK_ELECTOR; use an absolute path");
   }
   return store;
 }

@@ -39,14 +39,16 @@ Expected<std::string> data_of_node(const ParsedCommand& call) {
     if (!data) return std::unexpected(data.error());
     const bool is_closed = !is_chosen && errno == EACCES;
     if (is_closed && !may_exist(data->text)) {
-      return refuse(exit_code::disk, std::string{"the node of this machine has its data in "} +
-                                         of_service + ", which only root can open: use sudo");
+      return refuse(
+          exit_code::disk,
+          "cannot open the local node's data directory {}: only root has access; use sudo",
+          of_service);
     }
     return data->text;
   }
   if (!data || !may_exist(data->text)) return of_service;
   return refuse(exit_code::usage,
-                "this machine has the data of two nodes, in {} and {}: choose one with --data",
+                "found data directories for two nodes, {} and {}; choose one with --data",
                 of_service, data->text);
 }
 

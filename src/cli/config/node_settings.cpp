@@ -64,11 +64,10 @@ Expected<std::string> listen_host(const Values& values) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (net::is_ip_literal(host)) return host;
   if (host.contains(':') && !host.contains("://")) {
-    return refuse_value(*given, "is a host with a port; the port has an option of its own, --port");
+    return refuse_value(*given, "expected a host without a port; use --port to set the port");
   }
   if (!wire::parse_address(host + ":1")) {
-    return refuse_value(
-        *given, "is no host: write an address, a name, or :: for all addresses of this machine");
+    return refuse_value(*given, "expected an IP address, a host name, or :: for all addresses");
   }
   return host;
 }
@@ -103,8 +102,8 @@ Expected<std::optional<std::size_t>> expected_nodes(const Values& values) {
   const auto number = whole_number(given->text, 1, Configuration::founders_max);
   if (number && *number % 2 == 1) return static_cast<std::size_t>(*number);
   return refuse_value(*given,
-                      "is not 1, 3 or 5: an odd number of nodes founds a cluster, and others join "
-                      "it then");
+                      "expected 1, 3 or 5; bootstrap the cluster with an odd number of nodes, and "
+                      "join any others afterwards");
 }
 
 /// DUCK_ALONE=yes with a DUCK_JOIN that is lost is no clear yes. People write it to make the
@@ -129,8 +128,8 @@ Expected<std::optional<Duration>> promise(const Values& values) {
   const auto given = values.find(Opt::promise);
   const auto promise = values.duration(Opt::promise);
   if (!given || !promise || (**promise >= promise_min && **promise <= promise_max)) return promise;
-  return refuse_value(*given, "is out of range: a promise is " + wire::to_text(promise_min) +
-                                  " to " + wire::to_text(promise_max));
+  return refuse_value(*given, "the election timeout must be between " + wire::to_text(promise_min) +
+                                  " and " + wire::to_text(promise_max));
 }
 
 /// Other nodes compare the name, so Rack1 is the same as rack1.
@@ -140,10 +139,9 @@ Expected<std::optional<std::string>> host_name(const Values& values) {
   std::string name = wire::to_lower(given->text);
   const bool is_plain = std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; });
   if (is_plain && !name.empty() && name.size() <= membership::host_bytes_max) return name;
-  return refuse_value(
-      *given, "is not 1 to " + std::to_string(membership::host_bytes_max) +
-                  " letters, digits or signs without blanks: choose a short name of the machine, "
-                  "rack or site, such as rack1");
+  return refuse_value(*given, "expected 1 to " + std::to_string(membership::host_bytes_max) +
+                                  " ASCII characters without spaces; use a short name for the "
+                                  "machine, rack or site, such as rack1");
 }
 
 /// Whether the output goes to the journal. Only then may log lines have a priority in front
@@ -226,7 +224,7 @@ Expected<LogSettings> log_settings_in(const Values& values) {
 
 Expected<int> priority_in(const Values& values) {
   return values.number(Opt::priority, membership::priority_min, membership::priority_max,
-                       membership::priority_default, "is no number from 1 to 255");
+                       membership::priority_default, "expected a number from 1 to 255");
 }
 
 Expected<node::Settings> node_settings(const Values& values) {
@@ -261,8 +259,8 @@ Expected<node::Settings> node_settings(const Values& values) {
   }
   if (settings.observer && settings.join.empty()) {
     settings.needs_cluster =
-        "a node with --observer only watches a cluster, so give it --join HOST:PORT of a node "
-        "there";
+        "--observer requires an existing cluster; add --join HOST:PORT with the address of one of "
+        "its nodes";
   }
   choose_listen(values, settings);
   const auto secret_file = find_secret_file(values, net::is_loopback(settings.listen));
@@ -281,7 +279,7 @@ Expected<node::Settings> node_settings(const Values& values) {
   if (settings.listens_for) {
     const auto listen = std::ranges::find(settings.sources, "listen", &node::SettingSource::name);
     listen->value = settings.listen;
-    listen->source += ", as " + *settings.listens_for + " is not localhost";
+    listen->source += ", because " + *settings.listens_for + " is not localhost";
   }
   return settings;
 }

@@ -39,7 +39,7 @@ constexpr int voters_max = 5;            ///< The default of Limits::voters.
 
 CliError ended_by(int signal) {
   return {.exit_code = exit_code::signalled + signal,
-          .message = "ended by signal " + std::to_string(signal) + "; nothing is left behind"};
+          .message = "interrupted by signal " + std::to_string(signal) + "; cleaning up"};
 }
 
 /// How many of `nodes` vote when all is well. The number is odd.
@@ -66,7 +66,7 @@ class DemoUi {
   /// Starts `count` nodes, and handles keys until `q` or a signal.
   [[nodiscard]] Expected<int> live(int count) {
     if (auto started = start(count); !started) return std::unexpected(started.error());
-    if (!console_.draws()) log_event("keys, from the input: " + std::string{keys_text});
+    if (!console_.draws()) log_event("reading keys from stdin; " + std::string{keys_text});
     while (!is_over_) {
       poll();
       const Console::Input input =
@@ -82,25 +82,25 @@ class DemoUi {
   [[nodiscard]] Expected<int> once(int count) {
     if (auto started = start(count); !started) return std::unexpected(started.error());
     const auto ready = poll_until([&] { return all_vote(cluster_.nodes(), count); }, gap_interval,
-                                  start_max, "that all nodes vote");
+                                  start_max, "all voters to join");
     if (!ready) return std::unexpected(ready.error());
     print_table();
 
     const int old_goose = goose_among(cluster_.nodes())->number;
     cluster_.signal(old_goose, SIGKILL);
     const Duration killed = now();
-    log_event("node " + std::to_string(old_goose) + ", the goose, gets a kill -9");
+    log_event("killing node " + std::to_string(old_goose) + ", the goose (kill -9)");
     const auto replaced = poll_until(
         [&] {
           const DemoNode* const goose = goose_among(cluster_.nodes());
           return goose != nullptr && goose->number != old_goose;
         },
-        measure_interval, election_max, "that another node becomes the goose");
+        measure_interval, election_max, "another node to become the goose");
     if (!replaced) return std::unexpected(replaced.error());
     const Duration gap = now() - killed;
     print_table();
-    log_event(fmt::format("from the kill -9 of node {} to node {} being the goose: {} ms",
-                          old_goose, goose_among(cluster_.nodes())->number, gap / 1ms));
+    log_event(fmt::format("failover from node {} to node {} took {} ms", old_goose,
+                          goose_among(cluster_.nodes())->number, gap / 1ms));
     return exit_code::success;
   }
 
@@ -112,7 +112,7 @@ class DemoUi {
       const auto number = cluster_.add();
       if (!number) return refuse(exit_code::disk, "cannot start a node: {}", number.error());
       const DemoNode& node = cluster_.nodes().back();
-      log_event(fmt::format("node {} starts: localhost:{}, process {}", *number, node.port,
+      log_event(fmt::format("started node {} on localhost:{} (PID {})", *number, node.port,
                             node.process));
     }
     return {};
@@ -133,22 +133,22 @@ class DemoUi {
       case 'k':
         if (!lives) return;
         cluster_.signal(chosen_, SIGKILL);
-        log_event(name + " gets a kill -9");
+        log_event("killing " + name + " (kill -9)");
         return;
       case 's':
         if (node.state != NodeState::running) return;
         cluster_.signal(chosen_, SIGSTOP);
-        log_event(name + " is stopped (SIGSTOP): it lives, and does nothing");
+        log_event("froze " + name + " (SIGSTOP): it is alive but unresponsive");
         return;
       case 'c':
         if (node.is_cut) return;
         cluster_.cut(chosen_, true);
-        log_event(name + " is cut off: nothing passes between it and the others");
+        log_event("disconnected " + name + " from the other nodes (network partition)");
         return;
       case 't':
         if (node.state != NodeState::running) return;
         cluster_.signal(chosen_, SIGTERM);
-        log_event(name + " is asked to end (SIGTERM)");
+        log_event("shutting down " + name + " (SIGTERM)");
         return;
       case 'b':
         bring_back(node);
@@ -170,16 +170,16 @@ class DemoUi {
     const std::string name = "node " + std::to_string(number);
     if (node.is_cut) {
       cluster_.cut(number, false);
-      log_event(name + ": its cable is put back");
+      log_event("reconnected " + name + " to the network");
     }
     if (node.state == NodeState::stopped) {
       cluster_.signal(number, SIGCONT);
-      log_event(name + " goes on (SIGCONT)");
+      log_event("resumed " + name + " (SIGCONT)");
     }
     if (node.state != NodeState::dead) return;
     const auto started = cluster_.restart(number);
-    log_event(started ? name + " starts again, with what it had on disk"
-                      : name + " cannot be started: " + started.error());
+    log_event(started ? "restarted " + name + " with its existing data"
+                      : "cannot restart " + name + ": " + started.error());
   }
 
   void poll() {
@@ -205,7 +205,7 @@ class DemoUi {
       if (!ended.was_wanted) {
         died_ = ended.number;
         const std::string last = last_log_line(ended.number);
-        if (!last.empty()) text += "; its last words: " + last;
+        if (!last.empty()) text += "; last log line: " + last;
       }
       log_event(text);
     }
@@ -239,12 +239,12 @@ class DemoUi {
       poll();
       if (is_so()) return {};
       if (died_) {
-        return refuse(exit_code::try_again, "node {} ended by itself: {}", *died_,
+        return refuse(exit_code::try_again, "node {} exited unexpectedly: {}", *died_,
                       last_log_line(*died_));
       }
       if (now() > end) {
-        return refuse(exit_code::try_again, "{} did not happen in {}", what,
-                      wire::format_duration(limit));
+        return refuse(exit_code::try_again, "timed out after {} waiting for {}",
+                      wire::format_duration(limit), what);
       }
       const Console::Input input = console_.wait(interval);
       if (input.signal) return std::unexpected(ended_by(*input.signal));
@@ -263,8 +263,9 @@ class DemoUi {
 
 Expected<int> number_of_nodes(const Values& values) {
   const int min = values.has_flag(Opt::show_once) ? nodes_for_once_min : 1;
-  const std::string flaw = fmt::format("is no number from {} to {}{}", min, DemoCluster::nodes_max,
-                                       min > 1 ? ": --once kills one of the nodes" : "");
+  const std::string flaw =
+      fmt::format("expected a number from {} to {}{}", min, DemoCluster::nodes_max,
+                  min > 1 ? ", because --once kills one of the nodes" : "");
   return values.number(Opt::nodes, min, DemoCluster::nodes_max, 3, flaw);
 }
 
@@ -278,7 +279,7 @@ Expected<int> run_demo(const ParsedCommand& call) {
   demo::Console console{!once, Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
   auto folder = demo::TemporaryFolder::make();
   if (!folder)
-    return refuse(exit_code::disk, "cannot make a place for the demo: {}", folder.error());
+    return refuse(exit_code::disk, "cannot create a temporary directory: {}", folder.error());
   demo::DemoUi ui{*std::move(folder), console};
   return once ? ui.once(*count) : ui.live(*count);
 }

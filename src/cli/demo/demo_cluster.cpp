@@ -84,7 +84,7 @@ pid_t child_of(pid_t parent) {
 /// the signal that killed it.
 std::string how_it_ended(int wait_status) {
   const int code = os::exit_code_of(wait_status);
-  return (code > exit_code::signalled ? "was killed (" : "ended (") + os::how_ended(code) + ")";
+  return (code > exit_code::signalled ? "was killed (" : "exited (") + os::how_ended(code) + ")";
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ struct DemoNode {
 /// The report that a node has ended.
 struct Ended {
   int number = 0;
-  std::string how;          ///< The end in words: "was killed (signal 9)", "ended (exit code 0)".
+  std::string how;          ///< The end in words: "was killed (signal 9)", "exited (exit code 0)".
   bool was_wanted = false;  ///< True if the user has ended the node, false if it ended by itself.
 };
 

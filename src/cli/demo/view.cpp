@@ -24,7 +24,7 @@ std::string cut_to(std::string text, std::size_t columns) {
 std::string state_text(const DemoNode& node) {
   switch (node.state) {
     case NodeState::running:
-      return node.is_cut ? "cut off" : "runs";
+      return node.is_cut ? "cut off" : "running";
     case NodeState::stopped:
       return node.is_cut ? "stopped, cut off" : "stopped (SIGSTOP)";
     case NodeState::dead:
@@ -75,9 +75,8 @@ std::string role_of(const DemoNode& node) {
 
 std::string votes_text(const wire::Status& goose) {
   const std::uint64_t voters = goose.voters.value_or(0);
-  if (voters <= 1) return "1 node votes";
-  return std::to_string(voters) + " nodes vote, " +
-         std::to_string(goose.voters_connected.value_or(0)) + " of them linked to the goose";
+  if (voters <= 1) return "the cluster has 1 voter";
+  return fmt::format("{} of {} voters connected", goose.voters_connected.value_or(0), voters);
 }
 
 std::string heading(std::span<const DemoNode> nodes) {
@@ -133,7 +132,7 @@ const DemoNode* goose_among(std::span<const DemoNode> nodes) {
 
 std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
                                     const Colorizer& paint) {
-  Table table{{"  #", "USERS ASK AT", "IS", "TERM", "HEARS", "PROCESS", "STATE"}};
+  Table table{{"  #", "ADDRESS", "ROLE", "TERM", "REACHES", "PID", "STATE"}};
   for (const DemoNode& node : nodes) {
     const Style style = style_of(node);
     const bool has_term = node.status && node.status->term;
@@ -176,7 +175,9 @@ std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
 std::string ChangeNarrator::arrival(const DemoNode& goose, std::span<const DemoNode> nodes) const {
   std::string text = name_of(goose) + " is the goose";
   if (goose.status->term) text += ", term " + std::to_string(goose.status->term->value);
-  if (gap_) text += fmt::format(", after {} ms without one", *gap_ / std::chrono::milliseconds{1});
+  if (gap_) {
+    text += fmt::format(", after {} ms without a goose", *gap_ / std::chrono::milliseconds{1});
+  }
   return text + ": " + with_names(goose.status->cause, nodes);
 }
 

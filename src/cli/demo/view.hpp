@@ -27,7 +27,7 @@ namespace duckduckgoose::cli::demo {
 
 /// The line that explains the keys.
 inline constexpr std::string_view keys_text =
-    "choose 1-9 g(oose); k(ill -9) s(top) c(ut off) b(ring back) t(erm) a(dd) q(uit)";
+    "select: 1-9 [g]oose; [k]ill [s]top [c]ut off [b]ring back [t]erm [a]dd [q]uit";
 
 /// The size of the screen, in characters.
 struct Size {

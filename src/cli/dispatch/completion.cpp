@@ -175,7 +175,7 @@ std::optional<std::string> completion_script(std::string_view shell) {
 Expected<int> run_completion(const ParsedCommand& call) {
   auto script = completion_script(call.arguments.front());
   if (!script) {
-    return refuse(exit_code::usage, "{} is no shell with completions here: give bash, zsh or fish",
+    return refuse(exit_code::usage, "unsupported shell {}: expected bash, zsh or fish",
                   wire::quoted(call.arguments.front()));
   }
   std::fputs(script->c_str(), stdout);

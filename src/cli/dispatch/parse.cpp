@@ -66,7 +66,7 @@ std::optional<CliError> word_processor_error(const Command& command,
   for (const std::string& word : words) {
     const std::size_t dashes = dashes_of(word);
     if (!is_text && word.find_first_not_of('-') < dashes) {
-      return usage(wire::quoted(word) + " begins with the dash of a word processor; type " +
+      return usage(wire::quoted(word) + " starts with a typographic dash; use " +
                    flag_meant(command, std::string_view{word}.substr(dashes)));
     }
     const std::string_view value =
@@ -75,8 +75,8 @@ std::optional<CliError> word_processor_error(const Command& command,
     const bool is_cut = !value.contains(' ') && (text.starts_with('"') || text.starts_with('\''));
     if (is_cut && value.front() != text.front()) {
       return usage(wire::quoted(word) +
-                   " begins with the quote of a word processor, which no shell knows; type " +
-                   text.front() + " in place of it");
+                   " starts with a typographic quote, which the shell does not recognise; use " +
+                   text.front() + " instead");
     }
     const auto spec = std::ranges::find(all_options(), word, &OptionSpec::flag);
     is_text = spec != all_options().end() && spec->has_value() && is_verbatim(spec->opt);
@@ -87,19 +87,20 @@ std::optional<CliError> word_processor_error(const Command& command,
 /// Quotes join words for a shell, and so do the blanks of web pages, which look like others.
 CliError is_one_word(std::string_view word) {
   return usage(wire::quoted(wire::normalize(word)) +
-               " is one word for the shell: type it without quotes, and its blanks anew");
+               " was passed as a single argument; remove any quotes and retype the spaces, which "
+               "might be non-breaking spaces");
 }
 
 CliError no_such_command(const std::vector<std::string>& words) {
   const std::string& word = words.front();
   if (word.starts_with("DUCK_") && word.contains('=')) {
     const std::size_t value = word.find('=') + 1;
-    return usage("a variable stands before the program: " + word.substr(0, value) +
-                 shell_word(word.substr(value)) + " duckduckgoose");
+    return usage("environment variables must come before the program name: " +
+                 word.substr(0, value) + shell_word(word.substr(value)) + " duckduckgoose");
   }
   if (wire::normalize(word).contains(' ')) return is_one_word(word);
   const std::string advice = advice_for(words);
-  return usage("there is no command " + wire::quoted(word) + "; " +
+  return usage("unknown command " + wire::quoted(word) + "; " +
                (advice.empty() ? "see `duckduckgoose --help`" : advice));
 }
 
@@ -109,15 +110,15 @@ CliError unknown_option(const Command& command, const std::string& word,
   const auto later = std::ranges::find_if(
       all, [](const std::string& it) { return !it.empty() && find_command(it) != nullptr; });
   if (command.name.empty() && later != all.end()) {
-    return usage(
-        fmt::format("the command comes first: duckduckgoose {} {} ...", *later, shell_word(word)));
+    return usage(fmt::format("the command must come first: duckduckgoose {} {} ...", *later,
+                             shell_word(word)));
   }
   const std::string flag = wire::normalize(word.substr(0, word.find('=')));
   if (flag.contains(' ')) return is_one_word(word);
   if (command.name == "run" && flag == spec_of(Opt::node).flag) {
     return usage(
-        "`run --name` uses the node of this machine: --port says which one, not --node. With "
-        "--elector it needs no node");
+        "`run` does not take --node: with --name, use --port to select the local node; with "
+        "--elector, no node is needed");
   }
   std::vector<std::string_view> flags;
   for (const Opt opt : options_of(command)) flags.push_back(spec_of(opt).flag);
@@ -135,37 +136,35 @@ CliError not_expected(const Command& command, const std::string& word,
                       const std::vector<std::string>& all) {
   if (word.starts_with('-') && word != "-") return unknown_option(command, word, all);
   if (command.name.empty() && find_command(word) != nullptr) {
-    return usage("the command comes first: duckduckgoose " + word + " ...");
+    return usage("the command must come first: duckduckgoose " + word + " ...");
   }
   const auto here = std::ranges::find(all, word);
   if (yes_or_no(word) && here != all.begin() && std::prev(here)->starts_with('-')) {
-    return usage("an option without a value is on if it stands there: leave out " +
-                 wire::quoted(word) + ", or the whole option" + see_help(command));
+    return usage(*std::prev(here) + " takes no value: omit " + wire::quoted(word) +
+                 " to turn the option on, or omit the option to leave it off" + see_help(command));
   }
   const bool joins = std::ranges::find(all, spec_of(Opt::join).flag) != all.end();
   if (joins && wire::parse_address(word)) {
-    return usage("between the addresses of --join stand commas without blanks: --join a:4001," +
-                 word);
+    return usage("separate the --join addresses with commas, not spaces: --join a:4001," + word);
   }
   const std::string words = words_of(command);
   const std::string surplus = fmt::format("`{}` does not take {}", words, wire::quoted(word));
   if (command.takes_program) {
-    return usage(surplus +
-                 "; write -- before the command that is to be run, and --name before the name of a "
-                 "service");
+    return usage(surplus + "; put -- before the command to run, or --name before a service name");
   }
   if (!command.arguments.empty()) {
-    return usage(fmt::format(
-        "{} as well; type one command for each {}{}", surplus, command.arguments.back().name,
-        command.takes(Opt::name)
-            ? fmt::format(", and a service behind its option: `{} --name NAME NODE`", words)
-            : see_help(command)));
+    return usage(
+        fmt::format("{} as an extra argument; run the command once for each {}{}", surplus,
+                    command.arguments.back().name,
+                    command.takes(Opt::name)
+                        ? fmt::format(", or use --name for a service: `{} --name NAME NODE`", words)
+                        : see_help(command)));
   }
   if (!command.takes(Opt::node)) return usage(surplus + see_help(command));
-  return usage(fmt::format(
-      "{}; --node {} would {}{}", surplus, shell_word(word),
-      command.name == "leave" ? "take that node out of the cluster for ever" : "ask that node",
-      see_help(command)));
+  return usage(fmt::format("{}; --node {} would {}{}", surplus, shell_word(word),
+                           command.name == "leave" ? "remove that node from the cluster permanently"
+                                                   : "contact that node",
+                           see_help(command)));
 }
 
 /// CLI11 with the options of one command. It only collects the words. Values checks them, because
@@ -211,7 +210,9 @@ class OptionReader {
     for (const auto& [opt, option] : given_) {
       if (option->count() == 0) continue;
       const std::string_view flag = spec_of(opt).flag;
-      if (option->count() > 1) return refuse(exit_code::usage, "{} is given twice", flag);
+      if (option->count() > 1) {
+        return refuse(exit_code::usage, "{} was specified more than once", flag);
+      }
       const auto text = texts_.find(opt);
       flags[opt] = text == texts_.end() ? "" : text->second;
     }
@@ -236,9 +237,10 @@ class OptionReader {
       if (!names_it) continue;
       const std::string_view value = spec_of(opt).value;
       if (value.empty()) return usage(flag + " takes no value" + see_help(command_));
-      return usage(fmt::format("{0} needs a value: {0} {1}{2}", flag, value, see_help(command_)));
+      return usage(
+          fmt::format("{0} requires a value: {0} {1}{2}", flag, value, see_help(command_)));
     }
-    return usage("the command line cannot be understood: " + text + see_help(command_));
+    return usage("cannot parse the command line: " + text + see_help(command_));
   }
 
   const Command& command_;
@@ -300,11 +302,11 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& words,
     const bool may_be_in_file = command->name == "run" &&
                                 (call.values.has_flag(Opt::name) || call.values.find(Opt::elector));
     if (call.program.empty() && !may_be_in_file) {
-      return refuse(exit_code::usage, "`{0}` needs a command after `--`: {0} -- CMD{1}",
+      return refuse(exit_code::usage, "`{0}` requires a command after `--`: {0} -- CMD{1}",
                     words_of(*command), see_help(*command));
     }
   } else if (dashes != words.end()) {
-    return refuse(exit_code::usage, "`{}` takes nothing after `--`{}", words_of(*command),
+    return refuse(exit_code::usage, "`{}` takes no arguments after `--`{}", words_of(*command),
                   see_help(*command));
   }
   call.arguments = reader.arguments();
@@ -317,8 +319,8 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& words,
       return std::unexpected(not_expected(*command, call.arguments[place], mine));
     }
     if (!call.arguments[place].empty() || it.is_optional) continue;
-    return std::unexpected(
-        usage("`" + words_of(*command) + "` needs a " + std::string{it.name} + see_help(*command)));
+    return std::unexpected(usage("`" + words_of(*command) + "` requires a " + std::string{it.name} +
+                                 " argument" + see_help(*command)));
   }
   return call;
 }

@@ -22,41 +22,43 @@ struct ForeignCommand {
 constexpr auto foreign_commands = std::to_array<ForeignCommand>({
     {"man", "`duckduckgoose COMMAND --help` explains a command"},
     {"start up agent serve daemon bootstrap",
-     "`duckduckgoose` alone starts a node, `systemctl start duckduckgoose` that of the service, "
-     "and `systemctl start duckduckgoose@NAME` the service NAME on this machine"},
+     "run `duckduckgoose` without a command to start a node; with systemd, use `systemctl start "
+     "duckduckgoose` for the node or `systemctl start duckduckgoose@NAME` for the service NAME on "
+     "this machine"},
     {"stop down shutdown halt",
-     "`systemctl stop duckduckgoose` stops the node of the service, `systemctl stop "
-     "duckduckgoose@NAME` the service NAME on this machine, and SIGTERM any other node"},
+     "use `systemctl stop duckduckgoose` to stop the node, or `systemctl stop duckduckgoose@NAME` "
+     "to stop the service NAME on this machine; without systemd, send SIGTERM"},
     {"restart reload",
-     "`systemctl restart duckduckgoose` restarts the node of the service, and `systemctl restart "
-     "duckduckgoose@NAME` the service NAME on this machine"},
+     "use `systemctl restart duckduckgoose` to restart the node, or `systemctl restart "
+     "duckduckgoose@NAME` to restart the service NAME on this machine"},
     {"join add register follow invite",
-     "`duckduckgoose --join HOST:PORT` starts a node that joins"},
+     "`duckduckgoose --join HOST:PORT` starts a node and joins it to a cluster"},
     {"list ls node nodes member peers list-peers hosts machines",
      "`duckduckgoose members` lists the nodes"},
     {"ps info show get describe watch monitor top topology leader goose master primary who whoami "
      "cluster endpoint resource resources service services name names vip crm_mon",
-     "`duckduckgoose status` shows which node is the goose, and on which machine each service is"},
+     "`duckduckgoose status` shows which node is the goose and where each service is running"},
     {"health healthcheck check doctor diagnose debug ping verify test",
-     "`duckduckgoose status --all` says what is wrong, and what to type"},
+     "`duckduckgoose status --all` reports problems and how to fix them"},
     {"log logs event events audit journal",
-     "`duckduckgoose history` shows who was the goose, and `journalctl -u duckduckgoose` the log"},
+     "`duckduckgoose history` shows which nodes have been the goose, and `journalctl -u "
+     "duckduckgoose` shows the log"},
     {"move migrate relocate transfer failover switchover takeover promote demote move-leader "
      "step-down stepdown",
      "`duckduckgoose handover` makes another node the goose, and `duckduckgoose handover --name "
      "NAME` moves a service to another machine"},
     {"drain maintenance maint standby",
-     "`duckduckgoose cordon` keeps a node from being the goose and from having services, until "
+     "`duckduckgoose cordon` keeps a node from being the goose or running services until you run "
      "`duckduckgoose uncordon`"},
-    {"undrain unstandby online", "`duckduckgoose uncordon` ends a cordon"},
+    {"undrain unstandby online", "`duckduckgoose uncordon` returns a cordoned node to service"},
     {"balance rebalance distribute",
-     "`duckduckgoose spread` spreads the services evenly over the machines"},
-    {"exec lock cron",
-     "`duckduckgoose only -- CMD` runs CMD if the node of this machine is the goose"},
+     "`duckduckgoose spread` distributes the services evenly across the machines"},
+    {"exec lock cron", "`duckduckgoose only -- CMD` runs CMD only if the local node is the goose"},
     {"config configure settings property edit-config show-config",
-     "`duckduckgoose set --help` lists the settings of the cluster; those of a machine are in "
+     "`duckduckgoose set --help` lists the cluster settings; per-machine settings are in "
      "/etc/default/duckduckgoose"},
-    {"keygen cert certificate", "`duckduckgoose secret --help` says how to make one"},
+    {"keygen cert certificate",
+     "`duckduckgoose secret --help` explains how to generate a secret or a certificate"},
 });
 
 /// Other programs have these before a command: `pcs resource move`, `etcdctl member list`.

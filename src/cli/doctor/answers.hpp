@@ -50,6 +50,9 @@ struct NodeAnswer {
   /// True if this machine's settings or record name the node, but the cluster's list of members
   /// does not.
   bool is_only_expected = false;
+  /// True if the node is on this machine, and `DUCK_PORT=PORT duckduckgoose` would find its state
+  /// file. False for a node that was started with --data, which that command would not restart.
+  bool has_default_data = false;
 };
 
 /// The address at which this machine asks the node.

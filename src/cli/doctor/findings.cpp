@@ -21,8 +21,9 @@ void Findings::add(std::string_view code, const std::string& node, const std::st
   if (is_new) all_.push_back({.code = std::string{code}, .command = remedy.command});
   wire::Finding& finding = all_[at->second];
   finding.nodes.push_back(node);
-  const bool are_several = finding.nodes.size() > 1;
-  finding.what = (are_several ? "each of " : "") + few_of(finding.nodes) + " " + clause;
+  finding.what = finding.nodes.front() + " " + clause;
+  const std::vector<std::string> others(finding.nodes.begin() + 1, finding.nodes.end());
+  if (!others.empty()) finding.what += "; the same applies to " + few_of(others);
   const auto host = remedy.is_on_node ? remote_host(node) : std::nullopt;
   if (host && std::ranges::count(finding.on, *host) == 0) finding.on.push_back(*host);
 }
@@ -104,13 +105,15 @@ void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
     const Remedy remedy = on_its_machine(
         it, node->address, "duckduckgoose reset --port {}",
         "systemctl stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
-    const std::string cluster = status.cluster + ", " + wire::to_text(*status.cluster_id);
+    const std::string cluster =
+        "(" + status.cluster + ", ID " + wire::to_text(*status.cluster_id) + ")";
     const std::string what =
-        is_goose ? fmt::format(
-                       "is the goose of another cluster {}, beside {}, so each of them does the "
-                       "work: stop it, type `duckduckgoose reset` there, and start it again",
-                       cluster, it.goose->name)
-                 : "is in another cluster " + cluster;
+        is_goose
+            ? fmt::format(
+                  "is the goose of another cluster {}, so both it and {} are running the workload; "
+                  "stop it, run `duckduckgoose reset` on its machine, and start it again",
+                  cluster, it.goose->name)
+            : "belongs to a different cluster " + cluster;
     found.blame(*node, "other_cluster", what, remedy);
   }
 }
@@ -122,8 +125,8 @@ void find_two_geese(const Evidence& it, Findings& found) {
     const wire::Status& status = *member->status;
     if (status.mode != wire::Mode::goose || !it.goose || &status == it.goose->status) continue;
     found.blame(*member, "two_geese",
-                "also answers that it is the goose, beside " + it.goose->name +
-                    ", which has the higher token: was a machine copied?",
+                "also claims to be the goose, but " + it.goose->name +
+                    " has the higher token; check whether a machine was cloned",
                 on_its_machine(it, member->address, kill_by_hand, "systemctl stop duckduckgoose"));
   }
 }
@@ -145,7 +148,7 @@ void find_no_goose(const Evidence& it, Findings& found) {
   // The nodes that are missing come next, each with its command.
   if (code == "no_majority" || code == "waiting_to_found") remedy = {};
   found.add("no_goose", source->address,
-            "knows no goose: " + wire::cause_parts_of(*source->status).summary, remedy);
+            "sees no goose: " + wire::cause_parts_of(*source->status).summary, remedy);
 }
 
 /// How much of the work `undone` the node would do as the goose.
@@ -173,7 +176,8 @@ void find_undone_work(const Evidence& it, Findings& found) {
               best->address};
   }
   found.add("work_undone", it.goose->name,
-            "is the goose without " + wire::options_text(undone) + ", so nobody does that work",
+            "is the goose but was started without " + wire::options_text(undone) +
+                ", so that workload is not running",
             remedy);
 }
 
@@ -181,7 +185,7 @@ void find_undone_work(const Evidence& it, Findings& found) {
 void find_address_trouble(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     if (const auto& trouble = member->status->vip_trouble) {
-      found.blame(*member, "vip_trouble", "says: " + *trouble, {});
+      found.blame(*member, "vip_trouble", "reports: " + *trouble, {});
     }
   }
 }
@@ -194,7 +198,7 @@ void find_outsiders(const Evidence& it, Findings& found) {
     if (status.cluster_id && !is_removed) continue;
     // An operator wanted it to leave. A reset would bring it back as a new node.
     const bool must_stop = is_removed && !port_by_hand(it, node->address);
-    found.blame(*node, "not_a_member", "is in no cluster: " + status.cause,
+    found.blame(*node, "not_a_member", "is not a member of any cluster: " + status.cause,
                 must_stop ? on_its_machine(it, node->address, "", "systemctl stop duckduckgoose")
                           : Remedy{});
   }
@@ -241,20 +245,21 @@ struct Trouble {
 Trouble inbound_trouble(const Evidence& it, const NodeAnswer& node, const wire::Address& place) {
   if (node.silence == NoAnswer::stuck) {
     return {node.error +
-                ", although the node here has a link to it: the network is slow, or loses "
+                ", although the local node is connected to it: the network is slow or is dropping "
                 "large packets",
             {"ping -s 1400 " + place.host}};
   }
   const auto is_elsewhere = [](const NodeAnswer* member) { return !is_asked_here(*member); };
   if (std::ranges::any_of(it.members, is_elsewhere)) {
-    return {fmt::format("lets nobody in at TCP port {}, although the node here has a link to it: "
-                        "look at its firewall, DUCK_LISTEN and DUCK_PORT",
+    return {fmt::format("is not accepting new connections on TCP port {}, although the local node "
+                        "is connected to it; check its firewall, DUCK_LISTEN and DUCK_PORT",
                         place.port),
             {"nft list ruleset; ss -ltn", true}};
   }
-  return {fmt::format("has a link to the node here, but takes no new connection at TCP port {}. No "
-                      "other machine does: look at the firewall here, and then at theirs",
-                      place.port),
+  return {fmt::format(
+              "is connected to the local node, but new connections to its TCP port {} fail, as "
+              "they do to every other machine; check this machine's firewall first, then theirs",
+              place.port),
           {"nft list ruleset"}};
 }
 
@@ -271,23 +276,29 @@ Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_al
   if (node.silence == NoAnswer::bad_response) return {node.error, log_of(it, node.address)};
   if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
   if (node.silence == NoAnswer::refused) {
+    // A stopped node cannot say where its data is, so there is no command that is safe to paste.
+    if (port_by_hand(it, node.address) && !node.has_default_data) {
+      return {node.error +
+              "; if it has run before, restart it with the same --data option, or it might create "
+              "a new cluster"};
+    }
     return {node.error, on_its_machine(it, node.address, "DUCK_PORT={} duckduckgoose",
                                        "systemctl start duckduckgoose")};
   }
   if (node.silence == NoAnswer::stuck) {
     const bool works = may_still_work(it, node.id);
-    return {node.error + (works ? ". It was the goose, and its command may still run" : ""),
+    return {node.error + (works ? "; it was the goose, so its command might still be running" : ""),
             on_its_machine(it, node.address, kill_by_hand, "systemctl restart duckduckgoose")};
   }
   if (is_alone) {
-    return {"is out of reach. This machine reaches no other one, so look at its own network",
+    return {"is unreachable; this machine cannot reach any other, so check its own network first",
             {"ip -br address; ip route"}};
   }
   const auto hears_it = [&](const NodeAnswer* member) { return hears(member, node.id); };
   const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
   return {
-      node.error + (is_heard ? "; other nodes reach it, this machine does not"
-                             : ": its machine or network is down, or its firewall lets nobody in"),
+      node.error + (is_heard ? "; other nodes can reach it, but this machine cannot"
+                             : ": its machine or network is down, or a firewall is blocking it"),
       place ? Remedy{"ping " + place->host} : Remedy{}};
 }
 
@@ -306,8 +317,8 @@ void find_disagreements(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     const auto& known = member->status->goose;
     if ((known && known->id == it.goose->id) || found.blames(member->id)) continue;
-    const std::string clause = known ? "names another goose, " + place_of(*known)
-                                     : "knows no goose: " + member->status->cause;
+    const std::string clause = known ? "sees a different goose: " + place_of(*known)
+                                     : "sees no goose: " + member->status->cause;
     const auto host = remote_host(it.goose->name);
     found.blame(*member, "disagrees", clause,
                 {host ? "ping " + *host : "duckduckgoose status " + it.goose->name, true});
@@ -323,7 +334,7 @@ void find_cut_links(const Evidence& it, Findings& found) {
           std::ranges::find(it.members, other.id, &NodeAnswer::id) != it.members.end();
       if (other.connected || !answers || other.id == member->id) continue;
       if (found.blames(member->id) || found.blames(other.id)) continue;
-      const std::string why = other.trouble.value_or("no answer");
+      const std::string why = other.trouble.value_or("no response");
       cuts[member->id].try_emplace(other.id, why);
       cuts[other.id].try_emplace(member->id, why);
     }
@@ -343,7 +354,7 @@ void find_cut_links(const Evidence& it, Findings& found) {
     }
     cuts.erase(node);
     found.add("cut_off", address_of(node),
-              "has no link to " + few_of(names) + ": " + others.begin()->second,
+              "is not connected to " + few_of(names) + ": " + others.begin()->second,
               {"duckduckgoose status " + names.front(), true});
   }
 }
@@ -352,7 +363,7 @@ void find_unhealthy(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     if (member->status->healthy || found.blames(member->id)) continue;
     const std::string why = wire::cause_parts_of(*member->status).own;
-    found.blame(*member, "unhealthy", "cannot do its work" + (why.empty() ? "" : ": " + why),
+    found.blame(*member, "unhealthy", "is unhealthy" + (why.empty() ? "" : ": " + why),
                 log_of(it, member->address));
   }
 }
@@ -366,8 +377,8 @@ void find_no_successor(const Evidence& it, Findings& found) {
     cordoned.push_back(member);
   }
   const char* const clause =
-      it.goose ? "is cordoned, and no other node can follow the goose"
-               : "is cordoned, and only a goose can end that: start the voters that are missing";
+      it.goose ? "is cordoned, so no node can take over if the goose fails"
+               : "is cordoned, and only a goose can uncordon it; start the missing voters";
   for (const NodeAnswer* const member : cordoned) {
     const Remedy uncordon{"duckduckgoose uncordon " + member->address};
     found.add("no_successor", member->address, clause, it.goose ? uncordon : Remedy{});
@@ -400,7 +411,7 @@ std::vector<wire::Finding> notes_in(const Answers& answers) {
   for (const NodeAnswer* const member : members_in(answers)) {
     for (const wire::Note& it : member->figures.notes) {
       found.add("settings", member->address,
-                "says" + (it.name ? " about " + *it.name : "") + ": " + it.what, {});
+                "reports" + (it.name ? " for service " + *it.name : "") + ": " + it.what, {});
     }
   }
   rules::note_services(members_in(answers), found);

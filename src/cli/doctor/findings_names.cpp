@@ -67,7 +67,8 @@ bool find_unready_spares(const Evidence& it, const std::string& name, Findings& 
     const auto* const runner = runner_on(*member, name);
     if (runner == nullptr || !runner->unready) continue;
     found.add("name_unready", member->address,
-              fmt::format("is not ready for {}, and no other spare is: {}", name, runner->why),
+              fmt::format("is not ready to take over {}, and neither is any other spare: {}", name,
+                          runner->why),
               {"duckduckgoose status --name " + name});
     has_found = true;
   }
@@ -104,10 +105,12 @@ void find_lost_names(const Evidence& it, Findings& found) {
     }
     if (!remedy.command && is_stopped_somewhere(it, name.name)) {
       why += fmt::format(
-          ". Type `systemctl start duckduckgoose@{}` there, or `disable` it for good", name.name);
+          "; run `systemctl start duckduckgoose@{}` on that machine, or disable the unit if you no "
+          "longer need it",
+          name.name);
     }
     found.add("name_nowhere", it.goose->name,
-              "has no machine for " + name.name + (why.empty() ? "" : ": " + why), remedy);
+              "reports that " + name.name + " is down" + (why.empty() ? "" : ": " + why), remedy);
   }
 }
 
@@ -134,7 +137,7 @@ void find_unhealthy_names(const Evidence& it, Findings& found) {
       // find_broken_services() has said it.
       if (state == names::ServiceState::failed || state == names::ServiceState::failing) continue;
       const std::string why = runner == nullptr || runner->why.empty() ? "" : ": " + runner->why;
-      found.add("name_unhealthy", address, fmt::format("cannot do the work of {}{}", name, why),
+      found.add("name_unhealthy", address, fmt::format("cannot run {}{}", name, why),
                 {fmt::format("duckduckgoose status --name {} {}", name, address)});
     }
   }
@@ -154,12 +157,12 @@ void find_names_without_failover(const Evidence& it, Findings& found) {
   }
   for (const auto& [place, alone] : names) {
     const auto& [machine, cordoned] = place;
-    const std::string clause = "is the only machine for " + few_of(alone);
+    const std::string clause = "is the only machine that can run " + few_of(alone);
     if (cordoned.empty()) {
-      found.add("name_alone", machine, clause + ": start a spare on another one",
+      found.add("name_alone", machine, clause + "; start a spare on another machine",
                 start_of(it, alone));
     } else {
-      found.add("name_alone", machine, clause + ", because " + cordon_text(cordoned),
+      found.add("name_alone", machine, clause + " because " + cordon_text(cordoned),
                 {"duckduckgoose uncordon " + cordoned.front()});
     }
   }

@@ -13,9 +13,11 @@ namespace {
 /// Clocks that are set by NTP differ by less.
 constexpr Duration clock_difference_min = std::chrono::seconds{2};
 
-std::string share_text(const wire::Slowness& slowness, Duration promise) {
-  return std::to_string(slowness.slow) + " of " + std::to_string(slowness.all) +
-         " took longer than " + wire::format_duration(promise / 10);
+/// "3 of 9 writes since it started took more than 100 ms"
+std::string share_text(const wire::Slowness& slowness, const std::string& noun,
+                       const std::string& verb, Duration promise) {
+  return std::to_string(slowness.slow) + " of " + std::to_string(slowness.all) + " " + noun +
+         " since it started " + verb + " more than " + wire::format_duration(promise / 10);
 }
 
 /// A tenth of the promise is the limit in the table of docs/monitoring.md. A node counts since its
@@ -33,14 +35,12 @@ void find_slow(const Evidence& it, Findings& found) {
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
     if (saves.slow > 1 && saves.slow * saves_part >= saves.all) {
       found.add("slow_disk", member->address,
-                "has a slow disk: of its saves since its start " + share_text(saves, promise),
-                cordon);
+                "has a slow disk: " + share_text(saves, "writes", "took", promise), cordon);
     }
     if (timers.slow > 1 && timers.slow * timers_part >= timers.all) {
-      found.add(
-          "busy", member->address,
-          "is on a busy machine: of its timers since its start " + share_text(timers, promise),
-          cordon);
+      found.add("busy", member->address,
+                "is on a busy machine: " + share_text(timers, "timers", "were late by", promise),
+                cordon);
     }
     for (const auto& [voter, took] : member->figures.round_trips) {
       const auto at = std::ranges::find(it.answers.nodes, voter, &NodeAnswer::id);
@@ -48,7 +48,7 @@ void find_slow(const Evidence& it, Findings& found) {
       const auto host = remote_host(at->address);
       found.add("slow_answers", at->address,
                 "took " + wire::format_duration(took) +
-                    " to answer the goose: its machine or the network is slow",
+                    " to respond to the goose: its machine or the network is slow",
                 host ? Remedy{"ping " + *host} : Remedy{});
     }
   }
@@ -58,7 +58,8 @@ void find_slow(const Evidence& it, Findings& found) {
 void find_full_disks(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     if (!member->figures.disk_full) continue;
-    found.add("disk_full", member->address, "has no room left on the disk with its data",
+    found.add("disk_full", member->address,
+              "has no space left on the disk that holds its data directory",
               {"df -h; df -i", true});
   }
 }
@@ -72,8 +73,8 @@ void find_short_lease(const Evidence& it, Findings& found) {
   if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return;
   if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return;
   found.add("short_lease", it.goose->name,
-            "nearly lost its lease within the last hour: " + time_text(*status.lease_slack_ms) +
-                " were left of " + time_text(*status.promise_ms),
+            "nearly lost its lease in the last hour: only " + time_text(*status.lease_slack_ms) +
+                " of " + time_text(*status.promise_ms) + " remained",
             {"duckduckgoose set promise " + std::to_string(2 * *status.promise_ms) + "ms"});
 }
 
@@ -83,7 +84,7 @@ void find_fatal_host(const Evidence& it, Findings& found) {
   found.add("fatal_host", host.host,
             "has " + std::to_string(host.votes) + " of " +
                 std::to_string(it.goose->best_status->voters.value_or(0)) +
-                " votes: if that machine fails, there is no goose. Start a node on another one",
+                " votes: if it fails, the cluster loses quorum; start a node on another machine",
             {"DUCK_JOIN=" + it.goose->name + " duckduckgoose"});
 }
 
@@ -112,7 +113,7 @@ void find_old_versions(const Evidence& it, Findings& found) {
     if (member->status->version == newest->status->version) continue;
     found.add(
         "other_version", member->address,
-        "runs version " + member->status->version + ", and " + newest->address + " runs " +
+        "runs version " + member->status->version + ", but " + newest->address + " runs " +
             newest->status->version,
         port_by_hand(it, member->address)
             ? Remedy{}
@@ -143,13 +144,14 @@ void find_other_jobs(const Evidence& it, Findings& found) {
     std::set<std::string> names;
     for (const std::string& mark : differences) {
       const bool is_address = mark.starts_with("vip=");
-      names.insert(is_address ? mark : mark.substr(0, mark.find('=')));
+      const std::string name = is_address ? mark : mark.substr(0, mark.find('='));
+      names.insert(name == "command" ? "the command" : name);
     }
     const std::string options = wire::options_text({names.begin(), names.end()});
     for (const NodeAnswer* const member : members) {
       found.add("other_job", member->address,
-                "was started with another job than " + usual->second.front()->address +
-                    ": compare " + options,
+                "is configured differently from " + usual->second.front()->address + "; compare " +
+                    options,
                 port_by_hand(it, member->address)
                     ? Remedy{}
                     : Remedy{"systemctl cat duckduckgoose; cat /etc/default/duckduckgoose", true});
@@ -171,7 +173,7 @@ void find_wrong_clocks(const Evidence& it, Findings& found) {
     if (std::chrono::abs(ahead) < clock_difference_min) continue;
     found.add("wrong_clock", node.address,
               "has a clock that is " + wire::format_duration(std::chrono::abs(ahead)) +
-                  (ahead < Duration{0} ? " slow" : " fast") + ", so the times in its log are wrong",
+                  (ahead < Duration{0} ? " slow" : " fast") + ", so its log timestamps are wrong",
               {"timedatectl set-ntp true", true});
   }
 }

@@ -26,7 +26,8 @@ void find_other_secrets(const Evidence& it, Findings& found) {
   const auto secure = static_cast<std::size_t>(std::ranges::count_if(it.members, has_secret));
   const auto copy_to = [&](const NodeAnswer& node) -> Remedy {
     if (const auto port = port_by_hand(it, node.address)) {
-      return {"DUCK_SECRET_FILE=FILE DUCK_PORT=" + *port + " duckduckgoose", true};
+      const char* const data = node.has_default_data ? "" : " --data DIR";
+      return {"DUCK_SECRET_FILE=FILE DUCK_PORT=" + *port + " duckduckgoose" + data, true};
     }
     const auto other = std::ranges::find_if_not(
         it.members, [](const NodeAnswer* member) { return is_asked_here(*member); });
@@ -51,11 +52,13 @@ void find_other_secrets(const Evidence& it, Findings& found) {
     const auto place = wire::parse_address(mismatched.front()->address);
     if (is_mine_wrong && place) {
       found.blame(*node, "other_secret",
-                  "has another secret than this machine. So copy theirs, and restart the node here",
+                  "has a different shared secret from this machine; copy its secret to this "
+                  "machine and restart the local node",
                   {"scp -p " + place->host + ":/etc/duckduckgoose/secret /etc/duckduckgoose/"});
     } else {
       found.blame(*node, "other_secret",
-                  "has another secret than this machine: copy this one, and restart the node there",
+                  "has a different shared secret from this machine; copy the local secret to that "
+                  "machine and restart its node",
                   copy_to(*node));
     }
   }
@@ -65,9 +68,10 @@ void find_other_secrets(const Evidence& it, Findings& found) {
           return sees_other_secret(*other->status, member->id);
         }));
     if (2 * objectors > it.members.size() - 1) {
-      found.blame(*member, "other_secret", "has another secret than the others", copy_to(*member));
+      found.blame(*member, "other_secret", "has a different shared secret from the other nodes",
+                  copy_to(*member));
     } else if (!has_secret(member) && 2 * secure > it.members.size()) {
-      found.blame(*member, "other_secret", "has no secret, and the others have one",
+      found.blame(*member, "other_secret", "has no shared secret, but the other nodes do",
                   copy_to(*member));
     }
   }

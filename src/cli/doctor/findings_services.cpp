@@ -56,7 +56,7 @@ std::string identity_text(const Marks& job) {
   const Marks addresses = wire::values_in(job, "vip");
   const Marks delay = wire::values_in(job, "delay");
   return (kinds.contains(kind) ? kinds.at(kind) : kind) +
-         (addresses.empty() ? " and no address" : " and " + few_of(addresses)) +
+         (addresses.empty() ? " and no virtual IP" : " and " + few_of(addresses)) +
          (delay.empty() ? "" : " and DUCK_TAKEOVER_DELAY=" + delay.front());
 }
 
@@ -92,14 +92,13 @@ void find_ignored_delay(const Evidence& it, const std::string& name, Findings& f
     if (!member->figures.delays &&
         (has_runner || member->status->role != wire::ShownRole::witness)) {
       found.add("name_differs", member->address,
-                "runs an older release, which ignores DUCK_TAKEOVER_DELAY, so " + name +
-                    " may run twice: upgrade it",
+                "runs an older version that ignores DUCK_TAKEOVER_DELAY, so " + name +
+                    " might run on two machines at the same time; upgrade the node",
                 {});
     } else if (runner != runners.end() && runner->state == names::ServiceState::unknown) {
-      found.add(
-          "name_differs", member->address,
-          "has a runner of an older release for " + name + ", which ignores DUCK_TAKEOVER_DELAY",
-          {"systemctl restart duckduckgoose@" + name, true});
+      found.add("name_differs", member->address,
+                "has an outdated runner for " + name + " that ignores DUCK_TAKEOVER_DELAY",
+                {"systemctl restart duckduckgoose@" + name, true});
     }
   }
 }
@@ -112,8 +111,8 @@ void find_shared_units(const Evidence& it, Findings& found) {
       for (const std::string& other : wire::values_in(runner->job, "shares")) {
         if (!services.contains(other)) continue;
         found.add("name_differs", node->address,
-                  fmt::format("names the same unit for {} and {}, and both services have runners, "
-                              "so the unit might run twice",
+                  fmt::format("uses the same systemd unit for {} and {}, and both services have "
+                              "runners, so the unit might run on two machines at the same time",
                               name, other),
                   file_of(it, *node, name));
       }
@@ -132,13 +131,14 @@ void find_broken_services(const Evidence& it, Findings& found) {
       Remedy log{fmt::format("journalctl -u duckduckgoose@{} -n 20", runner.name), true};
       if (runner.state == failed && is_disabled(it.answers, runner.name)) continue;
       if (runner.state == failed) {
-        found.add("runner_failed", member->address, "cannot take " + runner.name + why, log);
+        found.add("runner_failed", member->address, "has a failed runner for " + runner.name + why,
+                  log);
       } else if (is_down(runner.state)) {
         unexplained.erase(runner.name);
         if (port_by_hand(it, member->address)) log = {"duckduckgoose status --name " + runner.name};
         found.add(
             "name_down", member->address,
-            fmt::format("has {}, but it is {}{}{}", runner.name,
+            fmt::format("is the active machine for {}, but the service is {}{}{}", runner.name,
                         runner.state == failing ? "" : "still ", wire::word_of(runner.state), why),
             log);
       }
@@ -150,7 +150,8 @@ void find_broken_services(const Evidence& it, Findings& found) {
     const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
     const bool is_lost = shared != it.answers.names.end() && (!shared->goose || shared->free_in_ms);
     if (is_lost) continue;  // find_lost_names() has said it.
-    found.add("name_down", it.goose->name, "knows no machine on which " + name + " runs",
+    found.add("name_down", it.goose->name,
+              "reports that " + name + " is not running on any machine",
               {"duckduckgoose status --name " + name});
   }
 }
@@ -166,8 +167,9 @@ void find_other_services(const Evidence& it, Findings& found) {
       });
       if (shared == it.answers.names.end() || is_ours) continue;
       found.add("name_differs", member->address,
-                "has another DUCK_PORT or a DUCK_ELECTOR for " + name +
-                    " than this cluster, so it may run twice",
+                "runs " + name +
+                    " outside this cluster (with a different DUCK_PORT, or with DUCK_ELECTOR), so "
+                    "the service might run on two machines at the same time",
                 file_of(it, *member, name));
     }
   }
@@ -180,16 +182,18 @@ void find_other_services(const Evidence& it, Findings& found) {
       const auto [owner, is_first] = owners.try_emplace(address, name);
       if (is_first) continue;
       found.add("name_differs", usual_node->address,
-                fmt::format("has {} for both {} and {}, so two machines may answer there", address,
-                            owner->second, name),
+                fmt::format("uses the virtual IP {} for both {} and {}, so two machines might hold "
+                            "it at the same time",
+                            address, owner->second, name),
                 file_of(it, *usual_node, name));
     }
     for (const auto& [node, runner] : runners) {
       if (wire::identity_in(runner->job) == wire::identity_in(usual->job)) continue;
-      found.add("name_differs", node->address,
-                fmt::format("has {} for {}, but {} has {}", identity_text(runner->job), name,
-                            usual_node->address, identity_text(usual->job)),
-                file_of(it, *node, name));
+      found.add(
+          "name_differs", node->address,
+          fmt::format("configures {} with {}, but {} uses {}", name, identity_text(runner->job),
+                      usual_node->address, identity_text(usual->job)),
+          file_of(it, *node, name));
     }
   }
 }
@@ -206,8 +210,8 @@ void note_services(const Members& members, Findings& found) {
       const bool is_spare = runner->state == names::ServiceState::waiting ||
                             (runner->unready && has_spare && wire::expects_spare(*runner));
       if (is_spare && !runner->why.empty() && !is_ill) {
-        found.add("settings", node->address, fmt::format("says about {}: {}", name, runner->why),
-                  {});
+        found.add("settings", node->address,
+                  fmt::format("reports for service {}: {}", name, runner->why), {});
       }
       const bool is_fault = wire::identity_in(runner->job) != wire::identity_in(usual->job);
       // A program with the library tells only its kind.
@@ -215,7 +219,7 @@ void note_services(const Members& members, Findings& found) {
       const std::string differences = differences_of(runner->job, usual->job);
       if (is_fault || !is_told || differences.empty()) continue;
       found.add("settings", node->address,
-                fmt::format("has other settings for {} than {}: compare {}", name,
+                fmt::format("configures {} differently from {}; compare {}", name,
                             usual_node->address, differences),
                 {});
     }

@@ -48,9 +48,9 @@ struct Failure {
 Failure failure_of(const net::DialError& error) {
   // The limit is the same for all nodes, so its length says nothing about this one.
   if (error.kind == Kind::timeout) {
-    return {NoAnswer::stuck, "takes connections, but does not answer"};
+    return {NoAnswer::stuck, "accepts connections but is not responding"};
   }
-  return {silence_of(error), error.kind == Kind::no_answer ? "does not answer" : error.clause};
+  return {silence_of(error), error.kind == Kind::no_answer ? "is not responding" : error.clause};
 }
 
 /// Asks one node several questions, which have one limit together.
@@ -71,7 +71,7 @@ class NodeProbe {
     if (!answer) return std::unexpected(failure_of(answer.error()));
     if (answer->status == 200) return std::move(answer->body);
     return std::unexpected(Failure{NoAnswer::bad_response,
-                                   "refused the question: " + error_in(asked_, *answer).message});
+                                   "rejected the request: " + error_in(asked_, *answer).message});
   }
 
  private:
@@ -90,13 +90,13 @@ void ask_for_status(const NodeProbe& probe, NodeAnswer& node) {
   if (!body) return fail(std::move(body.error()));
   auto status = wire::parse_status(*body);
   if (!status) {
-    return fail({NoAnswer::bad_response,
-                 "does not answer like a node of this version: " + status.error().reason});
+    return fail({NoAnswer::bad_response, "sent a response that this version does not understand: " +
+                                             status.error().reason});
   }
   // It becomes part of commands that somebody types.
   if (!wire::parse_address(status->address)) {
     return fail(
-        {NoAnswer::bad_response, "says that its address is " + wire::quoted(status->address)});
+        {NoAnswer::bad_response, "reports an invalid address: " + wire::quoted(status->address)});
   }
   node.id = status->id;  // a host that has lost its data answers under a new id
   node.figures = status->figures.value_or(wire::Figures{});
@@ -124,7 +124,7 @@ void probe_node(const Values& values, Duration limit, Depth depth, NodeAnswer& n
   auto asked = target_at(values, dial_address_of(node), limit);
   if (!asked) {
     node.silence = NoAnswer::bad_response;
-    node.error = "cannot be asked: " + asked.error().message;
+    node.error = "cannot be queried: " + asked.error().message;
     return;
   }
   const NodeProbe probe{*std::move(asked)};

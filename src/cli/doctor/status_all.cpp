@@ -18,6 +18,8 @@
 #include "cli/doctor/merged_history.hpp"
 #include "net/address.hpp"
 #include "net/loop.hpp"
+#include "store/reading.hpp"
+#include "store/system_files.hpp"
 #include "wire/address.hpp"
 
 namespace duckduckgoose::cli {
@@ -197,6 +199,21 @@ void add_names_not_taken(const ParsedCommand& call, Answers& answers) {
   }
 }
 
+/// Computes NodeAnswer::has_default_data. The directory might be left over from an earlier node on
+/// the same port, so the ids must match if the node's id is known.
+bool finds_default_data(const Environment& environment, const NodeAnswer& node) {
+  const auto place = wire::parse_address(node.address);
+  if (!place || !net::is_loopback(place->host)) return false;
+  const Values::Flags flags{{Opt::port, std::to_string(place->port)}};
+  const auto data = Values{flags, environment}.data_directory();
+  // find_installed_node() may have set that variable, in which case the user's shell lacks it.
+  if (!data || data->source == "STATE_DIRECTORY") return false;
+  store::SystemFiles files;
+  const auto found = store::read_record(files, data->text);
+  if (!found || !found->record || found->record->is_fresh()) return false;
+  return node.id == NodeId{} || node.id == found->record->node.id;
+}
+
 /// Finds the nodes of the cluster, and asks them for everything.
 void ask_all(const ParsedCommand& call, const TargetNode& own, Answers& answers) {
   find_seeds(call, own, answers);
@@ -238,6 +255,9 @@ Expected<Answers> collect_answers(const ParsedCommand& call) {
     if (!is_outdated) std::this_thread::sleep_for(round_interval);
     probe_all(call.values, discovery_timeout, Depth::status, answers.nodes);
     is_outdated = false;
+  }
+  for (NodeAnswer& it : answers.nodes) {
+    it.has_default_data = finds_default_data(call.values.environment(), it);
   }
   std::vector<SeenBy> seen;
   for (const NodeAnswer* const it : members_in(answers)) {

@@ -19,17 +19,18 @@ using Lines = std::vector<std::string>;
 
 void add(Lines& lines, Lines more) { std::ranges::move(more, std::back_inserter(lines)); }
 
-/// "since 2026-12-22 03:12:44, for 3 h", by the clock of this machine.
+/// "since 2026-12-22 03:12:44 (3 h ago)", by the clock of this machine.
 std::string since_text(const wire::Status& status, std::uint64_t unix_ms) {
   if (!status.since_ms) return {};
   const milliseconds ago = std::min(span_of(*status.since_ms), span_of(unix_ms));
-  return "since " + local_text(wire::WallTime{span_of(unix_ms) - ago}) + ", for " +
-         wire::format_duration(ago);
+  return "since " + local_text(wire::WallTime{span_of(unix_ms) - ago}) + " (" +
+         wire::format_duration(ago) + " ago)";
 }
 
 /// The last line of a list from which `count` entries are left out.
 std::string more_text(std::size_t count) {
-  return fmt::format("and {} more: `duckduckgoose status --all --json` has all", count);
+  return fmt::format("and {} more; run `duckduckgoose status --all --json` for the full list",
+                     count);
 }
 
 /// The changes of the last day, for people who were asleep.
@@ -46,20 +47,19 @@ std::string day_text(const Answers& answers, std::uint64_t unix_ms) {
     is_guess = is_guess || it.is_guess("gap_ms");
   }
   if (answers.tenures.empty()) return {};
-  if (changes == 0) return "no new goose in the last 24 h";
-  std::string text =
-      std::to_string(changes) + (changes == 1 ? " new goose" : " new geese") + " in the last 24 h";
+  if (changes == 0) return "no goose changes in the last 24 h";
+  std::string text = count_text(changes, "goose change") + " in the last 24 h";
   if (without_ms > 0) {
-    text += std::string{", and "} + (is_guess ? "up to " : "") +
-            wire::format_duration(span_of(without_ms)) + " without one";
+    text += std::string{", "} + (is_guess ? "up to " : "") +
+            wire::format_duration(span_of(without_ms)) + " without a goose";
   }
-  return text + ": `duckduckgoose history`";
+  return text + "; see `duckduckgoose history`";
 }
 
 std::string last_goose_text(const Answers& answers) {
   if (answers.tenures.empty()) return {};
   const wire::PastTenure& last = answers.tenures.front();
-  std::string text = "the last one was " + place_of(last.goose);
+  std::string text = "the last goose was " + place_of(last.goose);
   if (last.until) text += ", until " + local_text(*last.until);
   return text;
 }
@@ -99,8 +99,8 @@ Lines headline(const Answers& answers, const Page& page) {
   return {paint(Style::green, "GOOSE") + "  " + paint(Style::bold, goose->name) + "  " +
               since_text(status, page.unix_ms),
           status.cause.empty() ? "" : paint(Style::plain, "because " + status.cause),
-          fmt::format("{}{}named by {} of {}", voters, voters.empty() ? "" : "; ", goose->named_by,
-                      count_text(all, "node")),
+          fmt::format("{}{}goose recognised by {} of {}", voters, voters.empty() ? "" : "; ",
+                      goose->named_by, count_text(all, "node")),
           day_text(answers, page.unix_ms)};
 }
 
@@ -116,8 +116,8 @@ Lines lines_of(const wire::Finding& finding, std::size_t number, const Page& pag
   }
   for (std::string& it : lines) it = page.paint(Style::red, it);
   if (!finding.command) return lines;
-  const std::string place = finding.on.empty() ? "" : "on " + few_of(finding.on) + " ";
-  lines.push_back("   " + place + "type: " + page.paint(Style::bold, *finding.command));
+  const std::string place = finding.on.empty() ? "" : "on " + few_of(finding.on) + ", ";
+  lines.push_back("   " + place + "run: " + page.paint(Style::bold, *finding.command));
   return lines;
 }
 
@@ -155,7 +155,7 @@ std::string role_text(const wire::Status& status) {
   std::string text{wire::word_of(status.mode)};
   if (rules::is_cordoned(status)) text += ", cordoned";
   if (const auto role = special_role(status); !role.empty()) text.append(", ").append(role);
-  if (status.draining) text += ", stops";
+  if (status.draining) text += ", stopping";
   return text;
 }
 

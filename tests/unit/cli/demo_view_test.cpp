@@ -69,11 +69,11 @@ TEST(NodeLines, show_the_state_of_each_node_and_the_nodes_that_it_hears) {
   nodes[3].state = NodeState::dead;
   nodes[3].status.reset();
   EXPECT_THAT(node_lines(nodes, 2, plain),
-              ElementsAre("  #  USERS ASK AT     IS     TERM  HEARS  PROCESS  STATE",
-                          "  1  localhost:40001  GOOSE  2     -.3.   101      runs",
-                          "> 2  localhost:40002  duck   2     .-..   102      cut off",
-                          "  3  localhost:40003  duck   2     ..-.   103      runs",
-                          "  4  localhost:40004  -      -     ...-   -        dead"));
+              ElementsAre("  #  ADDRESS          ROLE   TERM  REACHES  PID  STATE",
+                          "  1  localhost:40001  GOOSE  2     -.3.     101  running",
+                          "> 2  localhost:40002  duck   2     .-..     102  cut off",
+                          "  3  localhost:40003  duck   2     ..-.     103  running",
+                          "  4  localhost:40004  -      -     ...-     -    dead"));
 }
 
 // The smallest terminal for which the demo is made.
@@ -86,7 +86,7 @@ TEST(Picture, fits_into_80_by_24_with_all_nodes_and_many_events) {
   EXPECT_EQ(lines.size(), 24U);
   for (const std::string& line : lines) EXPECT_LE(line.size(), 80U) << line;
   EXPECT_THAT(lines.front(), HasSubstr("the goose is node 1, term 2"));
-  EXPECT_THAT(lines.back(), HasSubstr("q(uit)"));
+  EXPECT_THAT(lines.back(), HasSubstr("[q]uit"));
 }
 
 TEST(Picture, shows_the_newest_events) {
@@ -103,8 +103,7 @@ TEST(ChangeNarrator, reports_each_change_once_and_measures_the_gap) {
   EXPECT_THAT(narrator.narrate(nodes, 0ms), IsEmpty());
   make_goose(nodes[0], Term{1});
   EXPECT_THAT(narrator.narrate(nodes, 10ms),
-              ElementsAre("node 1 is the goose, term 1: node 1 is it",
-                          "3 nodes vote, 3 of them linked to the goose"));
+              ElementsAre("node 1 is the goose, term 1: node 1 is it", "3 of 3 voters connected"));
   EXPECT_THAT(narrator.narrate(nodes, 20ms), IsEmpty());
   EXPECT_EQ(narrator.gap(), std::nullopt);
 
@@ -117,8 +116,9 @@ TEST(ChangeNarrator, reports_each_change_once_and_measures_the_gap) {
   EXPECT_FALSE(narrator.has_goose());
 
   make_goose(nodes[1], Term{2});
-  EXPECT_THAT(narrator.narrate(nodes, 1150ms),
-              ElementsAre("node 2 is the goose, term 2, after 1050 ms without one: node 1 is it"));
+  EXPECT_THAT(
+      narrator.narrate(nodes, 1150ms),
+      ElementsAre("node 2 is the goose, term 2, after 1050 ms without a goose: node 1 is it"));
   EXPECT_EQ(narrator.gap(), Duration{1050ms});
 }
 

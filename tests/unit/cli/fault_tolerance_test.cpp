@@ -61,10 +61,10 @@ TEST(FaultTolerance, of_a_removal) {
 }
 
 TEST(FaultTolerance, is_one_sentence) {
-  EXPECT_EQ(to_text({2, 1}), "The cluster survived 2 failures before, and survives 1 now.");
-  EXPECT_EQ(to_text({1, 0}), "The cluster survived 1 failure before, and survives none now.");
-  EXPECT_EQ(to_text({1, 1}), "The cluster survives 1 failure, as before.");
-  EXPECT_EQ(to_text({0, 0}), "The cluster survives no failure, as before.");
+  EXPECT_EQ(to_text({2, 1}), "The cluster now survives 1 failure (previously 2).");
+  EXPECT_EQ(to_text({1, 0}), "The cluster now cannot survive any failure (previously 1).");
+  EXPECT_EQ(to_text({1, 1}), "The cluster still survives 1 failure.");
+  EXPECT_EQ(to_text({0, 0}), "The cluster still cannot survive any failure.");
 }
 
 }  // namespace

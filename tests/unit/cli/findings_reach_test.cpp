@@ -37,7 +37,8 @@ TEST(Reach, of_a_runner_that_uses_another_port_is_reported_because_it_might_run_
   Answers answers = test::three_nodes();
   answers.names = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
   answers.nodes[0].figures.names = answers.nodes[1].figures.names = {"web"};
-  const auto finding = testing::HasSubstr("c:4001 has another DUCK_PORT or a DUCK_ELECTOR for web");
+  const auto finding =
+      testing::HasSubstr("c:4001 runs web outside this cluster (with a different DUCK_PORT");
   answers.nodes[2].figures.foreign_names = {"report"};
   EXPECT_THAT(told(answers), testing::Not(testing::Contains(testing::HasSubstr("DUCK_PORT"))));
   answers.nodes[2].figures.foreign_names = {"report", "web"};
@@ -46,50 +47,68 @@ TEST(Reach, of_a_runner_that_uses_another_port_is_reported_because_it_might_run_
 
 TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
   for (const auto& [silence, error] :
-       {std::pair{NoAnswer::silent, "does not answer"},
+       {std::pair{NoAnswer::silent, "is not responding"},
         std::pair{NoAnswer::refused, "refused the connection: nobody listens there"}}) {
     EXPECT_THAT(
         told(asked_on_a(silence, error)),
-        ElementsAre("c:4001 lets nobody in at TCP port 4001, although the node here has a "
-                    "link to it: look at its firewall, DUCK_LISTEN and DUCK_PORT [on c] $ nft "
-                    "list ruleset; ss -ltn"));
+        ElementsAre(
+            "c:4001 is not accepting new connections on TCP port 4001, although the local node is "
+            "connected to it; check its firewall, DUCK_LISTEN and DUCK_PORT [on c] $ nft "
+            "list ruleset; ss -ltn"));
   }
-  EXPECT_THAT(told(asked_on_a(NoAnswer::stuck, "takes connections, but does not answer")),
-              ElementsAre("c:4001 takes connections, but does not answer, although the node here "
-                          "has a link to it: the network is slow, or loses large packets $ ping -s "
-                          "1400 c"));
+  EXPECT_THAT(
+      told(asked_on_a(NoAnswer::stuck, "accepts connections but is not responding")),
+      ElementsAre("c:4001 accepts connections but is not responding, although the local node is "
+                  "connected to it: the network is slow or is dropping large packets $ ping -s "
+                  "1400 c"));
 }
 
 TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
-  Answers answers = asked_on_a(NoAnswer::silent, "does not answer");
-  test::silence(answers.nodes[1], NoAnswer::silent, "does not answer");
+  Answers answers = asked_on_a(NoAnswer::silent, "is not responding");
+  test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
+  EXPECT_THAT(
+      told(answers),
+      ElementsAre("b:4001 is connected to the local node, but new connections to its TCP port 4001 "
+                  "fail, as they do to every other machine; check this machine's firewall first, "
+                  "then theirs; the same applies to c:4001 $ nft list ruleset"));
+}
+
+TEST(Findings, suggest_no_command_that_would_start_a_node_without_its_data) {
+  Answers answers = test::three_nodes();
+  answers.nodes[2].address = "localhost:4003";
+  test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
+  const auto findings = findings_in(answers);
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_EQ(findings.front().code, "unreachable");
+  EXPECT_FALSE(findings.front().command.has_value());
+  EXPECT_THAT(findings.front().what, testing::HasSubstr("restart it with the same --data option"));
+  answers.nodes[2].silence = NoAnswer::other_secret;
   EXPECT_THAT(told(answers),
-              ElementsAre("each of b:4001, c:4001 has a link to the node here, but takes no new "
-                          "connection at TCP port 4001. No other machine does: look at the "
-                          "firewall here, and then at theirs $ nft list ruleset"));
+              ElementsAre(testing::EndsWith("DUCK_PORT=4003 duckduckgoose --data DIR")));
 }
 
 TEST(Reach, of_a_goose_that_hangs_says_that_its_command_may_still_run) {
   Answers answers = test::three_nodes();
-  test::silence(answers.nodes[2], NoAnswer::stuck, "takes connections, but does not answer");
+  test::silence(answers.nodes[2], NoAnswer::stuck, "accepts connections but is not responding");
   const auto tenure = [](NodeId goose, std::string why) {
     return wire::PastTenure{.goose = {.id = goose}, .cause_code = std::move(why)};
   };
   answers.tenures = {tenure(test::b, "promise_ran_out"), tenure(test::c, "founded")};
   EXPECT_THAT(told(answers),
-              ElementsAre("c:4001 takes connections, but does not answer. It was the "
-                          "goose, and its command may still run [on c] $ systemctl restart "
+              ElementsAre("c:4001 accepts connections but is not responding; it was the goose, so "
+                          "its command might still be running [on c] $ systemctl restart "
                           "duckduckgoose"));
   answers.tenures[0].cause_code = "proof_of_death";
-  EXPECT_THAT(told(answers), testing::Not(testing::Contains(testing::HasSubstr("may still run"))));
+  EXPECT_THAT(told(answers),
+              testing::Not(testing::Contains(testing::HasSubstr("might still be running"))));
 }
 
 // A link to a dead machine looks healthy to a node without a vote, because it asks for no signs of
 // life.
 TEST(Reach, of_a_dead_machine_is_not_what_watching_nodes_believe) {
-  Answers answers = asked_on_a(NoAnswer::silent, "does not answer");
+  Answers answers = asked_on_a(NoAnswer::silent, "is not responding");
   const std::string dead =
-      "c:4001 does not answer: its machine or network is down, or its firewall lets nobody in $ "
+      "c:4001 is not responding: its machine or network is down, or a firewall is blocking it $ "
       "ping c";
   answers.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
   wire::MemberStatus watcher = test::member(NodeId{0xd}, "d:4001");
@@ -116,8 +135,8 @@ TEST(Reach, of_names_is_cut_by_machines_that_cannot_do_their_work) {
                    {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
   answers.nodes[2].figures.ill_names = {"mail", "web"};
   EXPECT_THAT(told(answers),
-              ElementsAre("b:4001 has no machine for web: c:4001: its on-duck hook fails",
-                          "c:4001 cannot do the work of mail $ duckduckgoose status "
+              ElementsAre("b:4001 reports that web is down: c:4001: its on-duck hook fails",
+                          "c:4001 cannot run mail $ duckduckgoose status "
                           "--name mail c:4001"));
 }
 
@@ -126,9 +145,9 @@ TEST(Reach, of_names_is_cut_by_a_forgotten_cordon) {
   answers.nodes[2].status->members[2].cordoned = true;
   answers.names = {on_b("mail"), {.name = "web"}};
   for (wire::SharedName& it : answers.names) it.waiting = {{.id = c, .address = "c:4001"}};
-  EXPECT_THAT(told(answers), ElementsAre("b:4001 has no machine for web: c:4001 is "
+  EXPECT_THAT(told(answers), ElementsAre("b:4001 reports that web is down: c:4001 is "
                                          "cordoned $ duckduckgoose uncordon c:4001",
-                                         "b:4001 is the only machine for mail, because "
+                                         "b:4001 is the only machine that can run mail because "
                                          "c:4001 is cordoned $ duckduckgoose uncordon c:4001"));
   answers.nodes[2].status->members[2].cordoned.reset();
   answers.names.pop_back();

@@ -65,19 +65,19 @@ const std::vector<Trouble> troubles{
        of_c.token = Token{5};
        of_c.goose->id = c;
      },
-     "two_geese: c:4001 also answers that it is the goose, beside b:4001, which has the higher "
-     "token: was a machine copied? [on c] $ systemctl stop duckduckgoose"},
+     "two_geese: c:4001 also claims to be the goose, but b:4001 has the higher token; check "
+     "whether a machine was cloned [on c] $ systemctl stop duckduckgoose"},
     {"no_goose_while_electing",
      [](auto& of_a, auto& of_b, auto& of_c) {
        for (auto* it : {&of_a, &of_b, &of_c}) no_goose(*it, "electing", "an election is under way");
      },
-     "no_goose: a:4001 knows no goose: an election is under way $ duckduckgoose wait"},
+     "no_goose: a:4001 sees no goose: an election is under way $ duckduckgoose wait"},
     {"no_goose_because_of_one_node",
      [](auto& of_a, auto& of_b, auto& of_c) {
        for (auto* it : {&of_a, &of_b}) no_goose(*it, "promised", "may not vote yet");
        no_goose(of_c, "undying", "a process survives SIGKILL");
      },
-     "no_goose: c:4001 knows no goose: a process survives SIGKILL [on c] $ journalctl -u "
+     "no_goose: c:4001 sees no goose: a process survives SIGKILL [on c] $ journalctl -u "
      "duckduckgoose -n 30"},
     {"no_goose_without_a_majority",
      [](auto& of_a, auto& of_b, auto& of_c) {
@@ -85,7 +85,7 @@ const std::vector<Trouble> troubles{
          no_goose(*it, "no_majority", "2 of 3 voters unreachable: d (refused), e (no answer)");
        }
      },
-     "no_goose: a:4001 knows no goose: 2 of 3 voters unreachable"},
+     "no_goose: a:4001 sees no goose: 2 of 3 voters unreachable"},
     {"no_goose_if_the_majority_may_be_lost",
      [](auto& of_a, auto& of_b, auto& of_c) {
        for (auto* it : {&of_a, &of_b, &of_c}) {
@@ -93,68 +93,68 @@ const std::vector<Trouble> troubles{
                   "2 of 3 voters unreachable: d (refused); if they never come back, do this");
        }
      },
-     "no_goose: a:4001 knows no goose: 2 of 3 voters unreachable; if they never come back, do "
+     "no_goose: a:4001 sees no goose: 2 of 3 voters unreachable; if they never come back, do "
      "this"},
     {"work_undone", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.undone = {{"command"}}; },
-     "work_undone: b:4001 is the goose without a command, so nobody does that work $ "
-     "duckduckgoose handover a:4001"},
+     "work_undone: b:4001 is the goose but was started without a command, so that workload is not "
+     "running $ duckduckgoose handover a:4001"},
     {"vip_trouble",
      [](auto& /*a*/, auto& of_b, auto& /*c*/) {
        of_b.vip_trouble = "another machine has 10.0.0.5 too: remove the address there";
      },
-     "vip_trouble: b:4001 says: another machine has 10.0.0.5 too: remove the address there"},
+     "vip_trouble: b:4001 reports: another machine has 10.0.0.5 too: remove the address there"},
     {"other_cluster", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.cluster_id = ClusterId{8}; },
-     "other_cluster: c:4001 is in another cluster default, 0000000000000008 [on c] $ systemctl "
-     "stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose"},
+     "other_cluster: c:4001 belongs to a different cluster (default, ID 0000000000000008) [on c] $ "
+     "systemctl stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose"},
     {"removed",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        no_goose(of_c, "removed", "an operator has removed it");
        of_c.role = wire::ShownRole::removed;
      },
-     "not_a_member: c:4001 is in no cluster: an operator has removed it [on c] $ systemctl stop "
-     "duckduckgoose"},
+     "not_a_member: c:4001 is not a member of any cluster: an operator has removed it [on c] $ "
+     "systemctl stop duckduckgoose"},
     {"names_no_goose",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        no_goose(of_c, "no_majority", "2 of 3 voters unreachable");
        of_c.members[0].connected = of_c.members[1].connected = false;
      },
-     "disagrees: c:4001 knows no goose: 2 of 3 voters unreachable [on c] $ ping b"},
+     "disagrees: c:4001 sees no goose: 2 of 3 voters unreachable [on c] $ ping b"},
     {"names_another_goose",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        of_c.token = Token{5};
        of_c.goose = wire::GooseStatus{.id = a, .address = "a:4001"};
      },
-     "disagrees: c:4001 names another goose, a:4001 [on c] $ ping b"},
+     "disagrees: c:4001 sees a different goose: a:4001 [on c] $ ping b"},
     {"old_secret",
      [](auto& of_a, auto& of_b, auto& of_c) {
        of_a.members[2].key = of_b.members[2].key = wire::KeyStanding::old;
        of_c.members[0].key = of_c.members[1].key = wire::KeyStanding::old;
      },
-     "other_secret: c:4001 has another secret than the others $ scp -p "
+     "other_secret: c:4001 has a different shared secret from the other nodes $ scp -p "
      "/etc/duckduckgoose/secret c:/etc/duckduckgoose/"},
     {"no_secret", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.secure = false; },
-     "other_secret: c:4001 has no secret, and the others have one $ scp -p "
+     "other_secret: c:4001 has no shared secret, but the other nodes do $ scp -p "
      "/etc/duckduckgoose/secret c:/etc/duckduckgoose/"},
     {"cut_link",
      [](auto& of_a, auto& /*b*/, auto& of_c) {
        of_a.members[2].connected = of_c.members[0].connected = false;
        of_a.members[2].trouble = "no route to host";
      },
-     "cut_off: a:4001 has no link to c:4001: no route to host [on a] $ duckduckgoose status "
+     "cut_off: a:4001 is not connected to c:4001: no route to host [on a] $ duckduckgoose status "
      "c:4001"},
     {"unhealthy",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        of_c.healthy = false;
        of_c.cause = "a:4001 died; this node stays a duck, because its on-goose hook fails";
      },
-     "unhealthy: c:4001 cannot do its work: this node stays a duck, because its on-goose hook "
+     "unhealthy: c:4001 is unhealthy: this node stays a duck, because its on-goose hook "
      "fails [on c] $ journalctl -u duckduckgoose -n 30"},
     {"unhealthy_hook",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        of_c.healthy = false;
        of_c.cause = "the on-duck hook of this node failed";
      },
-     "unhealthy: c:4001 cannot do its work: the on-duck hook of this node failed [on c] $ "
+     "unhealthy: c:4001 is unhealthy: the on-duck hook of this node failed [on c] $ "
      "journalctl -u duckduckgoose -n 30"},
     {"all_ducks_are_cordoned",
      [](auto& of_a, auto& /*b*/, auto& of_c) {
@@ -162,28 +162,28 @@ const std::vector<Trouble> troubles{
        of_c.role = wire::ShownRole::witness;
        of_c.job.reset();
      },
-     "no_successor: a:4001 is cordoned, and no other node can follow the goose $ duckduckgoose "
-     "uncordon a:4001"},
+     "no_successor: a:4001 is cordoned, so no node can take over if the goose fails $ "
+     "duckduckgoose uncordon a:4001"},
     {"short_lease", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.lease_slack_ms = 299; },
-     "short_lease: b:4001 nearly lost its lease within the last hour: 299 ms were left of 1.0 s $ "
+     "short_lease: b:4001 nearly lost its lease in the last hour: only 299 ms of 1.0 s remained $ "
      "duckduckgoose set promise 2000ms"},
     {"fatal_host",
      [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::FatalHost{"rack1", 2}; },
-     "fatal_host: rack1 has 2 of 3 votes: if that machine fails, there is no goose. Start a node "
-     "on another one $ DUCK_JOIN=b:4001 duckduckgoose"},
+     "fatal_host: rack1 has 2 of 3 votes: if it fails, the cluster loses quorum; start a node on "
+     "another machine $ DUCK_JOIN=b:4001 duckduckgoose"},
     {"old_version", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.version = "0.1.10"; },
-     "other_version: c:4001 runs version 0.1.10, and a:4001 runs 0.2.0 [on c] $ apt install "
+     "other_version: c:4001 runs version 0.1.10, but a:4001 runs 0.2.0 [on c] $ apt install "
      "./duckduckgoose_*.deb && systemctl restart duckduckgoose"},
     {"other_command",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.job = {{"command=77b0", "vip=10.0.0.5"}}; },
-     "other_job: c:4001 was started with another job than a:4001: compare a command [on c] $ "
+     "other_job: c:4001 is configured differently from a:4001; compare the command [on c] $ "
      "systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
     {"no_job",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        of_c.job.reset();
        of_c.containment = "none";
      },
-     "other_job: c:4001 was started with another job than a:4001: compare a command, --vip "
+     "other_job: c:4001 is configured differently from a:4001; compare the command, --vip "
      "10.0.0.5 [on c] $ systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
 };
 
@@ -206,14 +206,17 @@ TEST(Findings, say_how_to_start_a_node_that_does_not_run) {
     test::silence(answers.nodes[i], NoAnswer::refused, "refused the connection");
   }
   answers.asked = b;
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("unreachable: each of a:4001, c:4001 refused the connection [on a, c] $ "
-                          "systemctl start duckduckgoose"));
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre(
+          "unreachable: a:4001 refused the connection; the same applies to c:4001 [on a, c] $ "
+          "systemctl start duckduckgoose"));
 }
 
 TEST(Findings, know_the_nodes_of_this_machine) {
   Answers answers = test::three_nodes();
   answers.nodes[2].address = "localhost:4001";
+  answers.nodes[2].has_default_data = true;
   test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
   EXPECT_THAT(texts_in(answers),
               ElementsAre("unreachable: localhost:4001 refused the connection $ DUCK_PORT=4001 "
@@ -230,16 +233,16 @@ TEST(Findings, know_the_nodes_of_this_machine) {
 
 TEST(Findings, tell_a_dead_machine_from_a_cut_network) {
   Answers answers = test::three_nodes();
-  test::silence(answers.nodes[2], NoAnswer::silent, "does not answer");
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("unreachable: c:4001 does not answer; other nodes reach it, this machine "
-                          "does not $ ping c"));
+  test::silence(answers.nodes[2], NoAnswer::silent, "is not responding");
+  EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: c:4001 is not responding; other nodes "
+                                             "can reach it, but this machine cannot $ ping c"));
   for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("unreachable: c:4001 does not answer: its machine or network is down, or "
-                          "its firewall lets nobody in $ ping c"));
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre("unreachable: c:4001 is not responding: its machine or network is down, or "
+                  "a firewall is blocking it $ ping c"));
   answers.nodes[2].silence = NoAnswer::stuck;
-  EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: c:4001 does not answer [on c] $ "
+  EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: c:4001 is not responding [on c] $ "
                                              "systemctl restart duckduckgoose"));
 }
 
@@ -250,10 +253,10 @@ TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
   answers.nodes[0].dial_address = "localhost:4001";
   answers.nodes[0].status->members.pop_back();
   answers.nodes[0].status->members[1].connected = false;
-  test::silence(answers.nodes[1], NoAnswer::silent, "does not answer");
+  test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
   EXPECT_THAT(
       texts_in(answers),
-      Contains(testing::HasSubstr("b:4001 does not answer: its machine or network is down")));
+      Contains(testing::HasSubstr("b:4001 is not responding: its machine or network is down")));
 }
 
 TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
@@ -262,11 +265,11 @@ TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
   answers.nodes[0].status->cause_code = "no_majority";
   answers.nodes[0].status->goose.reset();
   for (const std::size_t i : {1U, 2U}) {
-    test::silence(answers.nodes[i], NoAnswer::silent, "does not answer");
+    test::silence(answers.nodes[i], NoAnswer::silent, "is not responding");
   }
   EXPECT_THAT(texts_in(answers).back(),
-              "unreachable: each of b:4001, c:4001 is out of reach. This machine reaches no other "
-              "one, so look at its own network $ ip -br address; ip route");
+              "unreachable: b:4001 is unreachable; this machine cannot reach any other, so check "
+              "its own network first; the same applies to c:4001 $ ip -br address; ip route");
 }
 
 TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
@@ -276,19 +279,21 @@ TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
     test::silence(answers.nodes[i], NoAnswer::other_secret, "shows another certificate");
   }
   EXPECT_THAT(texts_in(answers).back(),
-              "other_secret: each of b:4001, c:4001 has another secret than this machine. So copy "
-              "theirs, and restart the node here $ scp -p b:/etc/duckduckgoose/secret "
-              "/etc/duckduckgoose/");
+              "other_secret: b:4001 has a different shared secret from this machine; copy its "
+              "secret to this machine and restart the local node; the same applies to c:4001 $ scp "
+              "-p b:/etc/duckduckgoose/secret /etc/duckduckgoose/");
 }
 
 TEST(Findings, name_a_node_with_another_secret_once) {
   Answers answers = test::three_nodes();
   test::silence(answers.nodes[2], NoAnswer::other_secret, "shows a certificate of another secret");
   for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("other_secret: c:4001 has another secret than this machine: copy this "
-                          "one, and restart the node there $ scp -p /etc/duckduckgoose/secret "
-                          "c:/etc/duckduckgoose/"));
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre(
+          "other_secret: c:4001 has a different shared secret from this machine; copy the local "
+          "secret to that machine and restart its node $ scp -p /etc/duckduckgoose/secret "
+          "c:/etc/duckduckgoose/"));
 }
 
 TEST(Findings, name_slow_disks_machines_and_networks) {
@@ -299,11 +304,11 @@ TEST(Findings, name_slow_disks_machines_and_networks) {
   EXPECT_THAT(
       texts_in(answers),
       ElementsAre(
-          "slow_disk: a:4001 has a slow disk: of its saves since its start 3 of 9 took longer than "
+          "slow_disk: a:4001 has a slow disk: 3 of 9 writes since it started took more than "
           "100 ms $ duckduckgoose cordon a:4001",
-          "slow_answers: c:4001 took 250 ms to answer the goose: its machine or "
+          "slow_answers: c:4001 took 250 ms to respond to the goose: its machine or "
           "the network is slow $ ping c",
-          "busy: c:4001 is on a busy machine: of its timers since its start 2 of 20 took longer "
+          "busy: c:4001 is on a busy machine: 2 of 20 timers since it started were late by more "
           "than 100 ms $ duckduckgoose cordon c:4001"));
   answers.nodes[0].figures.saves = {.all = 9, .slow = 1};
   answers.nodes[1].figures.round_trips.clear();
@@ -317,8 +322,8 @@ TEST(Findings, compare_a_clock_with_most_others) {
   answers.nodes[1].clock_ahead = 61s;
   answers.nodes[2].clock_ahead = 20s;
   EXPECT_THAT(texts_in(answers),
-              ElementsAre("wrong_clock: c:4001 has a clock that is 40 s slow, so the times in its "
-                          "log are wrong [on c] $ timedatectl set-ntp true"));
+              ElementsAre("wrong_clock: c:4001 has a clock that is 40 s slow, so its log "
+                          "timestamps are wrong [on c] $ timedatectl set-ntp true"));
 }
 
 TEST(Findings, begin_with_the_worst) {
@@ -338,9 +343,10 @@ TEST(Findings, name_a_node_without_links_once_and_not_each_link) {
     it.status->members.push_back(test::member(NodeId{0xd}, "d:4001"));
     if (it.id != NodeId{0xd}) it.status->members[3].connected = false;
   }
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("cut_off: d:4001 has no link to a:4001, b:4001, c:4001: no answer [on d] "
-                          "$ duckduckgoose status a:4001"));
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre("cut_off: d:4001 is not connected to a:4001, b:4001, c:4001: no response [on d] "
+                  "$ duckduckgoose status a:4001"));
 }
 
 TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
@@ -358,13 +364,12 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
   answers.names[3].free_in_ms = 700;
   EXPECT_THAT(
       texts_in(answers),
-      ElementsAre(
-          "name_nowhere: b:4001 has no machine for report: no machine has "
-          "claimed it yet; free in 900 ms $ duckduckgoose wait --name report",
-          "name_nowhere: b:4001 has no machine for stock: its machine "
-          "c:4001 is silent; free in 700 ms $ duckduckgoose wait --name stock",
-          "name_alone: c:4001 is the only machine for mail, web: start "
-          "a spare on another one $ systemctl enable --now duckduckgoose@mail duckduckgoose@web"));
+      ElementsAre("name_nowhere: b:4001 reports that report is down: waiting another 900 ms in "
+                  "case a machine is still running it $ duckduckgoose wait --name report",
+                  "name_nowhere: b:4001 reports that stock is down: c:4001 is not responding; "
+                  "another machine can take over in 700 ms $ duckduckgoose wait --name stock",
+                  "name_alone: c:4001 is the only machine that can run mail, web; start a spare on "
+                  "another machine $ systemctl enable --now duckduckgoose@mail duckduckgoose@web"));
   for (wire::SharedName& it : answers.names) it = on_c(it.name);
   for (wire::SharedName& it : answers.names) it.waiting = {{a, "a:4001"}};
   EXPECT_THAT(texts_in(answers), IsEmpty());
@@ -373,7 +378,7 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
 TEST(Findings, name_machines_that_cannot_do_the_work_of_a_name) {
   Answers answers = test::three_nodes();
   answers.nodes[1].figures.ill_names = {"mail"};
-  EXPECT_THAT(texts_in(answers), ElementsAre("name_unhealthy: b:4001 cannot do the work of mail $ "
+  EXPECT_THAT(texts_in(answers), ElementsAre("name_unhealthy: b:4001 cannot run mail $ "
                                              "duckduckgoose status --name mail b:4001"));
 }
 
@@ -384,9 +389,10 @@ TEST(Findings, name_each_node_that_would_ignore_a_takeover_delay) {
       {.name = "db", .state = names::ServiceState::running, .job = {"delay=20s", "kind=unit"}}};
   EXPECT_THAT(texts_in(answers), IsEmpty());
   answers.nodes[2].figures.delays = false;
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("name_differs: c:4001 runs an older release, which ignores "
-                          "DUCK_TAKEOVER_DELAY, so db may run twice: upgrade it"));
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre("name_differs: c:4001 runs an older version that ignores DUCK_TAKEOVER_DELAY, so "
+                  "db might run on two machines at the same time; upgrade the node"));
 }
 
 // An operator has typed `recover` on c, although a and b were alive.
@@ -396,11 +402,12 @@ TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
   of_c.cluster_id = ClusterId{8};
   of_c.mode = wire::Mode::goose;
   answers.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
-  EXPECT_EQ(texts_in(answers).front(),
-            "other_cluster: c:4001 is the goose of another cluster default, 0000000000000008, "
-            "beside b:4001, so each of them does the work: stop it, type `duckduckgoose reset` "
-            "there, and start it again [on c] $ systemctl stop duckduckgoose; duckduckgoose reset; "
-            "systemctl start duckduckgoose");
+  EXPECT_EQ(
+      texts_in(answers).front(),
+      "other_cluster: c:4001 is the goose of another cluster (default, ID 0000000000000008), so "
+      "both it and b:4001 are running the workload; stop it, run `duckduckgoose reset` on its "
+      "machine, and start it again [on c] $ systemctl stop duckduckgoose; duckduckgoose reset; "
+      "systemctl start duckduckgoose");
 }
 
 // The goose was cut off for a moment.
@@ -416,11 +423,13 @@ TEST(Findings, suggest_no_command_for_the_service_of_another_cluster) {
   NodeAnswer& second = answers.nodes[2];
   second.address = second.status->address = "c:4002";
   second.status->cluster_id = ClusterId{8};
+  EXPECT_THAT(
+      texts_in(answers),
+      ElementsAre(
+          "other_cluster: c:4002 belongs to a different cluster (default, ID 0000000000000008)"));
+  test::silence(second, NoAnswer::stuck, "accepts connections but is not responding");
   EXPECT_THAT(texts_in(answers),
-              ElementsAre("other_cluster: c:4002 is in another cluster default, 0000000000000008"));
-  test::silence(second, NoAnswer::stuck, "takes connections, but does not answer");
-  EXPECT_THAT(texts_in(answers),
-              ElementsAre("unreachable: c:4002 takes connections, but does not answer"));
+              ElementsAre("unreachable: c:4002 accepts connections but is not responding"));
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ TEST(IgnoredSettings, are_found_in_lines_that_systemd_ignores) {
               AllOf(HasSubstr("line 3"), HasSubstr("backslash")));
   EXPECT_THAT(why_ignored("DUCK_JOIN=a:4001\nDUCK_HOST=k\xfc"
                           "che"),
-              AllOf(HasSubstr("all lines"), HasSubstr("line 2 is not in UTF-8")));
+              AllOf(HasSubstr("ignores all of"), HasSubstr("line 2 is not valid UTF-8")));
   EXPECT_THAT(why_ignored("\xef\xbb\xbf"
                           "DUCK_JOIN=a:4001"),
               HasSubstr("byte order mark"));
@@ -55,8 +55,9 @@ TEST(IgnoredSettings, are_found_in_lines_that_systemd_ignores) {
 }
 
 TEST(IgnoredSettings, are_found_if_they_lack_their_prefix) {
-  EXPECT_EQ(why_ignored("DUCK_EXPECT=3\nVIP=10.0.0.7@eth0\n"),
-            "line 2 of /etc/default/duckduckgoose has no effect: write DUCK_VIP=");
+  EXPECT_EQ(
+      why_ignored("DUCK_EXPECT=3\nVIP=10.0.0.7@eth0\n"),
+      "line 2 of /etc/default/duckduckgoose has no effect without the DUCK_ prefix; use DUCK_VIP=");
   EXPECT_NE(why_ignored("JOIN=a:4001", "JOIN"), "");
   EXPECT_EQ(why_ignored("JOIN=a:4001", "EXPECT"), "");
   EXPECT_EQ(why_ignored("PORT=80\nVIPS=10.0.0.7"), "") << "a hook may need them";
@@ -81,11 +82,11 @@ TEST(IgnoredSettings, are_explained_to_a_node_that_must_not_be_alone) {
   EXPECT_EQ(needs({{"DUCK_ALONE", "yes"}}), "nothing");
   EXPECT_EQ(needs({{"DUCK_ALONE", "no"}, {"DUCK_JOIN", "localhost:4001"}}), "nothing");
   EXPECT_THAT(needs({{"DUCK_ALONE", "no"}, {"DUCK_EXPECT", "3"}}),
-              AllOf(HasSubstr("into /etc/default/duckduckgoose"), HasSubstr("DUCK_JOIN="),
+              AllOf(HasSubstr("in /etc/default/duckduckgoose"), HasSubstr("DUCK_JOIN="),
                     HasSubstr("DUCK_ALONE=yes")));
   EXPECT_THAT(needs({{"DUCK_ALONE", "no"}, {"DUCK_COLOUR", "red"}, {"DUCK_JION", "a:1"}}),
-              StartsWith("DUCK_JION is no setting of this version: ignored; did you mean "
-                         "DUCK_JOIN? Write its nodes into"));
+              StartsWith("ignoring DUCK_JION: this version has no such setting; did you mean "
+                         "DUCK_JOIN? List the cluster's nodes in"));
   EXPECT_THAT(needs({{"DUCK_ALONE", ""}}), HasSubstr("DUCK_ALONE=yes"));
   EXPECT_THAT(needs({{"DUCK_ALONE", "yes"}, {"DUCK_JION", "a:1"}}),
               AllOf(HasSubstr("did you mean DUCK_JOIN?"), HasSubstr("remove that line")));
@@ -94,7 +95,7 @@ TEST(IgnoredSettings, are_explained_to_a_node_that_must_not_be_alone) {
   EXPECT_THAT(needs({{"DUCK_ALONE", "no"},
                      {"DUCK_PORT", "tcp://10.0.0.1:80"},
                      {"DUCK_SERVICE_HOST", "10.0.0.1"}}),
-              Not(HasSubstr("no setting of this version")));
+              Not(HasSubstr("no such setting")));
 }
 
 }  // namespace

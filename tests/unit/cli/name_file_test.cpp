@@ -62,8 +62,8 @@ TEST(NameFile, names_settings_without_effect) {
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 2U);
   EXPECT_EQ(file->warnings[0],
-            "line 2 of names.d/mail: DUCK_JOIN is a setting of the node, and has no effect on a "
-            "service: ignored");
+            "line 2 of names.d/mail: ignoring DUCK_JOIN: it is a node setting and has no effect on "
+            "a service");
   EXPECT_TRUE(file->warnings[1].ends_with("did you mean DUCK_VIP?")) << file->warnings[1];
   EXPECT_TRUE(file->settings.empty());
 }
@@ -76,15 +76,15 @@ TEST(NameFile, says_what_to_write_for_a_setting_without_its_prefix) {
     return file && !file->warnings.empty() ? file->warnings[0] : "";
   };
   EXPECT_EQ(warning("VIP=10.0.0.7@eth0"),
-            "line 2 of names.d/mail: VIP is no setting: write DUCK_VIP. A variable of the command "
-            "belongs into its unit");
-  for (const auto& [line, meant] : {std::pair{"export\tvip = 10.0.0.7", "write DUCK_VIP."},
-                                    {"VPI=10.0.0.7", "write DUCK_VIP."},
-                                    {"on-goose=true", "write DUCK_ON_GOOSE."},
-                                    {"HEALHT=true", "write DUCK_HEALTH."},
-                                    {"Environment=\"DUCK_GRACE=3s\"", "write DUCK_GRACE."},
-                                    {"TZ=UTC", "TZ is no setting: ignored."},
-                                    {"DUCKVIP=10.0.0.7", "write DUCK_VIP."},
+            "line 2 of names.d/mail: ignoring unknown setting VIP (did you mean DUCK_VIP?); set "
+            "environment variables for the command in its systemd unit");
+  for (const auto& [line, meant] : {std::pair{"export\tvip = 10.0.0.7", "did you mean DUCK_VIP?"},
+                                    {"VPI=10.0.0.7", "did you mean DUCK_VIP?"},
+                                    {"on-goose=true", "did you mean DUCK_ON_GOOSE?"},
+                                    {"HEALHT=true", "did you mean DUCK_HEALTH?"},
+                                    {"Environment=\"DUCK_GRACE=3s\"", "did you mean DUCK_GRACE?"},
+                                    {"TZ=UTC", "ignoring unknown setting TZ;"},
+                                    {"DUCKVIP=10.0.0.7", "did you mean DUCK_VIP?"},
                                     {"DUCK_CMD=y", "did you mean CMD?"}}) {
     EXPECT_NE(warning(line).find(meant), std::string::npos) << warning(line);
   }
@@ -105,16 +105,18 @@ TEST(NameFile, names_lines_of_a_unit) {
   const auto file = parse("CMD=x\nUser=worker\n");
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 1U);
-  EXPECT_TRUE(file->warnings[0].ends_with("runs as the user of its unit")) << file->warnings[0];
+  EXPECT_TRUE(file->warnings[0].ends_with("runs as the user of its systemd unit"))
+      << file->warnings[0];
   const std::string refusal = command_in("ExecStart=/usr/bin/mailer\n");
-  EXPECT_NE(refusal.find("names no command"), std::string::npos) << refusal;
-  EXPECT_NE(refusal.find("line 1 of names.d/mail: EXECSTART is no setting"), std::string::npos);
+  EXPECT_NE(refusal.find("does not define what to run"), std::string::npos) << refusal;
+  EXPECT_NE(refusal.find("line 1 of names.d/mail: ignoring unknown setting EXECSTART"),
+            std::string::npos);
 }
 
 TEST(NameFile, only_holds_the_name_if_it_says_so) {
   EXPECT_EQ(command_in("HOLD=yes"), "");
   EXPECT_EQ(command_in("HOLD=maybe"),
-            "refused: line 1 of names.d/mail: HOLD is \"maybe\"; it must be yes or no");
+            "refused: line 1 of names.d/mail: invalid HOLD \"maybe\": expected yes or no");
   for (const std::string_view text : {"", "# CMD=x", "HOLD=no", "CMD=", "CMD=x\nHOLD=yes",
                                       "/usr/bin/mailer --queue=mail", "CMD: x"}) {
     const auto file = parse(text);
@@ -154,9 +156,9 @@ TEST(NameFile, may_name_several_units_in_the_order_of_their_start) {
 TEST(NameFile, refuses_a_wrong_unit_and_still_names_the_others) {
   for (const auto& [text, why] : {std::pair{"UNIT=srv.mount app", "two machines can mount"},
                                   {"UNIT=app,srv.automount", "two machines can mount"},
-                                  {"UNIT=app app.service", "app.service twice"},
-                                  {"UNIT=../a app", "services of systemd"},
-                                  {"UNIT=app\t# not ssh", "services of systemd"}}) {
+                                  {"UNIT=app app.service", "app.service is listed twice"},
+                                  {"UNIT=../a app", "systemd services"},
+                                  {"UNIT=app\t# not ssh", "systemd services"}}) {
     const auto file = parse(text);
     ASSERT_FALSE(file) << text;
     EXPECT_TRUE(file.error().message.contains(why)) << file.error().message;
@@ -209,7 +211,8 @@ TEST(NameFile, has_only_so_many_warnings) {
 }
 
 TEST(NameFile, must_be_a_file) {
-  for (const auto& [name, why] : {std::pair{"tmp", "it is no file"}, {"nosuch", "No such file"}}) {
+  for (const auto& [name, why] :
+       {std::pair{"tmp", "not a regular file"}, {"nosuch", "No such file"}}) {
     const auto file = read_name_file(name, "/");
     ASSERT_FALSE(file) << name;
     EXPECT_EQ(file.error().exit_code, exit_code::configuration);
@@ -223,12 +226,12 @@ TEST(NameOfService, is_checked_as_typed) {
        {"Mail", "mail@host", "mail.service", "duckduckgoose@mail", "duckduckgoose@mail.service"}) {
     const auto checked = check_name(typed);
     ASSERT_FALSE(checked) << typed;
-    EXPECT_TRUE(checked.error().message.ends_with(": type mail")) << checked.error().message;
+    EXPECT_TRUE(checked.error().message.ends_with("; use mail")) << checked.error().message;
   }
   for (const char* const typed : {"", "-mail", "mail/2", "a b", "p\xC3\xB6st"}) {
     const auto checked = check_name(typed);
     ASSERT_FALSE(checked) << typed;
-    EXPECT_NE(checked.error().message.find("1 to 64 small letters"), std::string::npos);
+    EXPECT_NE(checked.error().message.find("1 to 64 lowercase letters"), std::string::npos);
   }
 }
 

@@ -43,13 +43,11 @@ wire::SharedName silent(const wire::WaitingNode& machine, std::string name) {
 }
 
 TEST(NamesText, is_the_table_in_the_docs) {
-  EXPECT_THAT(
-      names_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
-      ElementsAre(
-          "  SERVICE  ON      STATE    TOKEN             FOR     RUNNERS  TROUBLE",
-          "  mail     c:4001  running  1795478400127002  3 h     3",
-          "  report   -       unknown  -                 800 ms  2        its machine a:4001 is "
-          "silent; free in 1.1 s"));
+  EXPECT_THAT(names_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
+              ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR     RUNNERS  TROUBLE",
+                          "  mail     c:4001  running  1795478400127002  3 h     3",
+                          "  report   -       unknown  -                 800 ms  2        a:4001 "
+                          "is not responding; another machine can take over in 1.1 s"));
 }
 
 TEST(NamesText, has_the_addresses_and_the_reason_of_a_failure) {
@@ -104,35 +102,37 @@ TEST(NameText, names_the_machine_and_those_that_wait) {
   status.vips = {"10.0.0.7"};
   const wire::SharedName two = on(c, "mail", {a, b});
   EXPECT_THAT(name_lines(status, &two, plain),
-              ElementsAre("mail is on c:4001 for 48 s, token 1795478400127002",
-                          "it is running, at 10.0.0.7", "a:4001, b:4001 wait for it"));
+              ElementsAre("mail is on c:4001 (for 48 s), token 1795478400127002",
+                          "it is running (virtual IP 10.0.0.7)", "spares: a:4001, b:4001"));
   wire::SharedName moving = on(c, "mail", {a});
   moving.leaves = true;
   EXPECT_EQ(name_lines(status, &moving, plain)[2],
-            "it leaves c:4001 as soon as its command there has ended");
-  EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as its command there has ended"));
+            "it will move from c:4001 as soon as it has stopped there");
+  EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as it has stopped there"));
   const wire::SharedName none = on(c, "mail", {});
-  EXPECT_EQ(name_lines(status, &none, plain).back(), "no other machine waits for it");
+  EXPECT_EQ(name_lines(status, &none, plain).back(), "no spare is available");
   wire::SharedName many = on(c, "mail", {a});
   many.runners = 70;
-  EXPECT_EQ(name_lines(status, &many, plain).back(), "a:4001 and 68 more wait for it");
+  EXPECT_EQ(name_lines(status, &many, plain).back(), "spares: a:4001 and 68 more");
   EXPECT_EQ(name_lines(status, nullptr, plain).size(), 2U) << "the goose cannot be asked";
 }
 
 TEST(NameText, says_why_no_machine_has_it) {
   wire::NameStatus status;
   status.name = "report";
-  status.cause = "its machine a:4001 is silent; free in 1.1 s";
-  EXPECT_THAT(name_lines(status, nullptr, plain),
-              ElementsAre("report is on no machine: its machine a:4001 is silent; free in 1.1 s"));
+  status.cause = "a:4001 is not responding; another machine can take over in 1.1 s";
+  EXPECT_THAT(
+      name_lines(status, nullptr, plain),
+      ElementsAre(
+          "report is down: a:4001 is not responding; another machine can take over in 1.1 s"));
   status.cause.clear();
-  EXPECT_THAT(name_lines(status, nullptr, plain), ElementsAre("report is on no machine"));
+  EXPECT_THAT(name_lines(status, nullptr, plain), ElementsAre("report is down"));
 }
 
 TEST(Cordon, names_what_stays_because_no_other_machine_waits) {
   const std::vector names{on(a, "alone", {}), on(a, "mail", {b}), on(b, "web", {})};
   EXPECT_THAT(staying_lines(names, a.id),
-              ElementsAre("alone stays on a:4001, because no other machine waits for it"));
+              ElementsAre("alone stays on a:4001 because it has no spare"));
   EXPECT_THAT(staying_lines(names, c.id), IsEmpty());
 }
 

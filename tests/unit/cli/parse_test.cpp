@@ -97,32 +97,32 @@ TEST_P(WrongUse, is_refused_with_2_and_a_hint) {
 INSTANTIATE_TEST_SUITE_P(
     Parse, WrongUse,
     testing::Values(Wrong{{"stauts"}, "did you mean \"status\"?"},
-                    Wrong{{"frobnicate"}, "see `duckduckgoose --help`"}, Wrong{{""}, "no command"},
-                    Wrong{{"--prot", "1"}, "did you mean --port?"},
+                    Wrong{{"frobnicate"}, "see `duckduckgoose --help`"},
+                    Wrong{{""}, "unknown command"}, Wrong{{"--prot", "1"}, "did you mean --port?"},
                     Wrong{{"status", "--port", "1"}, "`duckduckgoose status` has no option"},
                     Wrong{{"--colour", "3"}, "has no option \"--colour\""},
-                    Wrong{{"--port"}, "--port needs a value: --port PORT"},
-                    Wrong{{"--port="}, "--port needs a value"},
-                    Wrong{{"--port", "1", "--port", "2"}, "--port is given twice"},
-                    Wrong{{"status", "--json", "--json"}, "--json is given twice"},
+                    Wrong{{"--port"}, "--port requires a value: --port PORT"},
+                    Wrong{{"--port="}, "--port requires a value"},
+                    Wrong{{"--port", "1", "--port", "2"}, "--port was specified more than once"},
+                    Wrong{{"status", "--json", "--json"}, "--json was specified more than once"},
                     Wrong{{"status", "--json=yes"}, "--json takes no value"},
                     Wrong{{"status", "x", "y"}, "does not take \"y\""},
                     Wrong{{"leave", "x"}, "--node x"},
-                    Wrong{{"--port", "1", "status"}, "the command comes first"},
+                    Wrong{{"--port", "1", "status"}, "the command must come first"},
                     Wrong{{"--node", "a:1", "status"}, "duckduckgoose status --node"},
-                    Wrong{{"--witness", "yes"}, "leave out \"yes\""},
-                    Wrong{{"only", "true"}, "write -- before the command"},
+                    Wrong{{"--witness", "yes"}, "--witness takes no value: omit \"yes\""},
+                    Wrong{{"only", "true"}, "put -- before the command"},
                     Wrong{{"--join", "a:4001", "b:4001"}, "--join a:4001,b:4001"},
                     Wrong{{"DUCK_PORT=1"}, "DUCK_PORT=1 duckduckgoose"},
                     Wrong{{"DUCK_HOST=a b"}, "DUCK_HOST='a b' duckduckgoose"},
                     Wrong{{"leave", "x;y"}, "--node 'x;y' would"},
                     Wrong{{"handover", "mail", "b"}, "`duckduckgoose handover --name NAME NODE`"},
-                    Wrong{{"only", "mail", "--", "x"}, "--name before the name"},
+                    Wrong{{"only", "mail", "--", "x"}, "--name before a service name"},
                     Wrong{{"history", "-5"}, "has no option \"-5\""},
-                    Wrong{{"remove"}, "needs a NODE"}, Wrong{{"remove", ""}, "needs a NODE"},
+                    Wrong{{"remove"}, "requires a NODE"}, Wrong{{"remove", ""}, "requires a NODE"},
                     Wrong{{"remove", "a", "b"}, "does not take \"b\""},
-                    Wrong{{"status", "--", "x"}, "takes nothing after `--`"},
-                    Wrong{{"completion"}, "needs a SHELL"}));
+                    Wrong{{"status", "--", "x"}, "takes no arguments after `--`"},
+                    Wrong{{"completion"}, "requires a SHELL"}));
 
 std::string answer_to(const std::vector<std::string>& words) {
   const auto call = parsed(words);
@@ -166,7 +166,7 @@ TEST(Hints, never_lead_to_what_takes_something_away_for_good) {
   EXPECT_THAT(answer_to({"node", "remove", "b"}), HasSubstr("members"));
   EXPECT_THAT(answer_to({"--secure"}), Not(HasSubstr("--insecure")));
   EXPECT_THAT(answer_to({"leave", "--name", "b"}), Not(HasSubstr("--node")));
-  EXPECT_THAT(answer_to({"leave", "b"}), HasSubstr("for ever"));
+  EXPECT_THAT(answer_to({"leave", "b"}), HasSubstr("permanently"));
 }
 
 // Chats, wikis and word processors make one long dash of two.
@@ -178,15 +178,15 @@ TEST(LongDash, is_named_before_every_option_of_every_command) {
         for (const char* value : {"", "=5"}) {
           std::vector<std::string> words{dash + flag.substr(2) + value, "5"};
           if (!command.name.empty()) words.emplace(words.begin(), command.name);
-          EXPECT_THAT(answer_to(words), testing::EndsWith("; type " + flag)) << words.front();
+          EXPECT_THAT(answer_to(words), testing::EndsWith("; use " + flag)) << words.front();
         }
       }
     }
   }
-  EXPECT_THAT(answer_to({"only", "\u2014", "true"}), testing::EndsWith("type --"));
-  EXPECT_THAT(answer_to({"history", "\u2013n5"}), testing::EndsWith("type -n"));
-  EXPECT_THAT(answer_to({"status", "\u2014al"}), testing::EndsWith("type --all"));
-  EXPECT_THAT(answer_to({"set", "\u2014promise", "2s"}), testing::EndsWith("type --promise"));
+  EXPECT_THAT(answer_to({"only", "\u2014", "true"}), testing::EndsWith("use --"));
+  EXPECT_THAT(answer_to({"history", "\u2013n5"}), testing::EndsWith("use -n"));
+  EXPECT_THAT(answer_to({"status", "\u2014al"}), testing::EndsWith("use --all"));
+  EXPECT_THAT(answer_to({"set", "\u2014promise", "2s"}), testing::EndsWith("use --promise"));
   const auto text = parsed({"handover", "--because", "\u2014 a new disk"});
   ASSERT_TRUE(text);
   EXPECT_EQ(text->values.find(Opt::because)->text, "\u2014 a new disk");
@@ -194,12 +194,12 @@ TEST(LongDash, is_named_before_every_option_of_every_command) {
 
 TEST(CurlyQuotes, are_named_if_they_cut_a_text) {
   EXPECT_THAT(answer_to({"handover", "--because", "\u201ca", "new", "disk\u201d"}),
-              HasSubstr("type \""));
-  EXPECT_THAT(answer_to({"handover", "--because=\u2018a", "disk\u2019"}), HasSubstr("type '"));
+              HasSubstr("use \""));
+  EXPECT_THAT(answer_to({"handover", "--because=\u2018a", "disk\u2019"}), HasSubstr("use '"));
   EXPECT_EQ(answer_to({"handover", "--because", "\u201ca new disk\u201d"}), "");
   EXPECT_EQ(answer_to({"set", "promise", "\u201c2", "s\u201d"}), "");
-  EXPECT_THAT(answer_to({"status\u00a0--all"}), HasSubstr("one word for the shell"));
-  EXPECT_THAT(answer_to({"status", "--all\u00a0--json"}), HasSubstr("one word for the shell"));
+  EXPECT_THAT(answer_to({"status\u00a0--all"}), HasSubstr("passed as a single argument"));
+  EXPECT_THAT(answer_to({"status", "--all\u00a0--json"}), HasSubstr("passed as a single argument"));
 }
 
 TEST(Commands, have_names_and_options_of_their_own) {

@@ -13,15 +13,15 @@ TEST(RecordText, says_where_a_name_is_and_why) {
     std::string text;
   };
   const std::vector<Evidence> cases{
-      {{.holder = "b.1", .wait = 60s}, "mail is on b since 1970-01-01 00:00:00"},
+      {{.holder = "b.1", .wait = 60s}, "mail is on b (since 1970-01-01 00:00:00)"},
       {{.holder = "b.1", .wait = 60s, .why = "was-silent", .from = "a.1"},
-       "mail is on b since 1970-01-01 00:00:00, because a was silent"},
-      {{.why = "was-stopped", .from = "a.1"}, "mail is on no machine, because a was stopped"},
+       "mail is on b (since 1970-01-01 00:00:00) because a was silent"},
+      {{.why = "was-stopped", .from = "a.1"}, "mail is down because a was stopped"},
       {{.wait = 5s, .heir = "b.1", .why = "handed-over", .from = "a.1"},
-       "mail moves to b, because a handed over"},
+       "mail is moving to b because a handed over"},
       {{.wait = 60s},
-       "the record of mail is new, so all machines wait for 60 s: an earlier holder may still "
-       "run"}};
+       "the lease record for mail is new, so all machines wait 60 s in case a previous holder is "
+       "still running the service"}};
   setenv("TZ", "UTC", 1);
   for (const Evidence& it : cases) {
     EXPECT_EQ(record_text("mail", {.version = "x", .record = it.record}), it.text);
@@ -30,10 +30,11 @@ TEST(RecordText, says_where_a_name_is_and_why) {
 
 TEST(RecordText, says_that_there_is_no_record) {
   EXPECT_EQ(record_text("mail", {}),
-            "the store has no record of mail: the first `duckduckgoose run --elector` writes one");
+            "the store has no lease record for mail; the first `duckduckgoose run --elector` will "
+            "create one");
   EXPECT_EQ(record_text("mail", {.version = "hello"}),
-            "the store has no record of mail, but other text: the first `duckduckgoose run "
-            "--elector` writes one");
+            "the store has no lease record for mail (it contains other text instead); the first "
+            "`duckduckgoose run --elector` will create one");
 }
 
 }  // namespace

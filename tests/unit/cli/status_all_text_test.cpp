@@ -37,9 +37,9 @@ TEST(StatusAllText, begins_with_the_goose_and_why) {
   const auto lines = lines_for(test::three_nodes());
   ASSERT_EQ(lines.size(), 10U);
   EXPECT_THAT(lines[0], StartsWith("GOOSE  b:4001  since 20"));
-  EXPECT_THAT(lines[0], HasSubstr(", for 48 s"));
+  EXPECT_THAT(lines[0], HasSubstr(" (48 s ago)"));
   EXPECT_EQ(lines[1], "because a:4001 handed over to b:4001");
-  EXPECT_EQ(lines[2], "3 of 3 voters, survives 1 failure; named by 3 of 3 nodes");
+  EXPECT_EQ(lines[2], "3 of 3 voters, survives 1 failure; goose recognised by 3 of 3 nodes");
   EXPECT_EQ(lines[4], "nothing is wrong");
   EXPECT_EQ(lines[6], "  NODE    ROLE   ITS GOOSE  VERSION");
   EXPECT_EQ(lines[7], "* a:4001  duck   b:4001     0.2.0");
@@ -54,9 +54,11 @@ TEST(StatusAllText, says_how_many_may_fail_as_the_node_that_sees_most_trouble) {
   cut.goose.reset();
   cut.voters_connected = 2;
   cut.tolerates = 0;
-  EXPECT_EQ(lines_for(answers)[2], "3 of 3 voters, survives no failure; named by 1 of 3 nodes");
+  EXPECT_EQ(lines_for(answers)[2],
+            "3 of 3 voters, cannot survive a failure; goose recognised by 1 of 3 nodes");
   cut.voters_connected = 1;
-  EXPECT_EQ(lines_for(answers)[2], "3 of 3 voters, survives 1 failure; named by 1 of 3 nodes")
+  EXPECT_EQ(lines_for(answers)[2],
+            "3 of 3 voters, survives 1 failure; goose recognised by 1 of 3 nodes")
       << "a is cut off, and the others are not";
 }
 
@@ -73,11 +75,11 @@ TEST(StatusAllText, tells_what_happened_since_yesterday) {
   using std::chrono::hours;
   answers.tenures = {began(hours{2}, 300), began(hours{23}, 1200), began(hours{25}, 9000)};
   EXPECT_EQ(lines_for(answers)[3],
-            "2 new geese in the last 24 h, and 1.5 s without one: `duckduckgoose history`");
+            "2 goose changes in the last 24 h, 1.5 s without a goose; see `duckduckgoose history`");
   answers.tenures[1].mark_guess("gap_ms");
-  EXPECT_THAT(lines_for(answers)[3], HasSubstr(", and up to 1.5 s without one"));
+  EXPECT_THAT(lines_for(answers)[3], HasSubstr(", up to 1.5 s without a goose"));
   answers.tenures.erase(answers.tenures.begin(), answers.tenures.begin() + 2);
-  EXPECT_EQ(lines_for(answers)[3], "no new goose in the last 24 h");
+  EXPECT_EQ(lines_for(answers)[3], "no goose changes in the last 24 h");
 }
 
 TEST(StatusAllText, says_what_is_wrong_and_what_to_type) {
@@ -86,7 +88,7 @@ TEST(StatusAllText, says_what_is_wrong_and_what_to_type) {
   const auto lines = lines_for(answers);
   EXPECT_THAT(findings_among(lines),
               testing::ElementsAre("1. c:4001 refused the connection",
-                                   "   on c type: systemctl start duckduckgoose"));
+                                   "   on c, run: systemctl start duckduckgoose"));
   EXPECT_EQ(lines.back(), "  c:4001  refused the connection");
 }
 
@@ -126,7 +128,7 @@ TEST(StatusAllText, shows_only_the_special_ones_of_many_nodes) {
   EXPECT_THAT(lines, Contains(StartsWith("  b:4001")));
   EXPECT_THAT(lines, Contains(StartsWith("* a:4001")));
   EXPECT_THAT(lines, Contains("  n200:4001  refused the connection"));
-  EXPECT_THAT(lines.back(), StartsWith("  and 194 more: "));
+  EXPECT_THAT(lines.back(), StartsWith("  and 194 more; "));
 }
 
 // A node that lies may not write lines of its own, or hide others.

@@ -96,7 +96,7 @@ TEST(StatusText, without_a_goose_says_so_and_why) {
   status.cause = "2 of 3 voters unreachable: localhost:4002 (refused)";
   const auto lines = status_lines(status, plain);
   EXPECT_THAT(lines[0], HasSubstr("term 7  no goose  for 48 s  restarting"));
-  EXPECT_THAT(lines[0], HasSubstr("survives no failure"));
+  EXPECT_THAT(lines[0], HasSubstr("cannot survive a failure"));
   EXPECT_EQ(lines[1], "because 2 of 3 voters unreachable: localhost:4002 (refused)");
 }
 
@@ -140,13 +140,14 @@ TEST(StatusText, warns_of_work_that_nobody_does_and_of_a_host_with_most_votes) {
   status.undone = {{"command", "vip=10.0.0.5", "on_duck"}};
   status.fatal_host = wire::FatalHost{"10.0.0.4", 2};
   const auto lines = status_lines(status, plain);
-  EXPECT_EQ(
-      lines[2],
-      "nobody does the work: localhost:4001 runs without a command, --vip 10.0.0.5, --on-duck");
-  EXPECT_EQ(lines[3], "10.0.0.4 has 2 of 3 votes: if it fails, there is no goose");
+  EXPECT_EQ(lines[2],
+            "the workload is not running: the goose, localhost:4001, was started without a "
+            "command, --vip 10.0.0.5, --on-duck");
+  EXPECT_EQ(lines[3], "10.0.0.4 has 2 of 3 votes: if it fails, the cluster loses quorum");
   status.fatal_host->better_voters = 1;
-  EXPECT_THAT(status_lines(status, plain)[3],
-              EndsWith("no goose. After `duckduckgoose set voters 1` any host may fail"));
+  EXPECT_THAT(
+      status_lines(status, plain)[3],
+      EndsWith("quorum; to survive the failure of any one host, run `duckduckgoose set voters 1`"));
   status.goose.reset();
   EXPECT_THAT(status_lines(status, plain)[2], HasSubstr("NODE")) << "there is no goose anyway";
 }
@@ -171,7 +172,8 @@ TEST(StatusText, says_how_many_observers_it_leaves_out) {
   status.observers = 1000;
   const auto lines = status_lines(status, plain);
   EXPECT_EQ(lines.size(), all + 1);
-  EXPECT_EQ(lines.back(), "  and 999 more observers: `duckduckgoose members` lists all");
+  EXPECT_EQ(lines.back(),
+            "  and 999 more observers; run `duckduckgoose members` for the full list");
 }
 
 TEST(StatusText, of_an_observer_does_not_count_the_others) {
@@ -181,7 +183,7 @@ TEST(StatusText, of_an_observer_does_not_count_the_others) {
   const auto lines = status_lines(status, plain);
   EXPECT_THAT(lines.front(), Not(HasSubstr("observers")));
   EXPECT_THAT(lines.front(), Not(HasSubstr("1 observer")));
-  EXPECT_THAT(lines.back(), HasSubstr("`duckduckgoose members` lists all"));
+  EXPECT_THAT(lines.back(), HasSubstr("`duckduckgoose members` for the full list"));
 }
 
 TEST(StatusText, names_cordoned_nodes_and_what_to_type) {
@@ -189,8 +191,8 @@ TEST(StatusText, names_cordoned_nodes_and_what_to_type) {
   status.members[1].cordoned = true;
   const auto lines = status_lines(status, plain);
   EXPECT_EQ(lines.back(),
-            "  localhost:4002 is cordoned, so it is not the goose before `duckduckgoose uncordon "
-            "localhost:4002`");
+            "  localhost:4002 is cordoned and cannot become the goose until you run `duckduckgoose "
+            "uncordon localhost:4002`");
 }
 
 TEST(StatusText, of_a_node_that_knows_nothing_yet_is_short) {

@@ -20,10 +20,9 @@ std::string refusal_of(const UnitProperties& more, bool has_delay = false) {
 
 TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
   EXPECT_EQ(refusal_of({}), "");
-  EXPECT_EQ(
-      refusal_of({{"TriggeredBy", "web.socket"}}),
-      "web.service is started by web.socket, and not by its runner: type `systemctl mask --now "
-      "web.socket`, or write CMD= and the program");
+  EXPECT_EQ(refusal_of({{"TriggeredBy", "web.socket"}}),
+            "web.service is triggered by web.socket, but only its runner should start it; run "
+            "`systemctl mask --now web.socket`, or use CMD= to run the program directly");
 }
 
 TEST(Unit, is_not_told_to_mask_a_socket_that_it_requires) {
@@ -62,18 +61,18 @@ TEST(Unit, has_processes) {
       refusal_of({{"Id", "postgresql.service"},
                   {"Type", "oneshot"},
                   {"ConsistsOf", "other.service postgresql@15-main.service"}});
-  EXPECT_TRUE(refusal.ends_with(": write UNIT=postgresql@15-main.service")) << refusal;
-  EXPECT_NE(refusal_of({{"Type", "oneshot"}}).find("write CMD="), std::string::npos);
-  EXPECT_NE(refusal_of({{"RemainAfterExit", "yes"}}).find("write CMD="), std::string::npos);
+  EXPECT_TRUE(refusal.ends_with("; use UNIT=postgresql@15-main.service")) << refusal;
+  EXPECT_NE(refusal_of({{"Type", "oneshot"}}).find("use CMD="), std::string::npos);
+  EXPECT_NE(refusal_of({{"RemainAfterExit", "yes"}}).find("use CMD="), std::string::npos);
 }
 
 TEST(Unit, without_a_process_needs_a_delay_and_a_command_that_stops_it) {
   for (const char* const type : {"oneshot", "forking"}) {
     UnitProperties unit{{"Type", type}, {"RemainAfterExit", "yes"}, {"ExecStop", "{ path=down }"}};
-    EXPECT_TRUE(refusal_of(unit).contains("write DUCK_TAKEOVER_DELAY="));
+    EXPECT_TRUE(refusal_of(unit).contains("set DUCK_TAKEOVER_DELAY"));
     EXPECT_EQ(refusal_of(unit, true), "");
     unit["TriggeredBy"] = "web.timer";
-    EXPECT_TRUE(refusal_of(unit, true).contains("is started by web.timer"));
+    EXPECT_TRUE(refusal_of(unit, true).contains("is triggered by web.timer"));
     unit.erase("ExecStop");
     EXPECT_TRUE(refusal_of(unit, true).contains("give it an ExecStop="));
   }
@@ -87,8 +86,8 @@ TEST(Units, are_refused_in_an_order_that_systemd_contradicts) {
   const UnitProperties app{{"Id", "app.service"}, {"After", "basic.target db.service"}};
   EXPECT_EQ(why_not_in_order(std::vector{db, cache, app}), "");
   EXPECT_TRUE(why_not_in_order(std::vector{app, cache, db})
-                  .ends_with("write db.service before app.service"));
-  EXPECT_TRUE(why_not_in_order(std::vector{db, db}).contains("named twice"));
+                  .ends_with("list db.service before app.service"));
+  EXPECT_TRUE(why_not_in_order(std::vector{db, db}).contains("listed twice"));
 }
 
 TEST(Units, have_the_sum_of_their_times_to_stop) {
@@ -102,7 +101,7 @@ TEST(Unit, is_one_that_systemd_knows) {
   EXPECT_NE(refusal_of({{"LoadState", "not-found"}}).find("/etc/systemd/system"),
             std::string::npos);
   EXPECT_EQ(refusal_of({{"LoadState", "masked"}}),
-            "web.service is masked: `systemctl status web.service` says more");
+            "web.service is masked; see `systemctl status web.service`");
 }
 
 // Slices lie in each other as their names say: systemd.slice(5).
@@ -147,19 +146,19 @@ TEST(UnitNotes, say_how_to_disable_the_unit) {
   FakeSystemd it;
   EXPECT_EQ(it.note({{"UnitFileState", "disabled"}}), "");
   EXPECT_EQ(it.note({{"UnitFileState", "enabled"}}),
-            "web.service is enabled: type `systemctl disable --now web.service`");
+            "web.service is enabled; run `systemctl disable --now web.service`");
   EXPECT_EQ(it.note({{"Id", "postgresql@15-my-db.service"}, {"UnitFileState", "enabled-runtime"}}),
-            "postgresql@15-my-db.service is enabled by /etc/postgresql/15/my-db/start.conf: write "
-            "manual there, and type `systemctl daemon-reload`");
+            "postgresql@15-my-db.service is enabled by /etc/postgresql/15/my-db/start.conf; change "
+            "that file to `manual` and run `systemctl daemon-reload`");
   EXPECT_TRUE(it.note({{"UnitFileState", "enabled-runtime"}, {"WantedBy", "vpn.service"}})
-                  .contains("for vpn.service by a link below /run/systemd"));
+                  .contains("for vpn.service by a symlink in /run/systemd"));
 }
 
 TEST(UnitNotes, name_the_units_of_the_boot_that_start_it) {
   FakeSystemd it;
   EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"WantedBy", "idle.service"}}), "");
   EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"RequiredBy", "cron.service idle.service"}}),
-            "web.service is started at boot by cron.service: take it out of their dependencies");
+            "web.service is started at boot by cron.service; remove that dependency");
   EXPECT_TRUE(it.note({{"UnitFileState", "generated"}, {"WantedBy", "multi-user.target"}})
                   .contains("disable --now"));
 }

@@ -74,25 +74,27 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(
         Bad{Opt::port, "x", "1 to 65535"}, Bad{Opt::port, "65536", "1 to 65535"},
         Bad{Opt::port, "-1", "1 to 65535"}, Bad{Opt::port, "04001", "1 to 65535"},
-        Bad{Opt::listen, "localhost:4001", "--port"}, Bad{Opt::listen, "a b", "is no host"},
-        Bad{Opt::listen, "[::g]", "--port"}, Bad{Opt::join, "localhost", "has no port"},
-        Bad{Opt::join, "a:1,a:1", "stands twice"}, Bad{Opt::join, "a:1;b:1", "a comma"},
-        Bad{Opt::cluster, "a b", "is no cluster name"}, Bad{Opt::advertise, "a", "has no port"},
-        Bad{Opt::promise, "1000", "bare number"}, Bad{Opt::promise, "49ms", "is 50ms to 60s"},
-        Bad{Opt::promise, "61s", "is 50ms to 60s"}, Bad{Opt::allowed_hosts, ",", "is no list"},
+        Bad{Opt::listen, "localhost:4001", "--port"},
+        Bad{Opt::listen, "a b", "expected an IP address"}, Bad{Opt::listen, "[::g]", "--port"},
+        Bad{Opt::join, "localhost", "missing port"}, Bad{Opt::join, "a:1,a:1", "is listed twice"},
+        Bad{Opt::join, "a:1;b:1", "with commas"}, Bad{Opt::cluster, "a b", "invalid cluster name"},
+        Bad{Opt::advertise, "a", "missing port"}, Bad{Opt::promise, "1000", "a number with a unit"},
+        Bad{Opt::promise, "49ms", "between 50ms and 60s"},
+        Bad{Opt::promise, "61s", "between 50ms and 60s"},
+        Bad{Opt::allowed_hosts, ",", "comma-separated list"},
         Bad{Opt::allowed_hosts, "a # b", "comment"}, Bad{Opt::log_level, "loud", "debug, info"},
         Bad{Opt::log_level, "debug info", "debug, info"}, Bad{Opt::log_format, "xml", "logfmt"},
-        Bad{Opt::host, "rack 1", "without blanks"},
+        Bad{Opt::host, "rack 1", "without spaces"},
         Bad{Opt::host, "a-name-of-sixty-bytes-that-does-not-fit-into-one-feature-xxx", "1 to 59"},
         Bad{Opt::priority, "0", "1 to 255"}, Bad{Opt::priority, "256", "1 to 255"},
-        Bad{Opt::expect, "3 # machines", "comment on a line of its own"},
-        Bad{Opt::promise, "2s # slow disks", "comment on a line of its own"},
-        Bad{Opt::port, "\"4001", "without quotes"},
+        Bad{Opt::expect, "3 # machines", "comment to its own line"},
+        Bad{Opt::promise, "2s # slow disks", "comment to its own line"},
+        Bad{Opt::port, "\"4001", "remove the quotes"},
         Bad{Opt::advertise, "$HOSTNAME:4001", "placeholder"},
         Bad{Opt::advertise, "%H:4001", "placeholder"},
         Bad{Opt::cluster, "`hostname`", "placeholder"},
         Bad{Opt::join, "<host>:4001", "placeholder"},
-        Bad{Opt::cluster, "\"mail\"", "without quotes"}));
+        Bad{Opt::cluster, "\"mail\"", "remove the quotes"}));
 
 // Otherwise all nodes would have the same host, and one machine could get most of the votes.
 TEST(Host, that_is_a_placeholder_is_none) {
@@ -113,10 +115,10 @@ TEST(DataDirectory, that_nobody_meant_is_refused) {
   const auto reason = [](const char* path) {
     return values({}, {{"DUCK_DATA", path}}).data_directory().error().message;
   };
-  EXPECT_THAT(reason("~/duck"), HasSubstr("write it in full"));
+  EXPECT_THAT(reason("~/duck"), HasSubstr("use the full path"));
   EXPECT_THAT(reason("$HOME/duck"), HasSubstr("placeholder"));
-  EXPECT_THAT(reason("\"/no/such\""), HasSubstr("without quotes"));
-  EXPECT_THAT(reason("/no/such "), HasSubstr("write /no/such"));
+  EXPECT_THAT(reason("\"/no/such\""), HasSubstr("remove the quotes"));
+  EXPECT_THAT(reason("/no/such "), HasSubstr("use /no/such"));
   EXPECT_THAT(reason("/no/such # disk"), HasSubstr("comment"));
   EXPECT_EQ(values({}, {{"DUCK_DATA", "/no/it's so"}}).data_directory()->text, "/no/it's so");
 }
@@ -171,7 +173,7 @@ TEST(Values, know_the_words_of_a_switch_in_the_environment) {
   }
   const auto refused = values({}, {{"DUCK_WITNESS", "maybe"}}).is_on(Opt::witness);
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().message, HasSubstr("DUCK_WITNESS: \"maybe\""));
+  EXPECT_THAT(refused.error().message, HasSubstr("DUCK_WITNESS: invalid value \"maybe\""));
 }
 
 // $STATE_DIRECTORY, else $XDG_STATE_HOME/duckduckgoose/PORT, else ~/.local/state/...
@@ -198,7 +200,7 @@ TEST(DataDirectory, must_be_given_if_no_rule_finds_one) {
   const auto any_port = values({{Opt::port, "0"}}, {{"HOME", "/me"}}).data_directory();
   ASSERT_FALSE(any_port);
   EXPECT_EQ(any_port.error().exit_code, exit_code::usage);
-  EXPECT_THAT(any_port.error().message, HasSubstr("--port 0 takes another port at each start"));
+  EXPECT_THAT(any_port.error().message, HasSubstr("--port 0 requires --data"));
   EXPECT_EQ(values({{Opt::port, "0"}, {Opt::data, "d"}}).port(), 0);
 }
 
@@ -255,11 +257,10 @@ TEST(NodeSettings, listen_on_all_addresses_for_nodes_of_other_hosts) {
   EXPECT_EQ(listen("[2001:db8::1]:4001"), ":: for [2001:db8::1]:4001");
   EXPECT_EQ(listen("n1:4001", {{Opt::listen, "localhost"}}), "localhost for nobody");
   const auto settings = node_settings(values({{Opt::data, "d"}, {Opt::join, "n1:4001"}}));
-  EXPECT_THAT(
-      settings->sources,
-      testing::Contains(testing::AllOf(
-          testing::Field(&node::SettingSource::value, "::"),
-          testing::Field(&node::SettingSource::source, "default, as n1:4001 is not localhost"))));
+  EXPECT_THAT(settings->sources, testing::Contains(testing::AllOf(
+                                     testing::Field(&node::SettingSource::value, "::"),
+                                     testing::Field(&node::SettingSource::source,
+                                                    "default, because n1:4001 is not localhost"))));
 }
 
 /// A numeric address of this machine that other machines can reach. None: it has none.
@@ -305,9 +306,9 @@ TEST(Environment, names_unknown_settings_and_similar_known_ones) {
                                  {"OTHER", "x"}}};
   const auto unknown = environment.unknown();
   ASSERT_EQ(unknown.size(), 2U);
-  EXPECT_EQ(unknown[0].warning(), "DUCK_COLOUR is no setting of this version: ignored");
+  EXPECT_EQ(unknown[0].warning(), "ignoring DUCK_COLOUR: this version has no such setting");
   EXPECT_EQ(unknown[1].warning(),
-            "DUCK_JION is no setting of this version: ignored; did you mean DUCK_JOIN?");
+            "ignoring DUCK_JION: this version has no such setting; did you mean DUCK_JOIN?");
   const auto small = Environment{{{"duck_join", "a:1"}, {"duck_of_a_game", "x"}}}.unknown();
   ASSERT_EQ(small.size(), 1U);
   EXPECT_EQ(small[0].meant, "DUCK_JOIN");
