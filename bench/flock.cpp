@@ -85,7 +85,7 @@ class Flock {
       know(duck, 0);
     } else if (line.contains(" event=link ")) {
       const std::size_t before = duck.links;
-      if (line.contains("\"linked to ")) {
+      if (line.contains("\"connected to ")) {
         ++duck.links;
       } else {
         --duck.links;

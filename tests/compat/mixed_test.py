@@ -64,7 +64,7 @@ class Mixed(ReleasesTest):
         self.assertIs(self.until_one_goose(nodes), goose)
         self.assertEqual(goose.status()["term"], term)
         for node, before in zip(nodes, words):
-            self.assertNotIn("no link to", node.words()[len(before):])
+            self.assertNotIn("disconnected from", node.words()[len(before):])
 
 
 if __name__ == "__main__":

@@ -61,29 +61,30 @@ class ReleasedNames(ReleasesTest, RunnersTest):
         for words in (("status", "--name", self.name), ("handover", "--name", self.name),
                       ("spread",), ("cordon",)):
             self.assert_refused(old.command(*words), harness.PROTOCOL, old.address,
-                                "runs an older release that does not know this request")
+                                "runs an older version that does not support this request")
         self.hand_over(nodes, old, first)
         harness.until("the command has ended", lambda: not any(map(alive, pids)))
         self.assert_released_commands_work(old, nodes)
         harness.until("the node that had the name says why it has gone", lambda: any(
-            "the goose is of an older release that knows no services" in it.words()
+            "the goose runs an older version that does not support services" in it.words()
             for it in nodes))
         for node in first, second:
             remedy = f"duckduckgoose handover --to {node.address}"
-            why = f"the goose {old.address} is of an older release that knows no services: " \
-                  f"type `{remedy}`"
+            why = f"the goose {old.address} runs an older version that does not support " \
+                  f"services; run `{remedy}`"
             self.assertIn(why, node.command("status")[1])
             code, out, _ = node.command("status", "--name", self.name)
             self.assertEqual(code, harness.TRY_AGAIN)
-            self.assertIn(f"{self.name} is on no machine: {why}\n", out)
+            self.assertIn(f"{self.name} is down: {why}\n", out)
             self.assert_refused(node.command("spread"), harness.TRY_AGAIN, why)
             self.assert_refused(harness.call("only", "--node", node.address, "--name", self.name,
                                              "--",
-                                             "true"), harness.TRY_AGAIN, why, "was not run here")
+                                             "true"), harness.TRY_AGAIN, why,
+                                "did not run the command")
             for words in ("handover", "--name", self.name), ("cordon",):
                 self.assert_refused(node.command(*words), harness.TRY_AGAIN,
-                                    f"The goose {old.address} is of an older release that does not "
-                                    "know this request: update it")
+                                    f"The goose {old.address} runs an older version that does not "
+                                    "support this request; upgrade it")
         self.assertEqual(len(self.lines()), 2, "no other command has started")
         words = shlex.split(remedy)[1:]  # as an operator types it
         harness.until(f"{second.address} leads", lambda: second.command(*words)[0] == 0)
@@ -116,7 +117,8 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                          [it["token"] for it in before])
         self.assertEqual([node.status()["id"] for node in nodes], ids)
         for node in nodes:
-            self.assertNotIn("cannot be read", node.words())
+            # The first phrase is from the released program, the second from the present one.
+            self.assertNotRegex(node.words(), "cannot be read|cannot read")
         self.assertEqual(len(self.tokens_told()), 3)
 
 

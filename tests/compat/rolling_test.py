@@ -38,8 +38,8 @@ class Rolling(ReleasesTest):
         text, before = record.read_bytes(), os.stat(record)
         self.assertTrue(text.startswith(b"duckduckgoose record format 3\n"))
         node.restart_as(NOW)
-        sentence = ("it has format 3, written by duckduckgoose next", "start that version",
-                    "reset --data")
+        sentence = ("it uses format 3 (written by duckduckgoose next)",
+                    "use the version that wrote the file", "reset --data")
         self.assert_ends(node, harness.CONFIGURATION, record, *sentence)
         self.assert_refused(harness.call("record", "--data", node.data), harness.CONFIGURATION,
                             *sentence)

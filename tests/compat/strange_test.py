@@ -5,11 +5,13 @@ node must be upgraded first.
 from tests.support import harness
 from tests.support.release_fixture import AFTER_NEXT, NEXT, NOW, ReleasesTest
 
-BRIDGE = "to a release that speaks 2 and 3"
+BRIDGE = "to a release that supports both 2 and 3"
 VERSION = harness.call("version")[1].split()[1]
-NEWER = f"it (next) speaks 3 to 4, this node ({VERSION}) 1 to 2; upgrade this node first, {BRIDGE}"
+NEWER = (f"it (next) speaks 3 to 4, this node ({VERSION}) speaks 1 to 2; "
+         f"first upgrade this node {BRIDGE}")
 # Only the other nodes are told that this version is the next one.
-OLDER = f"it ({VERSION}) speaks 1 to 2, this node ({VERSION}) 3 to 4; upgrade it first, {BRIDGE}"
+OLDER = (f"it ({VERSION}) speaks 1 to 2, this node ({VERSION}) speaks 3 to 4; "
+         f"first upgrade it {BRIDGE}")
 
 
 def says(sentence, node):
@@ -29,7 +31,7 @@ class Strange(ReleasesTest):
         voter.restart_as(AFTER_NEXT)
         status = harness.until("it says why", lambda: says(OLDER, voter))
         self.assertEqual((status["mode"], status["cause_code"]), ("duck", "no_majority"))
-        self.assertIn("2 of 3 voters unreachable", status["cause"])
+        self.assertIn("2 of 3 voters are unreachable", status["cause"])
         for node in (goose, other):
             harness.until(f"{node.address} says why", lambda it=node: NEWER in it.words())
             why = f"{node.address}: no common protocol version: {OLDER}"

@@ -176,13 +176,13 @@ class OtherPrograms(hosts.HostsTest):
         host = self.nodes[0]
         self.set_address(host)
         host.start(DUCK_VIP="10.0.0.100@net0")
-        self.assert_ends(host, harness.CONFIGURATION, "this machine has 10.0.0.100/32 for good",
+        self.assert_ends(host, harness.CONFIGURATION, "10.0.0.100/32 is already configured",
                          "stop keepalived first")
         self.check(host)
 
     def test_keep_their_address_when_the_node_becomes_the_goose_and_when_it_ends(self):
         duck, _ = self.duck_that_cannot_have_it()
-        self.assert_says(duck, "this machine has 10.0.0.100/32 for good")
+        self.assert_says(duck, "10.0.0.100/32 is already configured")
         harness.until("another node is the goose", lambda: not duck.is_goose())
         self.check(duck)
         duck.signal(signal.SIGTERM)
@@ -194,7 +194,7 @@ class OtherPrograms(hosts.HostsTest):
         harness.until("another node is the goose", lambda: not duck.is_goose())
         status = duck.status()
         self.assertFalse(status["healthy"])
-        self.assertIn("this machine has 10.0.0.100/32 for good", status["vip_trouble"])
+        self.assertIn("10.0.0.100/32 is already configured", status["vip_trouble"])
         namespaces.do(f"ip -n {duck.link} address del 10.0.0.100/32 dev net0")
         harness.until("the duck is healthy", lambda: duck.status()["healthy"])
         self.assertNotIn("vip_trouble", duck.status())
@@ -205,18 +205,18 @@ class OtherPrograms(hosts.HostsTest):
 class Refusals(hosts.HostsTest):
     def test_name_the_setting_and_the_rule(self):
         for value, code, rule in (
-                ("10.0.0.100", harness.USAGE, "is not ADDRESS@INTERFACE, like 10.0.0.5@eth0"),
-                ("a/24@net0", harness.USAGE, "has no address before the @"),
-                ("10.0.0.100/33@net0", harness.USAGE, "has no prefix behind the /"),
-                ("10.0.0.100@", harness.USAGE, "has no interface behind the @"),
-                ("0.0.0.0@net0", harness.USAGE, "has no address of a machine before the @"),
-                ("224.0.0.5@net0", harness.USAGE, "has no address of a machine before the @"),
-                ("ff02::5@net0", harness.USAGE, "has no address of a machine before the @"),
+                ("10.0.0.100", harness.USAGE, "expected ADDRESS@INTERFACE, such as 10.0.0.5@eth0"),
+                ("a/24@net0", harness.USAGE, "has an invalid address before the @"),
+                ("10.0.0.100/33@net0", harness.USAGE, "has an invalid prefix length"),
+                ("10.0.0.100@", harness.USAGE, "needs a valid interface name after the @"),
+                ("0.0.0.0@net0", harness.USAGE, "needs a unicast address before the @"),
+                ("224.0.0.5@net0", harness.USAGE, "needs a unicast address before the @"),
+                ("ff02::5@net0", harness.USAGE, "needs a unicast address before the @"),
                 ("10.0.0.255@net0", harness.CONFIGURATION,
-                 "first or the last address of its network"),
-                ("10.9.0.0/24@net0", harness.CONFIGURATION, "the last address of its network"),
-                ("10.0.0.100@eth7", harness.TRY_AGAIN, "this machine has no interface eth7"),
-                ("10.0.0.1@net0", harness.CONFIGURATION, "this machine has 10.0.0.1/24 for good")):
+                 "network or broadcast address of its subnet"),
+                ("10.9.0.0/24@net0", harness.CONFIGURATION, "broadcast address of its subnet"),
+                ("10.0.0.100@eth7", harness.TRY_AGAIN, "this machine has no interface named eth7"),
+                ("10.0.0.1@net0", harness.CONFIGURATION, "10.0.0.1/24 is already configured")):
             host = self.nodes[0].start(DUCK_VIP=value)
             self.assert_ends(host, code, "DUCK_VIP", value, rule)
 
@@ -225,7 +225,7 @@ class Refusals(hosts.HostsTest):
         host = self.nodes[0]
         host.wrapper = (*host.wrapper[:2], "unshare", "--user", "--map-root-user")
         self.first_alone(DUCK_VIP="10.0.0.100@net0")
-        harness.until("it says why", lambda: "10.0.0.100 cannot be set on net0" in host.words())
+        harness.until("it says why", lambda: "cannot add 10.0.0.100 to net0" in host.words())
         host.signal(signal.SIGTERM)
         self.assertEqual(host.wait(), 0)
 

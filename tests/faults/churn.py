@@ -39,7 +39,7 @@ PAUSE_S = 0.02          # Between two looks at the members.
 STOP_S = harness.LIMIT     # For a node to leave.
 CRASHES = (*["node_killed"] * 11, "both_killed_at_once")
 ENDS = (*CRASHES, *["leave"] * len(CRASHES))
-HUNG = "did not answer and was killed"  # The keeper logs this if the machine was too busy.
+HUNG = "stopped responding and was killed"  # The keeper logs this if the machine was too busy.
 
 
 @dataclasses.dataclass(eq=False)
@@ -140,7 +140,7 @@ class Group:
                 continue
             assert it.asked_at is not None, f"a node has ended by itself:\n{words}"
             assert it.node.wait() == 0, words
-            self.refused += "has left its cluster" not in words
+            self.refused += "left the cluster" not in words
             self.forget(it, "leave")
 
     def __str__(self):

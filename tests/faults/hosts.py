@@ -136,7 +136,7 @@ class Joining(HostsTest):
         first, second, third = self.nodes
         self.first_alone()
         second.start(DUCK_JOIN=first.address, DUCK_LISTEN="localhost")
-        self.until_waits(second, "this node listens on localhost", "add --listen ::")
+        self.until_waits(second, "this node is listening on localhost", "add --listen ::")
         third.start(DUCK_JOIN=first.address, DUCK_ADVERTISE="localhost:4001")
         self.until_waits(third, "this node's address is localhost:4001", "add --advertise")
         self.assertEqual(first.status()["members"][1:], [])
@@ -152,8 +152,9 @@ class Joining(HostsTest):
         for host in self.nodes:
             host.start(DUCK_JOIN=join, DUCK_EXPECT=3, DUCK_LISTEN="localhost")
         for host in self.nodes:
-            self.until_waits(host, "waits to found", "this node listens on localhost, where other "
-                             "machines cannot reach it: add --listen ::")
+            self.until_waits(host, "is waiting for all 3 nodes to create cluster",
+                             "this node is listening on localhost, which other "
+                             "machines cannot reach; add --listen ::")
 
 
 class Asking(HostsTest):
@@ -167,8 +168,9 @@ class Asking(HostsTest):
         odd.secret = pathlib.Path(self.folder, "other")
         self.assertEqual(harness.call("secret", odd.secret)[0], 0)
         odd.start()
-        for asked, words in ((first, f"{odd.address} has another secret than this machine: copy "),
-                             (odd, "has another secret than this machine. So copy theirs")):
+        differs = "has a different shared secret from this machine"
+        for asked, words in ((first, f"{odd.address} {differs}; copy the local secret"),
+                             (odd, f"{differs}; copy its secret")):
             harness.until(words, lambda: words in " ".join(  # noqa: B023
                    asked.command("status", "--all")[1].split()))  # noqa: B023
 
@@ -220,7 +222,7 @@ class CutOff(HostsTest):
         goose = self.until_one_goose(self.nodes)
         duck, other = (it for it in self.nodes if it is not goose)
         self.part(duck, goose)
-        self.until_waits(duck, "no goose for", f"{other.address} has contact with a goose")
+        self.until_waits(duck, "no goose for", f"{other.address} can still reach a goose")
         other.signal(signal.SIGSTOP)
         os.kill(other.pid(), signal.SIGSTOP)  # So the goose loses its majority.
         harness.until("the duck tells it", lambda: "none" in book.read_text().splitlines())

@@ -97,10 +97,10 @@ class Neighbours(AddressTest):
         self.add_side("10.9.0.9/24")
         self.first_alone(DUCK_VIP="10.9.0.5@side,10.0.0.100@net0")
         self.assert_says(self.nodes[0], "10.0.0.100")
-        self.assert_says(self.nodes[0], "write the prefix of that network, as in --vip "
+        self.assert_says(self.nodes[0], "add the network's prefix length, as in --vip "
                                         "10.9.0.5/24@side", times=1)
-        self.assertNotIn("reaches 10.0.0.100", self.nodes[0].words())
-        self.assertIn("write the prefix", self.nodes[0].status()["vip_trouble"])
+        self.assertNotIn("cannot reach 10.0.0.100", self.nodes[0].words())
+        self.assertIn("add the network's prefix", self.nodes[0].status()["vip_trouble"])
         namespaces.do("ip -n duck1 address add 10.9.0.8/24 dev side")
         harness.until("it is content", lambda: "vip_trouble" not in self.nodes[0].status())
 
@@ -108,12 +108,13 @@ class Neighbours(AddressTest):
         namespaces.do("ip -n duck1 route add default via 10.0.0.254")  # It reaches 10.9.0.5, too.
         self.addCleanup(namespaces.do, "ip -n duck1 route del default")
         host = self.first_alone(DUCK_VIP="10.0.0.100@lo,10.9.0.5@net0,10.0.0.101/32@lo")
-        self.assert_says(host, "as in --vip 10.0.0.100@eth0. If a router leads here, write "
-                               "10.0.0.100/32@lo", times=1)
-        self.assert_says(host, "choose one of the network of net0, or write the prefix of its own, "
-                               "as in --vip 10.9.0.5/24@net0", times=1)
-        self.assertNotIn("reaches 10.0.0.101", host.words())
-        self.assertIn("lo leads to this machine only", host.status()["vip_trouble"])
+        self.assert_says(host, "as in --vip 10.0.0.100@eth0. If a router forwards the address "
+                               "to this machine, use 10.0.0.100/32@lo", times=1)
+        self.assert_says(host, "outside the subnet of net0, so other machines probably cannot "
+                               "reach it; choose an address in that subnet, or add a prefix "
+                               "length, as in --vip 10.9.0.5/24@net0", times=1)
+        self.assertNotIn("cannot reach 10.0.0.101", host.words())
+        self.assertIn("lo is a loopback interface", host.status()["vip_trouble"])
 
     def test_hear_that_a_link_local_address_has_moved_and_if_it_is_a_router(self):
         """If a gateway said that it is none, its hosts would drop their default route."""
@@ -173,7 +174,7 @@ class Neighbours(AddressTest):
 
         def hardware(where):
             return text_of(f"ip {where}").partition("link/ether ")[2].split()[0]
-        warning = f"hardware address {hardware('-o link show dev net0')}, has {SHARED[0]} too"
+        warning = f"(MAC address {hardware('-o link show dev net0')}) is also using {SHARED[0]}"
         self.assert_says(host, warning)
         self.assertNotIn(hardware("-n duck1 -o link show dev twin"), host.words())
 

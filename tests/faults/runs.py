@@ -11,7 +11,7 @@ KERNEL_KILLS = ("pidns", "pid1")
 # read.
 EVASIVE = ("executes_bare", "combined", "wanders")
 AN_INSTANT_S = 0.05  # A process killed this soon after another one may have had no core in between.
-REFUSALS = ("does not work here", "unshare: unshare failed")
+REFUSALS = ("cannot use --contain", "unshare: unshare failed")
 FIRST_PROCESS = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
 
 

@@ -56,7 +56,7 @@ class Sizes(harness.ClusterTest):
             node.signal(signal.SIGTERM)
         for node in gone:
             self.assertEqual(node.wait(), 0, node.words())
-            self.assert_says(node, "has left its cluster")
+            self.assert_says(node, "left the cluster")
         self.assert_handed_over(token, gone, left)
 
     def assert_handed_over(self, token, gone, left):

@@ -22,8 +22,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, severity: critical}
             exp_annotations:
-              summary: pond has no goose
-              description: "`duckduckgoose status` says why, on any of its nodes."
+              summary: pond has no goose (leader)
+              description: "Run `duckduckgoose status` on any node to find the cause."
       - {eval_time: 50s, alertname: DuckDuckGooseNoGoose}
 
   - name: No node answers for 10 s. The other job has no nodes.
@@ -46,8 +46,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, severity: critical}
             exp_annotations:
-              summary: No node of pond answers
-              description: "The nodes have ended, or Prometheus cannot reach them."
+              summary: No node in pond is responding
+              description: "The nodes are down, or Prometheus cannot reach them."
       - {eval_time: 30s, alertname: DuckDuckGooseNoNode}
 
   - name: Machines wait for a name, and none has it for a minute. Another name only moves.
@@ -68,8 +68,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, name: mail, severity: critical}
             exp_annotations:
-              summary: mail runs nowhere in pond
-              description: "`duckduckgoose status --name mail` says why, on any of its nodes."
+              summary: mail is not running on any machine in pond
+              description: "Run `duckduckgoose status --name mail` on any node to find the cause."
       - {eval_time: 90s, alertname: DuckDuckGooseNobodyHasName}
 
   - name: A machine has a service that does not run, and that fails all the time.
@@ -88,15 +88,15 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, name: mail, severity: critical}
             exp_annotations:
-              summary: mail runs nowhere in pond
-              description: "`duckduckgoose status --name mail` says why, on any of its nodes."
+              summary: mail is not running on any machine in pond
+              description: "Run `duckduckgoose status --name mail` on any node to find the cause."
       - eval_time: 90s
         alertname: DuckDuckGooseServiceKeepsFailing
         exp_alerts:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
               summary: mail keeps failing in pond
-              description: "`journalctl -u duckduckgoose@mail` says how, where it runs."
+              description: "Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors."
       - {eval_time: 150s, alertname: DuckDuckGooseNobodyHasName}
       - {eval_time: 150s, alertname: DuckDuckGooseServiceKeepsFailing}
 
@@ -128,7 +128,7 @@ tests:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
               summary: mail keeps failing in pond
-              description: "`journalctl -u duckduckgoose@mail` says how, where it runs."
+              description: "Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors."
 
   - name: One service has no spare. The spare of the other one is of an older release.
     interval: 1m
@@ -164,8 +164,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
-              summary: No other machine of pond would take mail
-              description: "`duckduckgoose status --all` says why."
+              summary: mail has no spare machine in pond
+              description: "Run `duckduckgoose status --all` to see why no other machine can take over."
 
   - name: Of two runners with a store one is refused, and restarts. The store is away for the other. Then both end.
     interval: 1m
@@ -193,31 +193,32 @@ tests:
         exp_alerts:
           - exp_labels: {job: pods, instance: b, name: mail, severity: critical}
             exp_annotations:
-              summary: The store of mail refuses b in pods
-              description: "A token, a right or the Lease is missing: its log and /readyz say which."
+              summary: The external store for mail is rejecting requests from b in pods
+              description: "A token, a permission or the Lease is missing. Check the runner's log or /readyz."
       - {eval_time: 110s, alertname: DuckDuckGooseStoreAway}
       - eval_time: 4m
         alertname: DuckDuckGooseStoreAway
         exp_alerts:
           - exp_labels: {job: pods, instance: a, name: mail, severity: warning}
             exp_annotations:
-              summary: The store of mail does not work for a in pods
-              description: The command ends when its lease does. The log of the runner says why.
+              summary: a in pods cannot use the external store for mail
+              description: >-
+                The command will stop when its lease expires. Check the runner's log for the cause.
       - eval_time: 6m
         alertname: DuckDuckGooseServiceHasNoSpare
         exp_alerts:
           - exp_labels: {job: pods, name: mail, severity: warning}
             exp_annotations:
-              summary: No other machine of pods would take mail
-              description: "`duckduckgoose status --all` says why."
+              summary: mail has no spare machine in pods
+              description: "Run `duckduckgoose status --all` to see why no other machine can take over."
       - {eval_time: 8m, alertname: DuckDuckGooseNoRunner}
       - eval_time: 10m
         alertname: DuckDuckGooseNoRunner
         exp_alerts:
           - exp_labels: {job: pods, severity: critical}
             exp_annotations:
-              summary: No runner of pods answers
-              description: The runners have ended, Kubernetes backs off, or Prometheus cannot reach them.
+              summary: No runner in pods is responding
+              description: "The runners are down or in CrashLoopBackOff, or Prometheus cannot reach them."
 
   - name: Two machines have different addresses for one service.
     interval: 1m
@@ -235,8 +236,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
-              summary: The machines of pond differ in the addresses or the kind of mail
-              description: "`duckduckgoose status --all` says how."
+              summary: mail has different virtual IPs or service types across the machines in pond
+              description: "Run `duckduckgoose status --all` to see the differences."
       - {eval_time: 7m, alertname: DuckDuckGooseServiceDiffers}
 
   - name: Two nodes are the goose for 5 min. For a minute that may be a handover.
@@ -254,8 +255,10 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, severity: critical}
             exp_annotations:
-              summary: pond has 2 geese, each in a cluster of its own
-              description: "A node was recovered although the others live, or was started alone."
+              summary: pond has split into 2 clusters, each with its own goose
+              description: >-
+                A node was recovered while the others were still running, or was started as a
+                single-node cluster.
 
   - name: No machine has the address for 10 s. Each may have been without it when it was scraped.
     interval: 5s
@@ -272,8 +275,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, severity: critical}
             exp_annotations:
-              summary: No machine of pond has the address of --vip
-              description: "The goose has no --vip, or cannot set the address: its log says so."
+              summary: No machine in pond has the virtual IP
+              description: "The goose was started without --vip or cannot add the address. Check its log."
       - {eval_time: 30s, alertname: DuckDuckGooseNoAddress}
 
   - name: Another machine has the address too for 1 min.
@@ -290,8 +293,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, instance: a, severity: warning}
             exp_annotations:
-              summary: Clients of pond may not reach the goose at its address
-              description: "`duckduckgoose status` on a says why."
+              summary: The virtual IP of pond might be unreachable
+              description: "Run `duckduckgoose status` on a to find the cause."
       - {eval_time: 120s, alertname: DuckDuckGooseAddressTrouble}
 
   - name: One of two machines cannot do the work of a name for a minute.
@@ -308,8 +311,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, instance: a, name: mail, severity: warning}
             exp_annotations:
-              summary: a cannot do the work of mail in pond
-              description: "`duckduckgoose status --name mail` on a says why."
+              summary: a cannot run mail in pond
+              description: "Run `duckduckgoose status --name mail` on a to find the cause."
       - {eval_time: 60s, alertname: DuckDuckGooseNameTrouble}
 
   - name: Nobody does the work for 10 s, as the goose sees it. A goose without it may hand over at once.
@@ -330,8 +333,10 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, severity: critical}
             exp_annotations:
-              summary: Nobody does the work of pond
-              description: "The goose was started without it: `duckduckgoose status` says what it lacks."
+              summary: The workload of pond is not running
+              description: >-
+                The goose was started without the workload. Run `duckduckgoose status` to see what
+                is missing.
       - {eval_time: 30s, alertname: DuckDuckGooseNobodyWorks}
 
   - name: No failure is tolerated for 5 min, as the goose sees it. Ducks may reach more voters, or fewer.
@@ -356,8 +361,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, severity: warning}
             exp_annotations:
-              summary: pond has no goose any more if one more voter fails
-              description: "`duckduckgoose status` shows which voters are missing."
+              summary: pond will lose its quorum if one more voter fails
+              description: "Run `duckduckgoose status` to see which voters are missing."
 
   - name: Four changes in 10 min are too many, three are not.
     interval: 1m
@@ -376,8 +381,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: four, severity: warning}
             exp_annotations:
-              summary: four has changed its goose more than 3 times in 10 minutes
-              description: The label `cause` of duckduckgoose_goose_changes_total says why.
+              summary: The goose of four has changed more than 3 times in 10 minutes
+              description: "See the `cause` label of duckduckgoose_goose_changes_total for the reasons."
       - {eval_time: 20m, alertname: DuckDuckGooseChangesOften}
 
   - name: A lease was short, because the promise was.
@@ -429,10 +434,10 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, instance: a, severity: warning}
             exp_annotations:
-              summary: a, the goose of pond, may soon lose its lease
+              summary: a, the goose of pond, is at risk of losing its lease
               description: >-
-                At one renewal of a hundred only 150ms were left: the network, the machine or its
-                disk is slow.
+                1% of lease renewals had only 150ms or less to spare. The network, the machine or
+                its disk is slow.
 
   - name: Two geese with one token. With two tokens one of them was scraped earlier.
     interval: 5s
@@ -452,6 +457,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, token: "1795478400123", severity: critical}
             exp_annotations:
-              summary: pond has 2 geese with the token 1795478400123
-              description: "A node is scraped at two addresses, or a machine was copied: stop one."
+              summary: pond has 2 geese with the same fencing token (1795478400123)
+              description: >-
+                Either Prometheus is scraping one node at two addresses, or a machine was cloned.
+                Remove the duplicate.
       - {eval_time: 10s, alertname: DuckDuckGooseTwoGeese}

@@ -110,7 +110,7 @@ class Groups(machines.MachinesTest):
         file = "/etc/duckduckgoose/names.d/shop"
         self.on_each(f"echo UNIT=db, stack app >{file}")
         self.a.run("! systemctl start duckduckgoose@shop")
-        self.a.until_printed(["...stack.service has no process...write DUCK_TAKEOVER_DELAY=..."],
+        self.a.until_printed(["...stack.service has no process...set DUCK_TAKEOVER_DELAY ..."],
                              "journalctl --unit=duckduckgoose@shop --output=cat")
         # A unit that has failed before it belonged to the service blocks nothing.
         (self.shared / "fail-stack-start").touch()

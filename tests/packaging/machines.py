@@ -261,7 +261,8 @@ class Machines(MachinesTest):
         for machine in others:
             machine.run("systemctl stop duckduckgoose")
         self.type([recover])
-        a.until_printed(["GOOSE ... 1 of 1 voter, survives no failure"], "duckduckgoose status")
+        a.until_printed(["GOOSE ... 1 of 1 voter, cannot survive a failure"],
+                        "duckduckgoose status")
         for machine in others:
             machine.run("systemctl start duckduckgoose && duckduckgoose wait")
         a.until_printed(["... 3 of 3 voters, survives 1 failure"], "duckduckgoose status")
@@ -434,13 +435,14 @@ class Services(NamesTest):
     def does_nothing_without_its_file(self):
         name = self.eight[0]
         unit, file = f"duckduckgoose@{name}", f"/etc/duckduckgoose/names.d/{name}"
-        for text, why in (f"mv {file} /root", f"{file} cannot be read"), \
-                         (f"echo DUCK_VIP=10.0.0.8 >{file}", f"{file} names no command"), \
+        for text, why in (f"mv {file} /root", f"cannot read {file}"), \
+                         (f"echo DUCK_VIP=10.0.0.8 >{file}", f"{file} does not define what"), \
                          (f"echo DUCK_GRACE=3 >>{file}", f"{file}: DUCK_GRACE"):
             machine = self.moves(name, f"{text}; ! systemctl restart {unit}")
             self.assertIn(why, machine.run(f"journalctl --unit={unit} --output=cat"))
-            machine.until_printed([f"{machine.name}:4001: its runner refuses its settings ..."],
-                                  f"duckduckgoose status --name {name}")
+            machine.until_printed(
+                [f"{machine.name}:4001: its runner rejected the configuration ..."],
+                f"duckduckgoose status --name {name}")
             machine.run(f"echo CMD=/usr/local/bin/{name} >{file}; systemctl start {unit}")
 
     def survive_the_death_of_a_machine(self):

@@ -165,7 +165,7 @@ class Case:
         for machine in self.a, self.b:
             machine.run("cp /etc/duckduckgoose/names.d/copied{,.bak}; systemctl daemon-reload")
         self.b.run("systemctl start copied; ! systemctl start duckduckgoose@copied.bak")
-        self.until_finding("cannot take copied.bak")
+        self.until_finding("has a failed runner for copied.bak")
         self.begin_move()
         self.until_lines(MOVED)
 

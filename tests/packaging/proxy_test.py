@@ -55,7 +55,7 @@ class Proxy(machines.MachinesTest):
         holder, spare = self.until_well()
         for text in "systemctl stop haproxy", "systemctl restart duckduckgoose@proxy":
             spare.run(text)
-            self.until_red(f"{spare.name}:4001 is not ready for proxy")
+            self.until_red(f"{spare.name}:4001 is not ready to take over proxy")
             self.assertNotEqual(holder.call("duckduckgoose handover --name proxy")[0], 0)
             self.assertEqual(self.holders(), [holder])
             harness.until("clients are served", is_served)
@@ -77,7 +77,7 @@ class Proxy(machines.MachinesTest):
     def test_address_goes_to_the_first_haproxy_that_is_back(self):
         holder, spare = self.until_well()
         spare.run("systemctl stop haproxy")
-        self.until_red(f"{spare.name}:4001 is not ready for proxy")
+        self.until_red(f"{spare.name}:4001 is not ready to take over proxy")
         holder.run("systemctl stop haproxy")
         self.until_red("proxy", f"{holder.name}:4001", "fail")
         self.assertNotIn(spare, self.holders())

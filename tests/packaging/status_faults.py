@@ -91,14 +91,14 @@ class Faults:
                     "duckduckgoose@web) $(pgrep --full '^ddg-runner run --name web')")
         harness.until("nginx has ended", lambda: holder not in self._observer.places("nginx"), 5)
         self._last()
-        yield f"{holder.name}:4001 cannot take web"
+        yield f"{holder.name}:4001 has a failed runner for web"
         holder.call(f"{WRITE_WEB}; {RESTART}")
 
     def enabled_and_never_started(self):
         self._everywhere("echo HOLD=yes >/etc/duckduckgoose/names.d/job; "
                          "systemctl enable duckduckgoose@job")
         self._last(6)
-        yield "has no machine for job"
+        yield "reports that job is down"
         self._everywhere("systemctl disable duckduckgoose@job")
 
     def interface_down_on_a_spare(self):
@@ -114,7 +114,7 @@ class Faults:
         spare.call(f"sed s/UNIT=.*/HOLD=yes/ {WEB} >{WEB}2; duckduckgoose cordon; "
                    "systemctl start duckduckgoose@web2")
         self._last(2)
-        yield f"has {ADDRESS} for both web and web2"
+        yield f"uses the virtual IP {ADDRESS} for both web and web2"
         spare.call("systemctl stop duckduckgoose@web2; duckduckgoose uncordon")
 
     def stop_hangs(self):
@@ -151,7 +151,7 @@ class Faults:
         spare = self._spare()
         spare.call(f"{BREAK_NGINX}; duckduckgoose handover --name web --to {spare.name}")
         self._last()
-        yield f"{spare.name}:4001 cannot do the work of web"
+        yield f"{spare.name}:4001 cannot run web"
         spare.call(MEND_NGINX)
 
     def nginx_broken_everywhere(self):
@@ -159,7 +159,7 @@ class Faults:
         self._everywhere(BREAK_NGINX)
         holder.call("systemctl restart nginx")
         self._last(2 * LASTS_S)
-        yield "has web, but it is failing"
+        yield "is the active machine for web, but the service is failing"
         self._everywhere(MEND_NGINX)
 
     def spares_broken_on_patch_day(self):
@@ -169,7 +169,7 @@ class Faults:
             it.call(BREAK_NGINX)
         self._hurt.call("duckduckgoose cordon")
         self._last(3 * LASTS_S)
-        yield "has web, but it is failing"
+        yield "is the active machine for web, but the service is failing"
         self._hurt.call("duckduckgoose uncordon")
         harness.until("it is back", self._observer.is_served, LASTS_S)
         for it in spares:
@@ -181,7 +181,8 @@ class Faults:
                     f">{DROP_INS}/x.conf; systemctl daemon-reload; "
                     "systemctl --no-block restart nginx")
         self._last()
-        yield "has web, but it is still starting: nginx.service is not active yet"
+        yield ("is the active machine for web, but the service is still starting: "
+               "nginx.service is not active yet")
         holder.call(f"rm {DROP_INS}/x.conf; systemctl daemon-reload")
 
     def unit_masked_on_a_spare(self):
@@ -196,21 +197,21 @@ class Faults:
         spare.call(f"sed -i s/{ADDRESS}/{ADDRESS}0/ {WEB}; {RESTART}; sleep 1; "
                    f"duckduckgoose handover --name web --to {spare.name}")
         self._last()
-        yield f"{spare.name}:4001 has UNIT= and {ADDRESS}0 for web"
+        yield f"{spare.name}:4001 configures web with UNIT= and {ADDRESS}0"
         spare.call(f"{WRITE_WEB}; {RESTART}")
 
     def other_kind(self):
         spare = self._spare()
         spare.call(f"sed -i s/UNIT=.*/HOLD=yes/ {WEB}; {RESTART}")
         self._last(2)
-        yield f"{spare.name}:4001 has HOLD=yes"
+        yield f"{spare.name}:4001 configures web with HOLD=yes"
         spare.call(f"{WRITE_WEB}; {RESTART}")
 
     def other_port(self):
         spare = self._spare()
         spare.call(f"echo DUCK_PORT=4010 >>{WEB}; {RESTART}")
         self._last(2)
-        yield f"{spare.name}:4001 has another DUCK_PORT"
+        yield f"{spare.name}:4001 runs web outside this cluster (with a different DUCK_PORT"
         spare.call(f"{WRITE_WEB}; {RESTART}")
 
     def other_spelling(self):
@@ -226,13 +227,13 @@ class Faults:
         spare.call(f"sed -i s/nginx/ngnix/ {WEB}")
         spare.reboot()
         self._last()
-        yield f"{spare.name}:4001 cannot take web: its runner refuses its settings"
+        yield f"{spare.name}:4001 has a failed runner for web: its runner rejected the"
         spare.call(f"systemctl stop nginx; {WRITE_WEB}; {RESTART}")
 
     def typo_everywhere(self):
         self._everywhere(f"echo DUCK_GRACE=3 >>{WEB}; {RESTART}")
         self._last()
-        yield "has no machine for web"
+        yield "reports that web is down"
         self._everywhere(f"{WRITE_WEB}; {RESTART}")
 
     def stopped_everywhere(self):
@@ -247,7 +248,7 @@ class Faults:
             it.call("systemctl stop duckduckgoose@web")
         self._hurt.call("duckduckgoose cordon")
         self._last(2)
-        yield "is the only machine for web"
+        yield "is the only machine that can run web"
         self._hurt.call("duckduckgoose uncordon")
         self._everywhere("systemctl start duckduckgoose@web")
 
@@ -273,7 +274,7 @@ class Faults:
         memory = machines.DISKS / victim.name
         namespaces.do(f"mount -o remount,size={shutil.disk_usage(memory).used + 2**20} {memory}")
         victim.call("cat /dev/zero >/filling")
-        yield f"{victim.name}:4001 has no room left"
+        yield f"{victim.name}:4001 has no space left"
         namespaces.do(f"mount -o remount,size=2g {memory}")
         victim.call("rm /filling")
 
@@ -282,7 +283,7 @@ class Faults:
                          ">/usr/local/bin/other; chmod +x /usr/local/bin/other; "
                          f"echo CMD=other >{MAIL}; systemctl restart duckduckgoose@mail")
         self._last()
-        yield "has mail, but it is failing"
+        yield "is the active machine for mail, but the service is failing"
         self._everywhere(f"{WRITE_MAIL}; systemctl restart duckduckgoose@mail")
 
 

@@ -74,7 +74,7 @@ class Units(machines.MachinesTest):
         self.write("shop.service", f"[Service]\nUser=daemon\nPAMName=login\n{SLEEP}")
         self.until_note("pulls in", False)
         self.place("shop").run("systemctl restart shop")
-        self.until_note("the main process of shop.service is in another control group")
+        self.until_note("the main process of shop.service is in a different control group")
         self.on_each("systemctl disable --now duckduckgoose@shop")
 
     def starts_without_a_network_in_a_second_cluster(self) -> None:
@@ -97,7 +97,7 @@ class Units(machines.MachinesTest):
         self.a.until_printed(["... does not require asked.socket..."], journal)
         self.a.run("systemctl mask --now asked.socket; systemctl start duckduckgoose@asked")
         self.a.until_printed(["...asked.socket is masked..."], journal)
-        self.assertNotIn("does not answer", self.a.run(journal))
+        self.assertNotIn("is not responding", self.a.run(journal))
         self.a.run("systemctl stop duckduckgoose@asked")
 
     def ends_its_container_after_a_cut(self) -> None:

@@ -369,7 +369,8 @@ class WithTakeoverDelay(Upgrade):
     def check_readiness_and_confirmed_stop(self):
         unready, ready = (it for it in self.machines.values() if it is not self.holder())
         unready.run("touch /run/unready")
-        ready.until_printed([f"{unready.name}:4001 stands aside: its DUCK_READY fails..."],
+        # The old and the new version word this line differently.
+        ready.until_printed([f"{unready.name}:4001 ...stand... aside: ...DUCK_READY... fail..."],
                             "duckduckgoose status --name group")
         handover = "duckduckgoose handover --name group"
         self.assertEqual(ready.call(f"{handover} --to {unready.name}")[0], 1)

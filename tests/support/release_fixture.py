@@ -122,7 +122,8 @@ class ReleasesTest(harness.ClusterTest):
         os.kill(node.pid(), signal.SIGKILL)
         node.wait()
         last_words = node.words().split("\n")[-2]
-        self.assertIn("was killed (signal 9); other voters were told within", last_words)
+        told = "(told|notified)" if node.release == EARLIER else "notified"
+        self.assertRegex(last_words, rf"was killed \(signal 9\); other voters were {told} within")
 
     def end_as_goose(self, nodes, node, end):
         """Makes the node the goose, ends it, and starts it again."""

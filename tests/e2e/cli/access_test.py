@@ -142,7 +142,7 @@ class File(AccessTest):
         node.start()
         harness.until("it is the goose", node.is_goose)
         self.assert_refused(harness.call("only", "--node", node.address, "--", "echo", "ran"),
-                            harness.PROTOCOL, "--insecure asks without TLS")
+                            harness.PROTOCOL, "without TLS, use --insecure")
 
     def test_is_searched_in_this_order(self):
         places = [self.new_secret("named"), self.new_secret("credentials/secret"),
@@ -172,8 +172,8 @@ class Commands(AccessTest):
         for words in (["status"], ["set", "promise", "5s"]):
             code, out, err = harness.call(*words, *with_secret, f"{ELSEWHERE}:{secure.port}")
             self.assertEqual(code, 0, out + err)
-            self.assert_refused(harness.call(*words, *at_lab), harness.PROTOCOL, "has no secret",
-                                "--insecure")
+            self.assert_refused(harness.call(*words, *at_lab), harness.PROTOCOL,
+                                "has no shared secret", "--insecure")
             self.assertEqual(harness.call(*words, *at_lab, "--insecure")[0], 0)
 
 
@@ -195,11 +195,11 @@ class Port(AccessTest):
             with self.subTest(words=words):
                 code, out, err = harness.call(*words.split())
                 self.assertEqual(code, 0, out + err)
-                self.assertNotIn("asks", err)
+                self.assertNotIn("sets DUCK_PORT", err)
         for words in ("set promise 5s", "spread", "uncordon"):
             code, out, err = harness.call(*words.split())
-            self.assertEqual((code, err), (0, f"duckduckgoose: asks {node.address}, as "
-                                              "/etc/default/duckduckgoose has "
+            self.assertEqual((code, err), (0, f"duckduckgoose: using {node.address} because "
+                                              "/etc/default/duckduckgoose sets "
                                               f"DUCK_PORT={node.port}\n"), out)
         usual = harness.Node(self.folder, 4001)
         self.nodes.append(usual)
@@ -218,7 +218,7 @@ class Port(AccessTest):
         self.settings("report", "DUCK_PORT=4002\n")
         for words in (["only", "--", "true"], ["handover"]):
             self.assert_refused(harness.call(*words), harness.NOBODY, "localhost:4001 refused",
-                                "another node of this machine", "--node localhost:4002")
+                                "another node on this machine", "--node localhost:4002")
         self.assertNotIn("4002", harness.call("status", "--node", "localhost:4001")[2])
 
     def test_of_the_service_may_be_in_a_file_that_this_user_cannot_read(self):
@@ -227,7 +227,8 @@ class Port(AccessTest):
         stranger = ["setpriv", "--reuid=65534", "--clear-groups", harness.PROGRAM, "status"]
         done = subprocess.run(stranger, env=harness.environment(), capture_output=True, text=True,
                               check=False, timeout=harness.LIMIT)
-        self.assertIn("may have another DUCK_PORT, but this user cannot read it", done.stderr)
+        self.assertIn("might set a different DUCK_PORT, but you do not have permission to read it",
+                      done.stderr)
 
 
 class ManInTheMiddle:
@@ -311,7 +312,7 @@ class Misled(AccessTest):
         own = ["--node", f"localhost:{self.goose.port}"]
         self.assertEqual(harness.call("only", *own, *job), (0, "ran\n", ""))
         self.assert_refused(harness.call("only", "--node", self.first().address, *job),
-                            harness.PROTOCOL, "--insecure asks without TLS")
+                            harness.PROTOCOL, "without TLS, use --insecure")
 
     def test_a_job_does_not_trust_an_insecure_node(self):
         to_lab = ["--node", f"{ELSEWHERE}:{self.reachable('--insecure').port}"]

@@ -52,7 +52,7 @@ class Cordon(fake_runner.FakeRunnersTest):
                               stderr=subprocess.STDOUT) as command:
             self.addCleanup(command.kill)
             self.assertIn("is cordoned", command.stdout.readline())
-            self.assertIn("mail is still there", command.stdout.readline())
+            self.assertIn("mail has not moved yet", command.stdout.readline())
             self.assertIsNone(command.poll())
             self.assertIs(self.book.holder("mail"), slow)
             slow.may_end.set()
@@ -69,12 +69,12 @@ class Cordon(fake_runner.FakeRunnersTest):
         code, out, err = cordon("--json")
         self.assertEqual(code, harness.TRY_AGAIN, err)
         self.assertTrue(json.loads(out)["in_force"])
-        self.assertIn("mail is still there, because", err)
+        self.assertIn("mail has not moved yet because", err)
         self.assertEqual(cordon("--quiet"), (harness.TRY_AGAIN, "", ""))
         slow.may_end.set()
         code, out, err = first.command("cordon")
         self.assertEqual((code, err), (0, ""), out)
-        self.assertIn("was cordoned before", out)
+        self.assertIn("is already cordoned", out)
         self.assertIsNot(self.book.holder("mail"), slow)
 
     def test_of_the_goose_waits_until_the_next_one_has_moved_its_names(self):
@@ -120,7 +120,7 @@ class OlderRunner(fake_runner.FakeRunnersTest):
                       self.runners[1].hello)
         code, _, err = first.command("cordon")
         self.assertEqual(code, 1, err)
-        self.assertIn(f"{second.address} is not taking it", err)
+        self.assertIn(f"{second.address} is not taking over", err)
 
 
 class ServiceThatCannotMove(runner_fixture.ServiceTest):
@@ -141,7 +141,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
     def test_fails_cordon_until_the_spare_is_ready(self):
         self.run_at(self.b.port, "--ready", f"test -e {self.switch}")
         self.until_machines("running", "aside")
-        cause = f"{self.b.address} is not taking it (its DUCK_READY "
+        cause = f"{self.b.address} is not taking over (the readiness check (DUCK_READY) "
         self.assert_cordon_fails(cause)
         self.assertTrue(json.loads(self.assert_cordon_fails(cause, "--json"))["in_force"])
         self.assertEqual(self.a.command("cordon", "--quiet"), (1, "", ""))
@@ -154,12 +154,12 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
         self.run_at(self.b.port)
         self.assertEqual(self.b.command("cordon")[0], 0)
         self.until_machines("running", "aside")
-        self.assert_cordon_fails(f"{self.b.address} is not taking it (its node is cordoned)")
+        self.assert_cordon_fails(f"{self.b.address} is not taking over (its node is cordoned)")
 
     def test_fails_cordon_if_the_hook_of_the_spare_fails(self):
         self.run_at(self.b.port, "--on-duck", "false")
         self.until_machines("running", "aside")
-        self.assert_cordon_fails(f"{self.b.address} is not taking it")
+        self.assert_cordon_fails(f"{self.b.address} is not taking over")
 
     def test_fails_cordon_while_a_member_is_unreachable_because_it_might_be_a_spare(self):
         self.hand_over_to(self.c, self.c)
@@ -180,7 +180,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
         self.started(2)
         self.run_at(self.b.port, "--ready", f"test ! -e {self.switch}")
         self.until_machines("running", "waiting")
-        self.assert_cordon_fails(f"{self.b.address} is not taking it", "--timeout", "40s")
+        self.assert_cordon_fails(f"{self.b.address} is not taking over", "--timeout", "40s")
         self.until_machines("stopping", "aside")
 
 
@@ -201,14 +201,14 @@ class Goose(run_fixture.RunTest):
         self.until_voters([goose, *plain], 3)
         code, out, err = goose.command("cordon")
         self.assertEqual(code, 1, out + err)
-        self.assertIn("cannot move the work of the goose (a command) to another machine: "
+        self.assertIn("cannot move the goose's workload (a command) to another machine: "
                       f"{spare.address} is cordoned", err)
 
     def test_that_hands_over_says_that_its_command_still_runs(self):
         goose = self.cluster_of_three(cmd=self.stays("trap '' TERM"), DUCK_STOP_TIMEOUT="60s")[0]
         self.started()
         self.assert_refused(goose.command("handover"), harness.TRY_AGAIN,
-                            "hands over as soon as its work has ended")
+                            "will hand over as soon as its work has stopped")
         self.assertEqual(goose.command("cordon")[0], harness.TRY_AGAIN)
         self.assertTrue(goose.is_goose())
 

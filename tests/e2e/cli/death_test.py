@@ -139,7 +139,7 @@ class Death(RunTest):
     def test_of_a_keeper_that_hangs(self):
         first, rest = self.goose_meets(lambda goose: goose.signal(signal.SIGSTOP))
         new = self.until_one_goose(rest)
-        self.assertIn("got no answer from its keeper", new.status()["cause"])
+        self.assertIn("got no response from its keeper", new.status()["cause"])
         first.signal(signal.SIGCONT)
         harness.until("it is guarded again", lambda: first.status()["guarded"])
         self.until_one_goose([first, *rest])
@@ -163,7 +163,7 @@ class Death(RunTest):
         self.started(2)
         for pid in pids[2:]:
             os.kill(pid, signal.SIGCONT)
-        self.assert_says(first, "after its lease was over, because this node and its keeper", 1)
+        self.assert_says(first, "after its lease expired, because this node and its keeper", 1)
         self.assert_dead(*pids[:2])
 
     def test_of_the_lease(self):

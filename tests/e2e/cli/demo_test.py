@@ -66,7 +66,7 @@ class Demo(unittest.TestCase):
                       lambda: not list((folder_parent or self.folder).iterdir()))
 
     def pids_of_nodes(self, demo, count):
-        started = r"node \d starts: localhost:\d+, process (\d+)\n"
+        started = r"started node \d on localhost:\d+ \(PID (\d+)\)\n"
         pids = [int(self.until_printed(demo.stdout.fileno(), started)[1]) for _ in range(count)]
         for pid in pids:
             self.addCleanup(self.end_stray, pid)
@@ -82,19 +82,20 @@ class Demo(unittest.TestCase):
     def test_once_tells_the_gap_and_ends(self):
         code, out, err = harness.call("demo", "--once", env=self.env, timeout=2 * harness.LIMIT)
         self.assertEqual((code, err), (0, ""), out)
-        gap = re.search(
-            r"from the kill -9 of node 1 to node (\d) being the goose: (\d+) ms\n$", out)
+        gap = re.search(r"failover from node 1 to node (\d) took (\d+) ms\n$", out)
         self.assertIsNotNone(gap, out)
         self.assertIn(gap[1], "23")
-        self.assertIn("node 1 died, and its keeper told the voters", out)
+        self.assertIn("node 1 died and its keeper notified the voters", out)
         self.assertNotIn("\x1b", out)
-        self.assert_nothing_is_left(list(map(int, re.findall(r"process (\d+)\n", out))))
+        pids = list(map(int, re.findall(r"\(PID (\d+)\)\n", out)))
+        self.assertEqual(len(pids), 3, out)
+        self.assert_nothing_is_left(pids)
 
     def test_once_with_five_nodes(self):
         code, out, err = harness.call("demo", "--once", "-n5", env=self.env,
                                       timeout=2 * harness.LIMIT)
         self.assertEqual((code, err), (0, ""), out)
-        self.assertIn("5 nodes vote", out)
+        self.assertIn("of 5 voters connected", out)
 
     def test_refuses_numbers_that_make_no_sense(self):
         for words in (["-n", "0"], ["-n", "10"], ["-n", "x"], ["--once", "-n", "2"]):
@@ -106,31 +107,31 @@ class Demo(unittest.TestCase):
         demo = self.start_piped()
         out = demo.stdout.fileno()
         pids = self.pids_of_nodes(demo, 3)
-        self.until_printed(out, r"node 1 is the goose, term 1: node 1 founded the cluster")
-        self.until_printed(out, r"3 nodes vote")
+        self.until_printed(out, r"node 1 is the goose, term 1: node 1 created the cluster")
+        self.until_printed(out, r"of 3 voters connected")
 
         self.type(demo, "gt")
         new = r"node \d is the goose, term 2[^\n]*node 1 was stopped[^\n]* handed over"
-        end = r"node 1 ended \(exit code 0\)"
+        end = r"node 1 exited \(exit code 0\)"
         self.until_printed(out, rf"(?s){new}.*{end}|{end}.*{new}")
         self.type(demo, "b")
-        self.until_printed(out, r"node 1 starts again")
-        self.until_printed(out, r"3 nodes vote, 3 of them linked to the goose")
+        self.until_printed(out, r"restarted node 1 ")
+        self.until_printed(out, r"3 of 3 voters connected")
 
         self.type(demo, "gc")
-        cut = self.until_printed(out, r"node (\d) is cut off")
+        cut = self.until_printed(out, r"disconnected node (\d) ")
         new = self.until_printed(out, r"node (\d) is the goose, term (\d+)")
         self.assertNotEqual(new[1], cut[1])
         self.type(demo, "b")
-        self.until_printed(out, rf"node {cut[1]}: its cable is put back")
+        self.until_printed(out, rf"reconnected node {cut[1]} ")
 
         self.type(demo, f"{new[1]}s")
-        self.until_printed(out, rf"node {new[1]} is stopped")
+        self.until_printed(out, rf"froze node {new[1]} ")
         newer = self.until_printed(out, r"node (\d) is the goose, term (\d+)")
         self.assertNotEqual(newer[1], new[1])
         self.assertGreater(int(newer[2]), int(new[2]))
         self.type(demo, "b")
-        self.until_printed(out, rf"node {new[1]} goes on")
+        self.until_printed(out, rf"resumed node {new[1]} ")
 
         self.type(demo, "gk")
         # The keeper may report the death, and another node become the goose, before the keeper
@@ -141,10 +142,11 @@ class Demo(unittest.TestCase):
         newest = newest[1] or newest[2]
         self.assertNotEqual(newest, newer[1])
         self.type(demo, "b")
-        self.until_printed(out, rf"node {newer[1]} starts again")
+        self.until_printed(out, rf"restarted node {newer[1]} ")
 
         self.type(demo, "a")
-        pids.append(int(self.until_printed(out, r"node 4 starts: localhost:\d+, process (\d+)")[1]))
+        added = self.until_printed(out, r"started node 4 on localhost:\d+ \(PID (\d+)\)")
+        pids.append(int(added[1]))
         self.type(demo, "q")
         self.assertEqual(demo.wait(harness.LIMIT), 0)
         self.assert_nothing_is_left(pids)

@@ -39,7 +39,7 @@ class ElectorTest(RunTest):
         first = self.run_one(lease, options=options)
         pids = self.started()
         second = self.run_one(lease)
-        harness.until("it waits", lambda: "waits for mail, which is on" in second.words())
+        harness.until("it waits", lambda: "waiting for mail, which is on" in second.words())
         return first, second, pids
 
     def test_first_start_ever_takes_one_wait(self):
@@ -48,7 +48,7 @@ class ElectorTest(RunTest):
         runner = self.run_one(SHORT)
         self.started()
         self.assertGreater(time.monotonic() - began, SHORT * 0.9)
-        self.assertIn("an earlier holder may still run", runner.words())
+        self.assertIn("in case a previous holder is still running", runner.words())
 
     def test_moves_at_once_when_its_runner_stops_or_dies(self):
         first, second, pids = self.two()
@@ -58,7 +58,7 @@ class ElectorTest(RunTest):
         self.assertEqual(first.wait(), 0, first.words())
         self.run_one(runner=first)
         pids = self.started(2)
-        harness.until("it waits", lambda: "waits for mail, which is on" in first.words())
+        harness.until("it waits", lambda: "waiting for mail, which is on" in first.words())
         kill(second.pid())
         self.started(3)
         self.assertFalse(any(map(alive, pids)))
@@ -104,7 +104,8 @@ class ElectorTest(RunTest):
     def test_fails_handover_if_the_on_duck_hook_fails(self):
         self.two(SHORT, ["--on-duck", self.hook("! grep -q start $BOOK")])
         answer = harness.call("handover", "--elector", self.store.elector, "--name", "mail")
-        self.assert_refused(answer, 1, "has not confirmed its stop. If its on-duck hook has failed")
+        self.assert_refused(answer, 1, "has not confirmed that it stopped the service",
+                            "if its on-duck hook failed")
         self.started(2)
 
     def test_frees_the_record_of_a_dead_runner_when_the_store_is_back(self):
@@ -119,7 +120,7 @@ class ElectorTest(RunTest):
     def test_warns_of_a_store_that_drops_each_write(self):
         self.store.drops_writes = True
         runner = self.run_one(SHORT)
-        self.assert_says(runner, "does not replace the record, although no other machine writes")
+        self.assert_says(runner, "is not updating the lease record, even though no other machine")
         self.assertRegex(runner.words(), "level=warn.*duckduckgoose try-elector script:")
         self.store.drops_writes = False
         self.started()
@@ -148,13 +149,13 @@ class ElectorTest(RunTest):
                 (harness.USAGE, ["--elector", "etcd:mail", "--name", "mail"], "script:FILE"),
                 (harness.USAGE, ["--elector", "kubernetes:Mail"], "kubernetes:NAMESPACE/LEASE"),
                 (harness.USAGE, ["--elector", "kubernetes:a/mail", "--name", "web"],
-                 "of the Lease"),
+                 "named after the Lease"),
                 (harness.USAGE, ["--elector", script, "--name", "mail", "--join", "b:4001"],
-                 "no node runs"),
+                 "runs no node"),
                 (harness.USAGE, ["--elector", script, "--name", "mail", "--priority", "7"],
-                 "no node runs"),
+                 "runs no node"),
                 (harness.USAGE, ["--elector", script, "--name", "mail", "--lease", "1s"],
-                 "5s to 10m"),
+                 "between 5s and 10m"),
                 (harness.USAGE, ["--name", "mail", "--lease", "9s"], "--elector"),
                 (127, ["--elector", f"{script}x", "--name", "mail"], "store.shx"),
                 (126, ["--elector", f"script:{plain}", "--name", "mail"], "plain")]:

@@ -21,7 +21,7 @@ class EndlessLoop(RunTest):
         self.assertEqual(status["cause_code"], "proof_of_death", status["cause"])
         self.assertFalse(alive(command) or alive(daemon), "they live longer than the tenure")
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
-        self.assert_says(old, "did not answer and was killed")
+        self.assert_says(old, "stopped responding and was killed")
 
 
 if __name__ == "__main__":

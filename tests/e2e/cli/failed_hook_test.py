@@ -13,7 +13,7 @@ class FailedHook(RunnersTest):
     def assert_told(self, answer, hook, node):
         code, out, err = answer
         self.assertEqual(code, 1, out + err)
-        self.assertIn(f"{hook} has failed on {node.address} (exit code 3)", err)
+        self.assertIn(f"{hook} failed on {node.address} (exit code 3)", err)
 
     def service_on_first(self, *options):
         """Returns the node that has the service, and the one that waits for it."""
@@ -23,14 +23,14 @@ class FailedHook(RunnersTest):
                       second.command("status", "--name", self.name)[1])
         self.started()
         self.run_at(second.port)
-        harness.until("the second waits", lambda: f"{second.address} waits" in
+        harness.until("the second waits", lambda: f"spare: {second.address}" in
                       second.command("status", "--name", self.name)[1])
         return first, second
 
     def test_of_a_service_fails_handover_and_the_move_stays(self):
         first, second = self.service_on_first()
         answer = second.command("handover", "--name", self.name)
-        self.assert_told(answer, f"hook of {self.name}", first)
+        self.assert_told(answer, f"hook for {self.name}", first)
         self.assertIn(f"is on {second.address}", answer[1])
         self.started(2)
 
@@ -39,11 +39,11 @@ class FailedHook(RunnersTest):
         first, second = self.service_on_first("--warm", "--on-goose",
                                               self.hook("echo promoted >>$BOOK"))
         self.until_line("promoted")
-        self.assert_told(second.command("handover", "--name", self.name), f"of {self.name}", first)
+        self.assert_told(second.command("handover", "--name", self.name), f"for {self.name}", first)
 
     def test_of_a_service_fails_cordon(self):
         first, second = self.service_on_first()
-        self.assert_told(second.command("cordon", first.address), f"hook of {self.name}", first)
+        self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
 
     def test_of_the_goose_fails_handover(self):
         first, *rest = self.cluster_of_three(*self.hook_words, DUCK_PROMISE="2s")

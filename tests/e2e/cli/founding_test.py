@@ -49,7 +49,8 @@ class Founding(harness.ClusterTest):
         for _ in range(5):  # on a busy machine one try may take too long
             first, second, last = nodes = self.slots(3)
             self.start(first, second)
-            self.until_waits(first, "waits to found cluster default with all 3", last.address)
+            self.until_waits(first, "waiting for all 3 nodes to create cluster default",
+                             last.address)
             time.sleep(7)  # after this time they would ask again only after 4 more seconds
             self.assertFalse(any(it.status()["goose"] for it in (first, second)))
             self.start(last)
@@ -79,8 +80,8 @@ class Founding(harness.ClusterTest):
         self.assertIs(self.until_one_goose(nodes), leader)
 
     def test_waits_for_nodes_with_other_settings(self):
-        for variables, why in (({"DUCK_EXPECT": ""}, "was started without --expect 3"),
-                               ({"DUCK_PROMISE": "2s"}, "has another --promise")):
+        for variables, why in (({"DUCK_EXPECT": ""}, "started without --expect 3"),
+                               ({"DUCK_PROMISE": "2s"}, "different --promise")):
             with self.subTest(told=variables):
                 first, second, odd = self.slots(3)
                 self.start(first, second)
@@ -151,7 +152,7 @@ class Founding(harness.ClusterTest):
     def test_under_another_name_after_a_restart(self):
         nodes = self.slots(3)
         self.start(*nodes[:2])
-        self.until_waits(nodes[0], "waits to found cluster default")
+        self.until_waits(nodes[0], "waiting for all 3 nodes to create cluster default")
         self.end_all()
         self.start(*nodes, DUCK_CLUSTER="prod")
         self.until_voters(nodes, 3)
@@ -190,8 +191,8 @@ class Founding(harness.ClusterTest):
 
     def test_is_refused_if_the_settings_contradict_each_other(self):
         for join, expect, parts in (
-                ("localhost:1,localhost:2", "3", ("--expect 3", "all 3", "has 2")),
-                ("", "3", ("--expect 3", "all 3", "has none")),
+                ("localhost:1,localhost:2", "3", ("--expect 3", "all 3", "lists 2")),
+                ("", "3", ("--expect 3", "all 3", "lists none")),
                 ("a:1,b:1", "2", ("DUCK_EXPECT", "2", "1, 3 or 5")),
                 ("a:1,b:1", "7", ("DUCK_EXPECT", "7", "1, 3 or 5")),
                 ("a:1,b:1", "three", ("DUCK_EXPECT", "three", "1, 3 or 5"))):

@@ -22,16 +22,16 @@ class History(SecretTest):
         old = self.until_one_goose(nodes)
         rows, err = self.rows(old)
         self.assertEqual((len(rows), err), (1, ""))
-        self.assertIn(f"{old.address} founded the cluster", rows[0])
+        self.assertIn(f"{old.address} created the cluster", rows[0])
         old.kill()
         rest = [node for node in nodes if node is not old]
         new = self.until_one_goose(rest)
         duck = next(node for node in rest if node is not new)
         rows, err = self.rows(duck)
         self.assertEqual([row.split()[0] for row in rows], [new.address, old.address])
-        self.assertIn("no contact with the goose", rows[0])
-        self.assertEqual(err, f"duckduckgoose: without the history of {old.address}, which did not "
-                              "answer\n")
+        self.assertIn(f"the previous goose, {old.address}, did not respond", rows[0])
+        self.assertEqual(err, "duckduckgoose: the history might be incomplete: no response from "
+                              f"{old.address}\n")
         self.assertEqual(len(self.rows(duck, "-n", "1")[0]), 1)
         self.assertEqual(len(self.rows(duck, "--since", "24h")[0]), 2)
 
@@ -49,7 +49,7 @@ class History(SecretTest):
         first.start()
         harness.until("it is the goose again", first.is_goose)
         longest = (time.monotonic() - began) * 1000
-        why = f"no contact with the goose {second.address}"
+        why = f"the previous goose, {second.address}, did not respond"
         harness.until("it knows why", lambda: why in first.status()["cause"])
         tenure = self.ask(first, "/history")["tenures"][0]
         self.assertIn(why, tenure["cause"])
@@ -110,14 +110,14 @@ class History(SecretTest):
         code, out, err = harness.call("history", env=own)
         self.assertEqual(code, 0, err)
         self.assertEqual(len(out.splitlines()), 3, out)
-        self.assertIn(f"{old.address} does not answer, so localhost:", err)
+        self.assertIn(f"{old.address} is not responding; querying localhost:", err)
         for node in nodes:
             node.kill()
         code, out, err = harness.call("history", env=own)
         self.assertEqual(code, harness.NOBODY, err)
         self.assertTrue(out.startswith("this machine has seen no goose since 20"), out)
         self.assertIn(f"\n{old.address} ", out)
-        self.assertIn("no node answers, so this is the history on the disk", err)
+        self.assertIn("no node is responding; showing the history saved on this machine", err)
 
     def test_shows_the_reasons_of_operators_to_operators_only(self):
         secret = ("--secret-file", self.secret)

@@ -28,7 +28,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         first.end()
         second = self.holder(but=first)
         self.assertNotEqual(second.node, first.node)
-        self.assert_says(first.node, "mail is not on this machine any more: its command has ended")
+        self.assert_says(first.node, "mail is no longer on this machine: it has stopped")
         self.assert_says(second.node, "mail is on this machine now")
 
     def test_names_stay_when_the_goose_hands_over_or_its_node_crashes(self):
@@ -58,7 +58,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
             dead.node.kill()
             found = self.holder(but=dead)
             self.assertNotEqual(found.node, dead.node)
-            self.assert_says(found.node, "because no other machine claims it")
+            self.assert_says(found.node, "because no other machine has claimed it")
             dead.node.start(DUCK_PROMISE="2s")
             self.until_voters(nodes, 3)
             self.wait_for("mail", dead.node)
@@ -83,7 +83,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         self.assertIn("at most 5s", err)
         code, out, err = nodes[0].command("set", "promise", "1s")
         self.assertEqual(code, harness.TRY_AGAIN, out + err)  # The grants get shorter first.
-        self.assertIn("It becomes 1s as soon as", err)
+        self.assertIn("It will be reduced to 1s as soon as", err)
         harness.until("the promise is 1 s", lambda: nodes[1].status()["promise_ms"] == 1000)
         self.assertEqual(self.holder().token, first.token)
 
@@ -104,7 +104,7 @@ class StrangersTest(secret_fixture.SecretTest):
         stranger = 12345
         closed = self.node().start(DUCK_SECRET_FILE=self.secret)
         self.assert_says(closed, "event=goose")
-        self.assertIn("user 12345 may not have the service mail",
+        self.assertIn("user 12345 is not allowed to run service mail",
                       hello(closed, stranger)["refused"])
         self.assertNotIn("refused", hello(closed, 0))
         self.assertNotIn("refused", hello(self.first(), stranger))

@@ -37,9 +37,9 @@ class Hooks(RunTest):
         self.assertEqual(node.wait(), 0)
         lines = [line for line in node.words().splitlines()
                  if "event=hook" in line or "event=command" in line]
-        on_duck = ["the on-duck hook starts", "the on-duck hook has succeeded"]
-        expected = [*on_duck, "the on-goose hook starts", "the on-goose hook has succeeded",
-                    "the command starts", "the command has ended: signal 15", *on_duck]
+        on_duck = ["starting the on-duck hook", "the on-duck hook succeeded"]
+        expected = [*on_duck, "starting the on-goose hook", "the on-goose hook succeeded",
+                    "starting the command", "the command exited (signal 15)", *on_duck]
         self.assertEqual(len(lines), len(expected), lines)
         for line, part in zip(lines, expected, strict=True):
             self.assertIn(part, line)
@@ -49,16 +49,16 @@ class Hooks(RunTest):
         script = pathlib.Path(self.folder, "of-windows")
         script.write_bytes(b"#!/bin/sh\r\nexit\r\n")
         script.chmod(0o755)
-        why = f'"{script}" has line ends of Windows, so its interpreter is not found'
+        why = f'"{script}" has Windows line endings, so its interpreter cannot be found'
         for hook in "--on-goose", "--on-duck", "--health", "--on-change":
             for text in f"{script} now", f"true && X=1 exec '{script}'":
                 with self.subTest(f"{hook} {text}"):
                     self.assert_says(self.node().start(hook, text), why)
         fine = self.node().start("--on-goose", f"echo {script}; [ -e /bin/sh ]")
-        self.assert_says(fine, "the on-goose hook has succeeded")
+        self.assert_says(fine, "the on-goose hook succeeded")
         self.assertNotIn("Windows", fine.words())
         self.assert_says(self.node().start("--on-goose", "true\r"),
-                         "a shell command has line ends of Windows")
+                         "a shell command has Windows line endings")
 
     def test_with_a_blank_in_their_path_are_explained(self):
         script = pathlib.Path(self.folder, "Media Server", "warm up")
@@ -66,7 +66,7 @@ class Hooks(RunTest):
         script.write_text("#!/bin/sh\n")
         script.chmod(0o755)
         node = self.node().start("--on-goose", f"{script} --now")
-        self.assert_says(node, f'are taken away, so write: exec "{script}" --now')
+        self.assert_says(node, f'are removed, so use: exec "{script}" --now')
 
     def test_on_duck_runs_after_a_hold_and_before_a_handover(self):
         """No node becomes the goose before the hold is over."""
@@ -89,7 +89,7 @@ class Hooks(RunTest):
         os.kill(first.pid(), signal.SIGKILL)
         self.until_one_goose(rest)
         self.assertGreater(time.monotonic() - began, 2, "nothing was released early")
-        self.assert_says(first, "the on-duck hook failed (exit code 1): check this host")
+        self.assert_says(first, "the on-duck hook failed (exit code 1); check this machine")
 
     def test_on_goose_that_fails_makes_another_node_the_goose(self):
         hooks = ["--on-goose", self.hook('echo "up $DUCK_ID" >>$BOOK; [ ! -e $BOOK.fail ]')]
@@ -101,13 +101,13 @@ class Hooks(RunTest):
         code, out, err = second.command("handover", "--to", third.address)
         self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
         harness.until("the third one gives it up",
-                      lambda: "its on-goose hook fails" in third.words())
+                      lambda: "its on-goose hook failed" in third.words())
 
     def test_health_does_not_fail_because_the_command_ends(self):
         node = self.run_one("--health", self.hook("touch $BOOK.check; sleep 0.3"), cmd=self.script(
             "echo run >>$BOOK; while [ ! -e $BOOK.check ]; do sleep 0.02; done; rm $BOOK.check"))
         harness.until("it has run three times", lambda: self.lines().count("run") == 3)
-        self.assertNotIn("health command failed", node.words())
+        self.assertNotIn("health check failed", node.words())
 
     def test_on_goose_that_hangs_is_killed(self):
         hook = self.hook('echo "up" >>$BOOK; [ -e $BOOK.well ] || sleep 1000')
@@ -122,16 +122,16 @@ class Hooks(RunTest):
                             self.hook('echo "check $(date +%s.%N)" >>$BOOK; sleep 1000'))
         harness.until("the next one begins when the last is killed",
                       lambda: any(1.5 < pause < 3.5 for pause in self.pauses()))
-        self.assert_says(node, "failed: it was too slow, and was killed after 2.0 s "
-                               "(DUCK_HEALTH_TIMEOUT), 1 of 3 times")
+        self.assert_says(node, "failed: it timed out and was killed after 2.0 s "
+                               "(DUCK_HEALTH_TIMEOUT); failure 1 of 3")
 
     def test_health_may_have_more_time_or_less(self):
         patient = self.run_one("--health", self.hook("sleep 2.5; echo well >>$BOOK"),
                                DUCK_HEALTH_TIMEOUT=harness.LONG)
         hasty = self.node().start("--health", "sleep 1000", "--health-timeout", "300ms")
-        self.assert_says(hasty, "it was too slow, and was killed after 300 ms")
+        self.assert_says(hasty, "it timed out and was killed after 300 ms")
         harness.until("two checks have ended", lambda: self.lines().count("well") >= 2)
-        self.assertNotIn("health command failed", patient.words())
+        self.assertNotIn("health check failed", patient.words())
         self.assert_ends(self.node().start("--health", "true", "--health-timeout", "0s"),
                          harness.USAGE, "--health-timeout")
 
@@ -245,7 +245,7 @@ class OnDuck(RunTest):
         last = self.until_one_goose(nodes)
         code, out, err = last.command("handover")
         self.assertEqual(code, 1, out)
-        self.assertIn("all of them stand aside", err)
+        self.assertIn("all of them are standing aside", err)
         last.kill()
         harness.until("no node is the goose, and each says why", lambda: have_failed(2) and not any(
                it.status()["goose"] for it in nodes if it.runs()))
@@ -287,7 +287,7 @@ class OnDuck(RunTest):
     def test_says_that_it_took_longer_than_the_lease_of_a_dead_node(self):
         first, *_ = self.cluster_with(*self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 4; ' + self.DOWN))
         os.kill(first.pid(), signal.SIGKILL)
-        self.assert_says(first, "may have run beside that of the next one")
+        self.assert_says(first, "might have been running on two machines at the same time")
 
     def test_may_take_longer_than_the_lease_without_the_keeper(self):
         first, *rest = self.cluster_with(
@@ -363,7 +363,7 @@ class Leftovers(RunTest):
         harness.until("the first node is dead", lambda: not processes.exists(its_node))
         node.start()
         harness.until("the second run waits for the first keeper",
-                      lambda: "left behind" in (node.status() or {"cause": ""})["cause"])
+                      lambda: "leftover processes" in (node.status() or {"cause": ""})["cause"])
         node.kill()
         keeper.kill()
         keeper.wait()

@@ -56,7 +56,7 @@ class Keeper(harness.ClusterTest):
         self.assertEqual(code, "proof_of_death", cause)
         self.assertIn(old.address, cause)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
-        self.assert_says(old, "other voters were told within")
+        self.assert_says(old, "other voters were notified within")
 
     def test_makes_voters_elect_the_next_goose_before_they_dial(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
@@ -99,15 +99,15 @@ class Keeper(harness.ClusterTest):
         code, cause = self.cause_of(nodes, old)
         self.assertEqual(code, "proof_of_death", cause)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
-        self.assert_says(old, "does not answer and is killed: it was stopped")
-        self.assert_says(old, "did not answer and was killed")
+        self.assert_says(old, "killing the node because it is not responding: it was stopped")
+        self.assert_says(old, "stopped responding and was killed")
 
     def test_names_a_short_promise_when_it_kills_a_goose(self):
         nodes = self.cluster(3, DUCK_PROMISE="900ms")
         old = self.goose_of(nodes)
         kill_node(old, signal.SIGSTOP)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
-        self.assert_says(old, "a goose may be silent for 225ms only")
+        self.assert_says(old, "the goose must respond within 225ms")
         self.assert_says(old, "`duckduckgoose set promise`")
 
     def test_does_not_kill_a_duck_that_is_stopped_for_a_while(self):
@@ -127,7 +127,7 @@ class Keeper(harness.ClusterTest):
         code, cause = self.cause_of(nodes, old)
         self.assertEqual(code, "unguarded", cause)
         harness.until("the node has ended", lambda: not processes.exists(node))
-        self.assert_says(old, "the keeper is dead")
+        self.assert_says(old, "the keeper died")
 
     def test_that_is_stopped_makes_the_goose_hand_over(self):
         nodes = self.cluster(3)

@@ -73,20 +73,21 @@ class KillMode(RunnersTest):
         runner = self.run_at(node.port, "--kill-mode", "mixed",
                              cmd=["/bin/sh", "-c", f"cd / && {self.line}; true"])
         self.until_line("idle")
-        self.assert_says(runner, "write `exec` before")
+        self.assert_says(runner, "put `exec` before")
         harness.until("the goose knows that it runs",
                       lambda: self.ask(node, "/names")["names"][0].get("state") == "running")
         code, out, _ = node.command("status", "--all")
         self.assertEqual(code, 0, out)
-        self.assertIn(f"nothing is wrong\nnote: {node.address} says about {self.name}: with", out)
+        self.assertIn("nothing is wrong\n"
+                      f"note: {node.address} reports for service {self.name}: with", out)
         note, = json.loads(node.command("status", "--all", "--json")[1])["notes"]
         self.assertEqual((note["code"], note["nodes"]), ("settings", [node.address]))
-        self.assertIn("write `exec` before", note["what"])
+        self.assertIn("put `exec` before", note["what"])
 
     def test_of_a_node_is_a_note_too(self):
         node = self.run_one("--kill-mode", "mixed", cmd=["/bin/sh", "-c", "sleep 1000; true"])
         harness.until("it is the goose", node.is_goose)
-        self.assertIn(f"note: {node.address} says: with", node.command("status", "--all")[1])
+        self.assertIn(f"note: {node.address} reports: with", node.command("status", "--all")[1])
 
     def test_that_is_unknown_is_refused(self):
         self.assert_ends(self.run_one("--kill-mode", "process"), harness.USAGE, "control-group or")

@@ -85,7 +85,8 @@ class LeaseTest(PodTest):
         ports = {it[0] for it in self.api.requests}
         self.assertEqual(len(ports), 1)
         self.api.silent_ports = ports
-        harness.until("it gives up", lambda: "no whole answer within 12000 ms" in runner.words())
+        harness.until("it gives up",
+                      lambda: "did not send a complete response within 12000 ms" in runner.words())
         self.until_requests("PATCH", LEASE, 1)
         self.assertTrue(alive(command))
 
@@ -148,9 +149,9 @@ class LeaseTest(PodTest):
     def test_pod_that_is_refused_for_a_lease_is_not_healthy(self):
         """The pods run at the same time, each with a server of its own."""
         pods = {}
-        for why, token, forbidden in (("refuses the token", "other", None),
-                                      ("may not patch", "good", "PATCH"),
-                                      ("there is no Lease shop/mail", "good", "PUT")):
+        for why, token, forbidden in (("rejected this pod's token", "other", None),
+                                      ("is not allowed to patch", "good", "PATCH"),
+                                      ("Lease shop/mail does not exist", "good", "PUT")):
             self.api = FakeApiServer()
             self.api.token, self.api.forbidden = token, {(forbidden, LEASE)}
             if forbidden != "PUT":
@@ -172,7 +173,7 @@ class LeaseTest(PodTest):
         self.api.free_lease()
         self.api.token = "new"
         runner = self.pod(lease="10m")
-        until_probe(runner, "/readyz", 503, "refuses the token")
+        until_probe(runner, "/readyz", 503, "rejected this pod's token")
         self.assertEqual(probe(runner, "/healthz")[0], 200)
         (ACCOUNT / "token").write_text("new\n")
         self.started()
@@ -189,14 +190,14 @@ class LeaseTest(PodTest):
         code, _, errors = harness.call("status", "--elector", "kubernetes:mail",
                                        env=harness.environment(**self.api.variables))
         self.assertEqual(code, harness.NOBODY)
-        self.assertIn("there is no Lease shop/mail", errors)
+        self.assertIn("Lease shop/mail does not exist", errors)
         self.assertEqual(self.api.objects, {})
 
     def test_lease_needs_a_namespace_outside_of_a_pod(self):
         (ACCOUNT / "namespace").unlink()
         code, _, errors = harness.call("run", "--elector", "kubernetes:mail", "--", "true")
         self.assertEqual(code, harness.CONFIGURATION)
-        self.assertIn("means the namespace of the pod", errors)
+        self.assertIn("cannot determine the namespace for kubernetes:mail", errors)
 
 
 class ServiceTest(PodTest):
@@ -230,7 +231,8 @@ class ServiceTest(PodTest):
     def start_holder(self):
         runner = self.pod("--kubernetes-service", "mail:8080")
         self.started()
-        harness.until("it has settled", lambda: "shop/mail has this pod" in runner.words())
+        harness.until("it has settled",
+                      lambda: "shop/mail now points to this pod" in runner.words())
         return runner
 
     def stop(self, pod):
@@ -283,14 +285,15 @@ class ServiceTest(PodTest):
         self.started()
         self.until_published(nodeName="n1.example",
                              targetRef={"kind": "Pod", "namespace": "shop", "name": "a-0"})
-        harness.until("it has settled", lambda: "shop/mail has this pod" in runner.words())
+        harness.until("it has settled",
+                      lambda: "shop/mail now points to this pod" in runner.words())
 
     def test_refuses_an_invalid_node_or_pod_name(self):
         for option in "--kubernetes-node", "--kubernetes-pod":
             code, _, errors = harness.call("run", "--kubernetes-service", "mail:80", option,
                                            "Not_Valid", "--", "true")
             self.assertEqual(code, harness.USAGE)
-            self.assertIn("is not a valid Kubernetes name", errors)
+            self.assertIn("expected a Kubernetes object name", errors)
 
     def test_publisher_reconnects_after_a_server_error(self):
         self.pod("--kubernetes-service", "mail:8080")
@@ -317,16 +320,16 @@ class ServiceTest(PodTest):
         self.api.put(SLICE, {})
         self.api.before_patch[SLICE] = lambda: self.api.put(SLICE, later)
         runner = self.pod("--kubernetes-service", "mail:8080")
-        until_probe(runner, "/readyz", 503, "has a higher token")
+        until_probe(runner, "/readyz", 503, "has a higher fencing token")
         self.until_requests("GET", SLICE, 2)
         self.assertEqual(self.api.objects[SLICE]["endpoints"], [])
 
     def test_pod_is_not_ready_until_it_may_write_the_slice(self):
         self.api.forbidden = {("PATCH", SLICE)}
         runner = self.pod("--kubernetes-service", "mail:8080")
-        until_probe(runner, "/readyz", 503, "the verbs get, patch and create")
+        until_probe(runner, "/readyz", 503, "grants get, patch and create")
         self.api.forbidden = set()
-        harness.until("it says so", lambda: "shop/mail has this pod" in runner.words())
+        harness.until("it says so", lambda: "shop/mail now points to this pod" in runner.words())
         self.api.token = "other"
         self.until_requests("GET", SLICE, 2)
         self.assertEqual(probe(runner, "/readyz")[0], 200)
@@ -336,11 +339,11 @@ class ServiceTest(PodTest):
             with self.subTest(text):
                 code, _, errors = harness.call("run", "--kubernetes-service", text, "--", "true")
                 self.assertEqual(code, harness.USAGE)
-                self.assertIn("write mail:8080", errors)
+                self.assertIn("such as mail:8080", errors)
         (ACCOUNT / "namespace").unlink()
         code, _, errors = harness.call("run", "--kubernetes-service", "mail:80", "--", "true")
         self.assertEqual(code, harness.CONFIGURATION)
-        self.assertIn("only in a pod", errors)
+        self.assertIn("only in a Kubernetes pod", errors)
 
 
 class NoShellTest(PodTest):
@@ -357,7 +360,7 @@ class NoShellTest(PodTest):
         subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
                         "c", ROOT / "library/duckduckgoose.c", "-o", worker], check=True)
         runner = self.pod_without_shell("--warm", "--", worker)
-        harness.until("it has its turn", lambda: "on-goose hook has succeeded" in runner.words())
+        harness.until("it has its turn", lambda: "on-goose hook succeeded" in runner.words())
 
     def test_url_check_needs_no_shell(self):
         sleep = shutil.copy(shutil.which("sleep"), self.folder)
@@ -368,7 +371,7 @@ class NoShellTest(PodTest):
 
     def test_check_that_cannot_start_names_the_cause(self):
         sleep = shutil.copy(shutil.which("sleep"), self.folder)
-        for check, why in (("no-curl -fs localhost", r'no program \"no-curl\"'),
+        for check, why in (("no-curl -fs localhost", r'cannot find program \"no-curl\"'),
                            ("true | true", "which `true | true` needs")):
             runner = self.pod_without_shell("--health", check, "--", sleep, "1000")
             harness.until(why, lambda it=runner, text=why: text in it.words())

@@ -37,7 +37,7 @@ class LeftBehindTest(RunnersTest):
         runner.kill()
         self.until_line("second")
         self.assertFalse([line for line in self.lines() if line.startswith("overlap")])
-        self.assert_says(nodes[0], "what it left behind is dead now")
+        self.assert_says(nodes[0], "its leftover processes have now been stopped")
 
     def test_dies_although_its_keeper_is_stopped(self):
         nodes, runner, (command, daemon) = self.begin()
@@ -46,7 +46,7 @@ class LeftBehindTest(RunnersTest):
         killed = time.monotonic()
         self.until_dead(command, daemon)
         took = time.monotonic() - killed
-        self.assert_says(nodes[0], "what it left behind is dead now")
+        self.assert_says(nodes[0], "its leftover processes have now been stopped")
         runner.signal(signal.SIGCONT)
         self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
         self.assertLess(took, 4, "without a goose another machine may have the name by then")

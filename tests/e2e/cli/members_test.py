@@ -55,24 +55,24 @@ class Members(unittest.TestCase):
         code, out, err = harness.call(*command)
         self.assertEqual(code, 0, err)
         self.assertEqual(len(out.splitlines()), 4)
-        self.assertIn("may be missing", err)
+        self.assertIn("might be missing", err)
         # So nobody can say that the cluster has no such node.
         code, out, err = harness.call("remove", "nowhere.invalid", *command[1:])
         self.assertEqual((code, out), (harness.TRY_AGAIN, ""))
-        self.assertIn("may be missing", err)
+        self.assertIn("might be missing", err)
 
     def test_that_repeat_a_page_are_refused(self):
         server, command = self.fake(9, 3, next_of=lambda last: min(last, 6))
         code, out, err = harness.call(*command)
         self.assertEqual((code, out), (76, ""))
-        self.assertIn("does not end", err)
+        self.assertIn("has too many pages or repeats itself", err)
         self.assertLess(len(server.asked), 5)
 
     def test_without_an_end_are_refused(self):
         server, command = self.fake(10**9, 1, next_of=lambda last: last)
         code, out, err = harness.call(*command)
         self.assertEqual((code, out), (76, ""))
-        self.assertIn("does not end", err)
+        self.assertIn("has too many pages or repeats itself", err)
         self.assertLess(len(server.asked), 200)
 
     def test_are_found_by_an_ipv6_address_without_brackets(self):
@@ -103,7 +103,7 @@ class Service(unittest.TestCase):
             with self.subTest(words=words):
                 code, out, err = harness.call(*words.split(), env=own)
                 self.assertEqual((code, out), (1, ""))
-                self.assertIn("mail is no node but a service, which is on localhost:2.", err)
+                self.assertIn("mail is a service (currently on localhost:2), not a node", err)
                 self.assertIn("`duckduckgoose status --name mail`", err)
         code, _, err = harness.call("status", "web", env=own)
         self.assertEqual(code, 1)

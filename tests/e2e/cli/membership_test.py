@@ -16,8 +16,8 @@ class Remove(harness.ClusterTest):
         code, out, err = nodes[0].command("remove", nodes[4].address)
         self.assertEqual(code, 0, err)
         self.assertEqual(out.splitlines(), [
-            f"{nodes[4].address} is removed.",
-            "The cluster survived 2 failures before, and survives 1 now."])
+            f"{nodes[4].address} has been removed.",
+            "The cluster now survives 1 failure (previously 2)."])
 
     def test_that_leaves_one_voter_must_be_confirmed(self):
         nodes = self.cluster(3)
@@ -29,14 +29,14 @@ class Remove(harness.ClusterTest):
             with self.subTest(more=more, typed=typed):
                 code, out, err = harness.call(*words, *more, typed=typed)
                 self.assertEqual(code, harness.USAGE, out + err)
-                self.assertIn("not removed", err)
+                self.assertIn("removal cancelled", err)
                 self.assertIn("--confirm default", err)
                 self.assertEqual(bool(out), not more or more[0] == "--confirm")
         self.assertEqual(goose.status()["voters"], 3)
         code, out, err = harness.call(*words, typed="default\n")
         self.assertEqual(code, 0, err)
-        self.assertIn(f"survives 1 failure now, and without {gone.address} none", out)
-        self.assertIn("survived 1 failure before, and survives none now", out)
+        self.assertIn(f"survive 1 failure. Without {gone.address} it cannot survive any", out)
+        self.assertIn("now cannot survive any failure (previously 1)", out)
         self.until_voters([goose, asked], 1)
 
     def test_does_not_wait_for_ever_for_a_script(self):
@@ -154,8 +154,9 @@ class Handover(harness.ClusterTest):
         gone, asked = [node for node in nodes if node is not goose]
         term = goose.status()["term"]
         gone.kill()
-        self.assert_refused(asked.command("handover", "--to", gone.address), harness.TRY_AGAIN,
-                            gone.address, "does not answer")
+        answer = asked.command("handover", "--to", gone.address)
+        self.assert_refused(answer, harness.TRY_AGAIN, gone.address)
+        self.assertRegex(answer[2], "is not responding|is unreachable")
         gone.start()
         self.assertEqual(self.until_one_goose(nodes).status()["term"], term)
 
@@ -177,7 +178,7 @@ class Handover(harness.ClusterTest):
         node = self.first()
         self.assert_refused(node.command("handover", "--to", "localhost:1"), 1, "localhost:1")
         self.assert_refused(node.command("handover", "--to", ""), harness.USAGE,
-                            "--to needs a NODE")
+                            "--to requires a NODE")
 
 
 class Cordon(harness.ClusterTest):
@@ -345,18 +346,18 @@ class Set(harness.ClusterTest):
         for node in dead:
             node.kill()
         self.until_voters([node for node in nodes if node not in dead], 3)
-        self.assert_says(goose, "no node can take their places")
+        self.assert_says(goose, "no nodes can replace them")
         for node in dead:
             node.start()
         self.until_voters(nodes, 5)
 
     def test_is_refused_with_the_rule(self):
         node = self.first()
-        for words, parts in ((("promise", "1"), ("promise", "no unit")),
-                             (("promise", "1ms"), ("promise_ms: 1", "50", "60000")),
+        for words, parts in ((("promise", "1"), ("promise", "with a unit")),
+                             (("promise", "1ms"), ("promise must be between 50ms and 60s", "1ms")),
                              (("promise", "100500us"), ("whole milliseconds",)),
                              (("voters", "2"), ("odd",)), (("voters", "x"), ("1 to 63",)),
-                             (("replace-after", "1ms"), ("1000",)),
+                             (("replace-after", "1ms"), ("between 1s and 30d",)),
                              (("ducks", "5"), ("shrink-after",)),
                              (("promise",), ("VALUE",)), ((), ("SETTING",))):
             with self.subTest(words=words):

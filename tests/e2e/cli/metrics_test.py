@@ -63,9 +63,10 @@ class Stalls(harness.ClusterTest):
         self.assertEqual((code, err, "Warning" in out), (0, "", False), out)
         code, out, err = node.command("set", "promise", "300ms")
         self.assertEqual((code, err), (0, ""))
-        self.assertRegex(out, "Warning: this node was late by more than 50 ms .* choose at least")
+        self.assertRegex(out, r"Warning: this node has stalled \d+ times for more than 50 ms .* "
+                              "set promise to at least")
         self.assert_says(node, "level=warn")
-        self.assert_says(node, "choose at least")
+        self.assert_says(node, "set promise to at least")
 
 
 class Format(harness.ClusterTest):

@@ -64,11 +64,11 @@ class NameStoreTest(RunTest):
         self.assertNotIn("level=warn", runner.words())
         self.check(0, "mail is on", "status")
         self.check(0, "mail is on", "status", "--elector", self.elector)
-        self.check(1, "b does not wait for it", "handover", "b")
+        self.check(1, "b is not waiting for it", "handover", "b")
         self.check(harness.NOBODY, "localhost:4001", "status", "localhost:4001")
         kill(runner.pid())
         runner.wait()
-        self.check(harness.TRY_AGAIN, "mail is on no machine", "status")  # by the keeper's script
+        self.check(harness.TRY_AGAIN, "mail is down", "status")  # by the keeper's script
 
     def test_another_script_does_not_get_them(self):
         FILE.write_text(f"{self.lines_of_store}HOLD=yes\n")
@@ -84,22 +84,22 @@ class NameStoreTest(RunTest):
         program = shutil.copy(harness.PROGRAM, self.folder)
         as_nobody = {"user": NOBODY, "executable": program}
         FILE.write_text(self.lines_of_store)
-        self.check(harness.TRY_AGAIN, "on no machine", "status", **as_nobody)
+        self.check(harness.TRY_AGAIN, "mail is down", "status", **as_nobody)
         FILE.chmod(0o600)
-        self.check(harness.NOBODY, "ask with sudo", "status", **as_nobody)
+        self.check(harness.NOBODY, "retry with sudo", "status", **as_nobody)
         FILE.chmod(0o666)
-        self.check(harness.NOBODY, "another user can change", "status")
+        self.check(harness.NOBODY, "another user can modify", "status")
         FILE.chmod(0o644)
         os.chown(FILE, NOBODY, NOBODY)
-        self.check(harness.NOBODY, "another user can change", "status")
-        self.check(harness.TRY_AGAIN, "on no machine", "status", **as_nobody)
+        self.check(harness.NOBODY, "another user can modify", "status")
+        self.check(harness.TRY_AGAIN, "mail is down", "status", **as_nobody)
         os.chown(FILE, 0, 0)
         FILE.write_text(self.lines_of_store.replace(self.elector, "script:store.sh"))
         self.check(harness.NOBODY, "relative path", "status", cwd=self.folder)
 
     def test_a_unit_of_systemd_is_refused(self):
         FILE.write_text(f"{self.lines_of_store}UNIT=nginx\n")
-        self.check(harness.CONFIGURATION, "needs a node", "run")
+        self.check(harness.CONFIGURATION, "requires a local node", "run")
 
     def test_its_service_starts_the_node_only_without_a_store(self):
         unit = UNIT.read_text().replace("\\\n", " ")
@@ -132,7 +132,7 @@ class NameStoreTest(RunTest):
                                   env=harness.environment(), timeout=harness.LIMIT, check=False)
         done = call("run", "--name", "mail")
         self.assertEqual(done.returncode, harness.CONFIGURATION, done)
-        self.assertIn("longer than 1 MiB", done.stderr)
+        self.assertIn("larger than 1 MiB", done.stderr)
         self.assertEqual(call(self.folder, f"{self.folder}/generator.early", "late").returncode, 0)
         self.assertTrue(list(pathlib.Path(self.folder).glob("nginx.service.d/*")))
 

@@ -203,7 +203,7 @@ class Names(harness.ClusterTest):
         harness.until("the first is the goose", first.is_goose)
         second.knows(second)
         second.start(DUCK_JOIN=f"{first.name}:{first.port}")
-        sentence = re.compile("name not found|no answer about the name")
+        sentence = re.compile("host name not found|DNS lookup timed out")
         harness.until("it waits", lambda: sentence.search(second.words()))
         second.knows(first, second)
         harness.until("it has joined", lambda: (second.status() or {}).get("goose"))
@@ -252,7 +252,7 @@ class DeadNameServer(harness.ClusterTest):
     def test_for_all_names_in_join_does_not_stop_a_fresh_node(self):
         node = self.node().start(DUCK_JOIN=self.NAMES, DUCK_LISTEN="127.0.0.1")
         self.until_asked(4)
-        harness.until("it waits", lambda: "waits for a node of cluster" in node.words())
+        harness.until("it waits", lambda: "is waiting to join cluster" in node.words())
         self.assert_answers([node], 3)
         self.assert_stops(node)
 

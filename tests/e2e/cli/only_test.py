@@ -53,7 +53,8 @@ class Only(OnlyTest):
             return answer if err == "" and answer[2] else None
         code, out, err = harness.until("it is asked within a second", warned)
         self.assertEqual((code, out), (3, ""))
-        self.assertRegex(err, r"was the goose until \d+ ms ago.* on no machine\n$")
+        self.assertRegex(err, r"might not have run on any machine: .* was the goose until \d+ ms "
+                              r"ago, .* before it took over\n$")
         self.assertEqual(self.book.read_text(), "")
 
     def test_exits_with_75_if_no_goose_is_known(self):
@@ -126,7 +127,7 @@ class Only(OnlyTest):
             "setsid sh -c 'sleep 1000 & echo $! >'$BOOK"))
         self.assertFalse(processes.exists(int(self.book.read_text())))
         self.assertEqual(code, 0)
-        self.assertIn("sh has left processes in the background, which were killed", err)
+        self.assertIn("killed the background processes that sh left behind", err)
         self.assertEqual(self.only(goose, cmd=self.script("true | true & wait")), (0, "", ""))
 
     def test_refuses_a_goose_that_names_no_promise(self):
@@ -162,7 +163,7 @@ class Only(OnlyTest):
             self.assertFalse(processes.exists(command))
             words = process.stderr.read()
             self.assertIn(f"signal {int(number)}", words)
-            self.assertNotIn("could not be kept", words)
+            self.assertNotIn("could not be renewed", words)
             self.book.write_text("")
 
     def test_exits_with_75_on_a_goose_that_hands_over(self):
@@ -176,7 +177,8 @@ class Only(OnlyTest):
                           lambda: not self.ask(goose, "/status?hold=9")["held_for_ms"])
             self.assertTrue(goose.is_goose())
             cmd = self.script("echo ran >>$BOOK")
-            self.assert_refused(self.only(goose, cmd=cmd), harness.TRY_AGAIN, "gave no hold")
+            self.assert_refused(self.only(goose, cmd=cmd), harness.TRY_AGAIN,
+                                "did not agree to hold")
             handover.kill()
         self.assertEqual(self.book.read_text(), "")
 
@@ -211,7 +213,7 @@ class Only(OnlyTest):
         self.until_one_goose([node for node in nodes if node is not goose])
         self.assertFalse(processes.exists(command))
         self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
-        self.assertIn("could not be kept", process.stderr.read())
+        self.assertIn("could not be renewed", process.stderr.read())
 
     def test_cannot_be_stopped_by_the_terminal(self):
         """If Ctrl-Z stopped `only`, its command would go on without a hold."""
@@ -252,7 +254,7 @@ class Only(OnlyTest):
         self.assertFalse(processes.exists(command))
         process.send_signal(signal.SIGCONT)
         self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
-        self.assertIn("could not be kept", process.stderr.read())
+        self.assertIn("could not be renewed", process.stderr.read())
 
 
 class Hold(OnlyTest):
@@ -274,7 +276,7 @@ class Hold(OnlyTest):
         process, _ = self.begin(node, self.script(
             "echo start $$ >>$BOOK; for i in $(seq 60); do date +%s.%N >>$BOOK; sleep 0.05; done"))
         self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
-        self.assertIn("could not be kept", process.stderr.read())
+        self.assertIn("could not be renewed", process.stderr.read())
         return asked, float(self.book.read_text().split()[-1])
 
     def test_counts_from_the_question(self):

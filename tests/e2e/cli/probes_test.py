@@ -35,7 +35,7 @@ class ProbesTest(RunTest):
         harness.until("one is the spare", lambda: self.figures(spare, *names) == [0, 0, 1, 1])
 
         self.store.is_away = True
-        until_probe(spare, "/readyz", 503, "waits for an answer")
+        until_probe(spare, "/readyz", 503, "waiting for a response")
         harness.until("the holder knows", lambda: self.figures(holder, "store_up") == [0])
         self.assertEqual(probe(holder, "/readyz"), (200, "ready\n"))
         self.assertEqual(self.figures(spare, "name_spare", "store_refuses"), [0, 0])
@@ -59,7 +59,7 @@ class ProbesTest(RunTest):
         self.until_line("tried")
         good = self.runner()
         self.started()
-        until_probe(broken, "/healthz", 503, "again and again")
+        until_probe(broken, "/healthz", 503, "failed repeatedly")
         self.assertEqual(probe(broken, "/readyz")[0], 503)
         until_probe(good, "/readyz", 200)
 
@@ -67,7 +67,7 @@ class ProbesTest(RunTest):
         up = pathlib.Path(self.folder, "up")
         runner = self.runner("--health", f"test -e {up}", "--start-timeout", "10m")
         self.started()
-        until_probe(runner, "/readyz", 503, "its check has not succeeded yet")
+        until_probe(runner, "/readyz", 503, "its health check has not passed yet")
         self.assertEqual(probe(runner, "/healthz")[0], 200)
         up.touch()
         until_probe(runner, "/readyz", 200)
@@ -110,7 +110,7 @@ class ProbesTest(RunTest):
         with socket.create_server(("127.0.0.1", harness.free_port())) as other:
             taken = other.getsockname()[1]
             for code, words, what in [
-                    (harness.IN_USE, [*store, "--probe-port", taken], "another process"),
+                    (harness.IN_USE, [*store, "--probe-port", taken], "already in use"),
                     (harness.USAGE, [*store, "--probe-port", "0"], "1 to 65535"),
                     (harness.USAGE, ["--name", "mail", "--probe-port", "4002"], "--elector"),
                     (harness.USAGE, ["--probe-port", "4002"], "--elector")]:
@@ -128,7 +128,7 @@ class NodeProbesTest(RunTest):
         until_probe(broken, self.PATH, 503, "exit code 3")
         fixed = [self.run_one(DUCK_JOIN=broken.address) for _ in range(2)]
         self.started()
-        until_probe(broken, self.PATH, 503, "again and again")
+        until_probe(broken, self.PATH, 503, "failed repeatedly")
         for it in fixed:
             until_probe(it, self.PATH, 200)
         self.assertEqual([probe(broken, it)[0] for it in ("/healthz", "/readyz")], [200, 200])
@@ -142,7 +142,7 @@ class NodeProbesTest(RunTest):
     def test_goose_is_ready_once_its_check_succeeds(self):
         up = pathlib.Path(self.folder, "up")
         node = self.run_one("--health", f"test -e {up}", "--start-timeout", "10m")
-        until_probe(node, self.PATH, 503, "its check")
+        until_probe(node, self.PATH, 503, "its health check")
         up.touch()
         until_probe(node, self.PATH, 200)
 

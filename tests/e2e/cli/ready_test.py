@@ -36,15 +36,17 @@ class Ready(ServiceTest):
         for node in (self.a, self.b, self.c):
             self.run_ready(node)
         self.until_machines("aside", "aside", "aside")
-        harness.until("status says why", lambda: "its DUCK_READY fails: exit code 1"
+        harness.until("status says why", lambda: "(DUCK_READY) is failing: exit code 1"
                       in self.until_findings("name_nowhere"))
         self.file_of(self.a).touch()
         self.started()
-        self.assertIn("no other spare is", self.until_findings("name_unready"))
-        self.assert_refused(self.a.command("handover", "--name", self.name), 1, "DUCK_READY fails")
+        self.assertIn("neither is any other spare", self.until_findings("name_unready"))
+        self.assert_refused(self.a.command("handover", "--name", self.name), 1,
+                            "(DUCK_READY) is failing")
         self.file_of(self.c).touch()
         self.until_findings()
-        self.assertIn(f"{self.b.address} stands aside: its DUCK_READY fails",
+        self.assertIn(f"{self.b.address} is standing aside: the readiness check (DUCK_READY) is "
+                      "failing",
                       self.a.command("status", "--name", self.name)[1])
         # The holder keeps the service. Its old success does not count after the move.
         self.file_of(self.a).unlink()
@@ -56,7 +58,7 @@ class Ready(ServiceTest):
     def test_a_runner_that_starts_before_its_node_does_not_count_as_ready(self):
         self.b.kill()
         runner = self.run_ready(self.b)
-        self.assert_says(runner, "waits for the node")
+        self.assert_says(runner, "waiting for the local node")
         self.b.start(DUCK_PROMISE="2s")
         self.until_machines("aside")
         harness.until("the goose would have given the service",
@@ -88,7 +90,7 @@ class Ready(ServiceTest):
         harness.until("two more checks have succeeded",
                       lambda: self.lines().count("ready") > checks + 2)
         self.assertEqual(self.entry()["waiting"], [])
-        self.until_aside("its health command fails")
+        self.until_aside("its health check failed")
 
     def test_a_machine_that_stands_aside_is_a_last_resort_only_while_it_is_ready(self):
         self.switch.touch()
@@ -125,7 +127,7 @@ class Ready(ServiceTest):
         self.switch.unlink()
         self.assertEqual(self.a.command("handover", "--name", self.name)[0], 0)
         self.started(2)
-        self.until_aside("its DUCK_READY has not ended yet")
+        self.until_aside("(DUCK_READY) has not finished yet")
         self.assert_refused(self.a.command("handover", "--name", self.name), 1, "DUCK_READY")
 
     def test_a_spare_is_not_ready_while_the_process_that_runs_its_check_is_frozen(self):
@@ -136,7 +138,7 @@ class Ready(ServiceTest):
         checker = child_named(spare.process.pid, "ddg-ready")
         self.addCleanup(kill, checker)
         os.kill(checker, signal.SIGSTOP)
-        self.until_aside("its process does not answer")
+        self.until_aside("its helper process is not responding")
         os.kill(checker, signal.SIGCONT)
         self.until_machines("running", "waiting")
 
@@ -152,9 +154,9 @@ class Ready(ServiceTest):
 
     def test_a_check_that_hangs_has_failed_and_one_that_cannot_run_ends_the_runner(self):
         runner = self.run_at(self.a.port, "--ready", "sleep 1000", "--health-timeout", "100ms")
-        self.assert_says(runner, "its DUCK_READY fails: it was too slow")
+        self.assert_says(runner, "(DUCK_READY) is failing: it timed out")
         kill(child_named(runner.process.pid, "ddg-ready"))
-        self.assert_ends(runner, 75, "the process that runs DUCK_READY is dead")
+        self.assert_ends(runner, 75, "the helper process that runs DUCK_READY has died")
         self.assertEqual(self.lines(), [])
 
 

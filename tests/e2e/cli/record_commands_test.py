@@ -55,34 +55,34 @@ class RecordCommandsTest(RunTest):
     def test_says_where_a_name_is_and_moves_it(self):
         def check(code, sentence, command, *words):
             self.check(code, sentence, command, "--elector", self.file, "--name", "mail", *words)
-        check(harness.TRY_AGAIN, "has no record of mail", "status")
+        check(harness.TRY_AGAIN, "has no lease record for mail", "status")
         self.store.write_text("holder=,token=7,wait_ms=0,nonce=1,why=was-stopped,from=b.1\n")
-        check(1, "mail is on no machine", "handover")
+        check(1, "mail is down", "handover")
         self.run_one()
         self.started()
-        check(0, ", because b was stopped", "status")
+        check(0, ") because b was stopped", "status")
         check(0, "", "status", "--quiet")
-        check(1, "b does not wait for it", "handover", "b")
+        check(1, "b is not waiting for it", "handover", "b")
         second = self.run_one()
-        harness.until("it waits", lambda: "waits for mail, which is on" in second.words())
+        harness.until("it waits", lambda: "waiting for mail, which is on" in second.words())
         check(0, "mail is on", "handover")
         self.started(2)
         check(0, "handed over", "status")
-        check(harness.USAGE, "--all is about nodes", "status", "--all")
+        check(harness.USAGE, "--all cannot be used with --elector", "status", "--all")
         pathlib.Path(f"{self.store}.away").touch()
-        check(harness.NOBODY, "does not answer", "status")
+        check(harness.NOBODY, "is not responding", "status")
 
     def test_tries_a_script(self):
         compare = SCRIPT.partition("  flock 9\n")[2].partition("\n")[0]
         # Two swaps that wait equally long may write at once, and then only one sees its record.
         uneven = 'mkdir "$STORE.turn" && sleep 0.3 || { rmdir "$STORE.turn"; sleep 1; }'
         for code, sentence, old, new in [
-                (0, "can be used", "", ""),
-                (1, "in one step", f"  flock 9\n{compare}", f"{compare}\n  {uneven}"),
-                (1, "only if it is still OLD", "|| exit 0", ""),
-                (1, "the record and nothing else", "read) ", "read) echo connected; "),
-                (1, "does not replace the record", "swap)", "swap) exit 0"),
-                (1, "that it has just written", "swap)", 'swap) [ -z "$2" ] || exit 0')]:
+                (0, "passed the test", "", ""),
+                (1, "a single atomic operation", f"  flock 9\n{compare}", f"{compare}\n  {uneven}"),
+                (1, "only if it still equals OLD", "|| exit 0", ""),
+                (1, "must print only the record", "read) ", "read) echo connected; "),
+                (1, "did not replace the record", "swap)", "swap) exit 0"),
+                (1, "that it had just written", "swap)", 'swap) [ -z "$2" ] || exit 0')]:
             with self.subTest(sentence):
                 self.store.unlink(missing_ok=True)
                 self.assertIn(old, SCRIPT)

@@ -84,7 +84,7 @@ class Recover(harness.ClusterTest):
         code, out, err = self.recover(left, "--confirm", "default")
         self.assertEqual(code, 0, err)
         for node in others:
-            self.assertIn(f"{node.address} (is a new node without a vote)", out)
+            self.assertIn(f"{node.address} (a new node that has no vote)", out)
         left.start()
         self.until_voters([left, *others], 3)
 
@@ -108,7 +108,7 @@ class Recover(harness.ClusterTest):
             os.write(ours, b"default\n")
             err = asked.communicate(timeout=harness.LIMIT)[1]
         self.assertEqual(asked.returncode, 78, err)
-        self.assertIn(b"is not lost", err)
+        self.assertIn(b"does not need recovery", err)
 
     def test_of_a_second_voter_is_refused(self):
         """Otherwise there would be two geese."""
@@ -118,7 +118,7 @@ class Recover(harness.ClusterTest):
         first.start()
         harness.until("it is the goose", first.is_goose)
         self.assert_refused(self.recover(second, "--confirm", "default"), harness.CONFIGURATION,
-                            f"{first.address} is in another cluster default", "reset")
+                            f"{first.address} belongs to another cluster named default", "reset")
 
     def test_takes_the_name_as_an_option(self):
         left = self.lost()[0]
@@ -131,7 +131,7 @@ class Recover(harness.ClusterTest):
         began = time.monotonic()
         code, out, err = self.recover(left, "--confirm", "default")
         self.assertEqual(code, 0, err)
-        self.assertRegex(out, r"Waits \d+ s\. If the cluster had services")
+        self.assertRegex(out, r"Waiting \d+ s so that any services on other machines")
         self.assertGreaterEqual(time.monotonic() - began, 10)
 
     def test_without_the_right_name_changes_nothing(self):
@@ -152,7 +152,7 @@ class Recover(harness.ClusterTest):
         stopped.kill()
         code, _, err = self.recover(stopped, "--confirm", "default")
         self.assertEqual(code, harness.CONFIGURATION)
-        self.assertIn("not lost", err)
+        self.assertIn("does not need recovery", err)
         stopped.start()
         self.until_voters(nodes, 3)
 
@@ -164,31 +164,31 @@ class Recover(harness.ClusterTest):
         harness.until("it answers", second.status)
         code, _, err = self.recover(first, "--confirm", "default")
         self.assertEqual(code, harness.CONFIGURATION)
-        self.assertIn("2 of 3 voters are there", err)
+        self.assertIn("2 of 3 voters are available", err)
 
     def test_is_refused_if_no_majority_is_lost(self):
         alone = self.first()
         alone.kill()
         code, _, err = self.recover(alone, "--confirm", "default")
         self.assertEqual(code, harness.CONFIGURATION)
-        self.assertIn("one voter, which is this node", err)
+        self.assertIn("this node is the only voter", err)
         nobody = self.node()
         code, _, err = self.recover(nobody, "--confirm", "default")
         self.assertEqual(code, harness.CONFIGURATION)
-        self.assertIn("no record", err)
+        self.assertIn("no state file", err)
 
     def test_of_an_observer_is_refused(self):
         nodes = self.cluster(4)
         observer = next(it for it in nodes if it.status()["role"] == "observer")
         self.end_all()
         self.assert_refused(self.recover(observer, "--confirm", "default"), harness.CONFIGURATION,
-                            "had no vote", "If none is left, reset all nodes")
+                            "was not a voter", "If none is left, reset all nodes")
 
     def test_of_a_missing_directory_does_not_create_it(self):
         missing = f"{self.folder}/no/such"
         for path in (missing, "/proc/no/such"):
             self.assert_refused(harness.call("recover", "--data", path, "--confirm", "default"),
-                                harness.CONFIGURATION, f"no record in {path}", "--data")
+                                harness.CONFIGURATION, f"no state file in {path}", "--data")
             self.assertEqual(harness.call("record", "--data", path)[0], 1)
             self.assertEqual(harness.call("reset", "--data", path)[0], 0)
         self.assertFalse(pathlib.Path(missing).parent.exists())

@@ -29,7 +29,7 @@ class JsonLog(harness.ClusterTest):
 
     def test_has_the_reason_why_a_node_does_not_start(self):
         env = harness.environment(DUCK_LOG_FORMAT="json")
-        for words, part in ((["--promise", "5"], "no duration"), (["--prot", "5"], "--port"),
+        for words, part in ((["--promise", "5"], "invalid duration"), (["--prot", "5"], "--port"),
                             (["run", "--", "no-such-program"], "no-such-program")):
             _, out, err = harness.call(*words, env=env)
             self.assertEqual(out, "")
@@ -127,7 +127,7 @@ class Start(harness.ClusterTest):
             shutil.copy(first.data / name, second.data)
         second.start()
         harness.until("the first one is told", lambda: (
-               "refused: an old copy of the data, or another process with the same id"
+               "rejected: the data directory is an old copy, or another process has the same ID"
                in (first.status() or {}).get("cause", "")))
         status = harness.until("the second one has its place", lambda: (
             (it := second.status()) and it["goose"] and it))
@@ -175,7 +175,7 @@ class Start(harness.ClusterTest):
                 taken.bind((host, node.port))
                 taken.listen()
                 node.start()
-                self.assert_ends(node, harness.IN_USE, node.port, host, "another process")
+                self.assert_ends(node, harness.IN_USE, node.port, host, "already in use")
                 self.assertFalse((node.data / "record").exists(), "it listens before it writes")
 
     def test_with_a_bad_value(self):
@@ -184,9 +184,9 @@ class Start(harness.ClusterTest):
                 ([], {"DUCK_PROMISE": "1h"}, ["DUCK_PROMISE", "1h", "50ms"]),
                 (["--join", "localhost"], {}, ["--join", "localhost", "port"]),
                 (["--join", "a:1;b:1"], {}, ["--join", "semicolon", "comma"]),
-                (["--join", "http://a:1"], {}, ["--join", "no scheme", "HOST:PORT"]),
+                (["--join", "http://a:1"], {}, ["--join", "without a scheme", "HOST:PORT"]),
                 (["--contain", "bottle"], {}, ["--contain", "bottle", "cgroup"]),
-                (["--expect", "3"], {}, ["--expect 3", "it has none"]),
+                (["--expect", "3"], {}, ["--expect 3", "it lists none"]),
                 (["--grace", "5"], {}, ["--grace", "5", "unit"]),
                 ([], {"DUCK_STOP_TIMEOUT": "soon"}, ["DUCK_STOP_TIMEOUT", "soon"]),
                 (["--prot", "1"], {}, ["--prot", "--port"]),
@@ -202,25 +202,25 @@ class Warnings(harness.ClusterTest):
         node.start(*words, DUCK_JION="localhost:1", DUCK_INIT="yes", DUCK_SERVICE_HOST="10.0.0.1",
                    DUCK_PORT="tcp://10.0.0.1:80")
         harness.until("it is the goose", node.is_goose)
-        self.assert_says(node, "DUCK_JION is no setting of this version: ignored; "
+        self.assert_says(node, "ignoring DUCK_JION: this version has no such setting; "
                          "did you mean DUCK_JOIN?")
-        self.assert_says(node, "DUCK_INIT is no setting of this version")
+        self.assert_says(node, "ignoring DUCK_INIT: this version has no such setting")
         self.assert_says(node, "tcp://10.0.0.1:80")
         self.assertNotIn("DUCK_SERVICE_HOST", node.words())
 
     def test_name_trusted_hosts_that_fit_no_host(self):
         node = self.first(DUCK_ALLOWED_HOSTS="*.example.org")
-        self.assert_says(node, "DUCK_ALLOWED_HOSTS: a name with a * fits no host")
+        self.assert_says(node, "DUCK_ALLOWED_HOSTS: wildcards (*) never match")
 
     def test_name_a_host_that_nothing_has_replaced(self):
         node = self.first(DUCK_HOST="$(hostname)")
-        self.assert_says(node, 'DUCK_HOST is "$(hostname)", which nothing has replaced: ignored')
+        self.assert_says(node, 'ignoring DUCK_HOST: "$(hostname)" is an unexpanded placeholder')
 
     def test_say_which_settings_have_no_effect_without_a_command(self):
         node = self.node().start("--grace", "100ms", "--contain", "sweep", DUCK_STOP_TIMEOUT="1s")
         harness.until("it is the goose", node.is_goose)
         for source in ("--grace", "--contain", "DUCK_STOP_TIMEOUT"):
-            self.assert_says(node, f"{source} has no effect: this node runs no command and no hook")
+            self.assert_says(node, f"{source} has no effect: this node has no command or hook")
 
     def test_log_names_the_source_of_each_setting(self):
         node = self.first(DUCK_LOG_FORMAT="logfmt")
@@ -283,11 +283,11 @@ class Clients(harness.ClusterTest):
             address = f"127.0.0.1:{listener.getsockname()[1]}"
             self.assert_refused(harness.call("wait", "--name", "mail", "--timeout", "1s",
                                              "--node", address), harness.TRY_AGAIN,
-                                "No machine has mail. This has not changed within 1s")
+                                "No machine has mail. Gave up waiting after 1s.")
 
     def test_say_what_to_write_in_place_of_a_name_that_leads_nowhere(self):
         self.assert_refused(harness.call("status", "--node", "nowhere.invalid:1"), harness.NOBODY,
-                            "check the name")
+                            "check the hostname")
         for port in self.first().port, harness.free_port():
             own = harness.environment(DUCK_PORT=port)
             self.assert_refused(harness.call("wait", "10s", env=own), harness.USAGE, "--timeout")

@@ -50,7 +50,7 @@ class Command(RunTest):
         code, out, log = harness.call("run", "--once", "--port", "0", "--data",
                                       pathlib.Path(self.folder, "data"), "--", "echo", "result")
         self.assertEqual((code, out), (0, "result\n"))
-        self.assertRegex(log, "contained by (cgroup|pid1|sweep)\\b")
+        self.assertRegex(log, "process containment for .*: (cgroup|pid1|sweep)\\b")
         self.assertIn("once = yes (--once)", log)
 
     def test_starts_with_default_signal_handling(self):
@@ -97,18 +97,19 @@ class Command(RunTest):
         goose = self.run_one()
         harness.until("it is the goose", goose.is_goose)
         duck = self.joined(goose)
-        self.assert_says(goose, f"linked to {duck.address}, which runs without a command")
-        self.assert_says(duck, "this node runs without a command")
+        self.assert_says(goose, f"connected to {duck.address}, which is running without a command")
+        self.assert_says(duck, "this node is running without a command")
         half = self.joined(goose, DUCK_ON_GOOSE="true")  # Somebody forgot the command.
         harness.until("the log warns of it", lambda: any(
-               "level=warn" in line and f"{half.address}, which runs without a command" in line
+               "level=warn" in line
+               and f"{half.address}, which is running without a command" in line
                for line in goose.words().splitlines()))
 
     def test_is_missed_if_only_a_duck_has_it(self):
         goose = self.first(DUCK_PROMISE="1s")
         self.run_one(DUCK_JOIN=goose.address, DUCK_OBSERVER="yes")
-        self.assert_says(goose, "nobody does the work: this node is the goose and runs without a "
-                                "command")
+        self.assert_says(goose, "the workload is not running: this node is the goose but was "
+                                "started without a command")
 
     def test_is_started_again_when_it_ends(self):
         self.run_one(cmd=self.script("echo run >>$BOOK"))
@@ -119,13 +120,13 @@ class Command(RunTest):
             with self.subTest(level):
                 self.need(level)
                 node = self.run_one("--contain", level, cmd=self.script("setsid sleep 1000 &"))
-                self.assert_says(node, "the command went to the background, and what it left "
-                                 "behind was killed: let it stay in the foreground")
+                self.assert_says(node, "the command forked into the background, so its remaining "
+                                 "processes were killed; keep it in the foreground")
                 self.book.write_text("")
                 node = self.run_one("--contain", level, "--health", "sleep 1000 &",
                                     cmd=self.script("sleep 1; echo run >>$BOOK"))
-                self.assert_says(node, "the health command has left a process behind, which was "
-                                 "killed: let it wait for all that it starts")
+                self.assert_says(node, "killed a process left behind by the health check; make "
+                                 "the check wait for every process that it starts")
                 harness.until("two runs", lambda: self.lines().count("run") >= 2)
                 self.assertNotIn("background", node.words())
                 self.end_all()
@@ -140,7 +141,7 @@ class Command(RunTest):
                 (["no-such-program"], 127, "no-such-program", "PATH"),
                 ([self.folder + "/none"], 127, "none"),
                 ([readable], 126, "readable", "not executable"),
-                ([of_windows], 127, "line ends of Windows", f"sed -i 's/\\r$//' {of_windows}"),
+                ([of_windows], 127, "Windows line endings", f"sed -i 's/\\r$//' {of_windows}"),
                 ([self.folder], 126, self.folder, "is a directory"),
                 ([""], 127, '""')]:
             self.assert_refused(harness.call("run", "--", *words), code, *parts)
@@ -186,7 +187,8 @@ class Command(RunTest):
 
     def test_must_end_before_the_lease(self):
         node = self.run_one("--grace", "5s")
-        self.assert_ends(node, harness.CONFIGURATION, "--grace 5s needs a promise of 10s or more")
+        self.assert_ends(node, harness.CONFIGURATION,
+                         "--grace 5s requires an election timeout (promise) of at least 10s")
         fine = self.run_one("--grace", "5s", DUCK_PROMISE="10s")
         self.started()
         fine.signal(signal.SIGTERM)
@@ -200,8 +202,8 @@ class Command(RunTest):
         for promise, grace in ("2s", "1s"), ("3s", "1500ms"), ("20s", None), ("2s", ""):
             self.assertEqual(node.command("set", "promise", promise)[0], 0)
             if grace:
-                self.assert_says(node, "--grace 5s is more than half of the promise, "
-                                 f"{promise}: {grace} count", times=1)
+                self.assert_says(node, "--grace 5s is more than half the election timeout "
+                                 f"(promise) of {promise}; using {grace} instead", times=1)
         self.assert_says(node, "--grace 5s is more", times=3)
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0, node.words())
@@ -214,8 +216,8 @@ class Command(RunTest):
         first = self.first()
         second = self.run_one("--grace", "5s", DUCK_JOIN=first.address)
         self.until_one_goose([first, second])
-        self.assert_says(second, "--grace 5s is more than half of the promise, "
-                         f"{harness.PROMISE}: 2s count", times=1)
+        self.assert_says(second, "--grace 5s is more than half the election timeout "
+                         f"(promise) of {harness.PROMISE}; using 2s instead", times=1)
 
     def test_is_restarted_after_longer_and_longer_pauses_on_a_lone_node(self):
         self.run_one("--on-exit", "handover", cmd=self.script("date +%s.%N >>$BOOK; exit 1"))
@@ -325,17 +327,17 @@ class End(RunTest):
 
         def is_last(node):
             others = (it.words() for it in nodes if it is not node)
-            return ("so this one tries again" in node.words()
-                    and all("this node stays a duck for 1 min" in it for it in others))
+            return ("so this one is retrying" in node.words()
+                    and all("this node will remain a duck for 1 min" in it for it in others))
         last = harness.until("one is the last", lambda: next(filter(is_last, nodes), None))
         self.assertTrue(last.is_goose())
         status = last.status()
         self.assertFalse(status["healthy"])
-        self.assertIn("cannot do the work, because its command has failed, and no other node",
+        self.assertIn("cannot run the workload because its command failed, but no other node",
                       status["cause"])
         code, out, err = last.command("handover")
         self.assertEqual(code, 1, out)
-        self.assertIn("all of them stand aside", err)
+        self.assertIn("all of them are standing aside", err)
         self.assertTrue(last.is_goose(), "a handover to nobody costs no outage")
 
     # Not even root can kill this process here, because it belongs to another user.
@@ -359,7 +361,7 @@ class End(RunTest):
         check = harness.until("it runs", lambda: next(
             filter(is_undying, processes.children(node.process.pid)), None))
         self.addCleanup(kill, check)
-        self.assert_says(node, "the health command failed: it cannot be killed")
+        self.assert_says(node, "the health check timed out and cannot be killed")
         self.assertFalse(node.status()["healthy"])
 
     def test_that_never_comes_is_reported(self):
@@ -412,7 +414,7 @@ class Leave(RunTest):
         self.started()
         first.signal(signal.SIGTERM)
         self.assertEqual(first.wait(), 0, first.words())
-        self.assert_says(first, "has left its cluster")
+        self.assert_says(first, "left the cluster")
         self.until_voters(rest, 1)
 
 

@@ -178,14 +178,14 @@ class Death(RunnerTest):
         first.kill()
         with mock.patch.object(Runner, "wrapper", ("setpriv", "--bounding-set=-kill")):
             second = self.runner()
-            self.assert_says(second, "waits until the processes are dead that an earlier run has")
+            self.assert_says(second, "is waiting for leftover processes from a previous run")
             second.signal(signal.SIGTERM)
             second.wait()
             third = self.runner()
-        self.assert_says(third, "waits until the processes are dead that an earlier run has")
-        self.assertNotIn(f"waits for {self.name}", third.words())
+        self.assert_says(third, "is waiting for leftover processes from a previous run")
+        self.assertNotIn(f"waiting for {self.name}", third.words())
         kill(command)
-        self.assert_says(third, f"waits for {self.name}")
+        self.assert_says(third, f"waiting for {self.name}")
 
 
 class Node(RunnerTest):
@@ -214,10 +214,10 @@ class Service(RunnerTest):
             manager.bind(str(pathlib.Path(self.folder, "notify")))
             self.runner(NOTIFY_SOCKET=pathlib.Path(self.folder, "notify"), INVOCATION_ID="1")
             first = manager.recv(4096).decode()
-            self.assertTrue(first.startswith("READY=1\nSTATUS=waits for the node"), first)
+            self.assertTrue(first.startswith("READY=1\nSTATUS=waiting for the local node"), first)
             self.assertIn("systemctl restart duckduckgoose", first)
             node = self.fake_node()
-            self.assertIn(f"STATUS=waits for {self.name}", manager.recv(4096).decode())
+            self.assertIn(f"STATUS=waiting for {self.name}", manager.recv(4096).decode())
             node.give(1001)
             self.assertIn(f"{self.name} is on this machine", manager.recv(4096).decode())
 
@@ -257,8 +257,9 @@ class Hook(RunnerTest):
     def test_that_fails_before_the_first_turn_is_reported(self):
         node = self.fake_node(token=1001)
         runner = self.runner("--on-duck", "exit 3", cmd=self.script("echo start >>$BOOK"))
-        self.until_reported(node, "the on-duck hook fails (exit code 3), so this machine does not")
-        self.assert_says(runner, "the on-duck hook fails")
+        self.until_reported(node, "the on-duck hook is failing (exit code 3), so this machine "
+                                  "will not run")
+        self.assert_says(runner, "the on-duck hook is failing")
         self.assertEqual(self.lines(), [])
 
 
@@ -330,7 +331,8 @@ class Warm(RunnerTest):
 
     def test_command_without_hooks_and_library_is_told_what_to_write(self):
         runner = self.run_at(self.first().port, "--warm", cmd=["sleep", "1000"])
-        self.assert_says(runner, "even idle ones: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true")
+        self.assert_says(runner,
+                         "even if they do nothing: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true")
         self.assertNotIn("on-duck hook", runner.words())
 
     def test_command_ends_with_its_runner(self):

@@ -22,7 +22,7 @@ class Command(SecretTest):
 
     def test_never_overwrites_a_file(self):
         before = self.secret.read_text()
-        self.assert_refused(harness.call("secret", self.secret), harness.DISK, "is there already")
+        self.assert_refused(harness.call("secret", self.secret), harness.DISK, "already exists")
         self.assertEqual(self.secret.read_text(), before)
 
     def test_needs_a_file_or_a_role(self):
@@ -43,7 +43,7 @@ class Command(SecretTest):
                 [harness.PROGRAM, "secret", "--for", "operator", "--secret-file", self.secret],
                 stdout=full, stderr=subprocess.PIPE, timeout=harness.LIMIT, check=False)
         self.assertEqual(done.returncode, harness.DISK)
-        self.assertIn(b"could not be written", done.stderr)
+        self.assertIn(b"cannot write to standard output", done.stderr)
 
     def test_warns_when_others_can_read_the_key_that_it_prints(self):
         for umask, warns in ((0o022, True), (0o077, False)):
@@ -61,7 +61,8 @@ class Node(SecretTest):
         node = self.node().start(DUCK_SECRET_FILE=self.secret)
         self.assert_ends(node, harness.CONFIGURATION, f"chmod go-w {self.secret}")
         self.secret.chmod(0o600)
-        for text, why in (("duckduckgoose_abc\n", "line 1 is cut off"), ("", "has no secret")):
+        for text, why in (("duckduckgoose_abc\n", "line 1 is truncated"),
+                          ("", "does not contain a secret")):
             self.secret.write_text(text)
             node.start(DUCK_SECRET_FILE=self.secret)
             self.assert_ends(node, harness.CONFIGURATION, self.secret, why)
@@ -71,7 +72,7 @@ class Node(SecretTest):
         for text in (secret, f'"{secret}"', f"{secret}\r", f" {secret} "):
             with self.subTest(text=text):
                 node = self.node().start(DUCK_SECRET_FILE=text)
-                self.assert_ends(node, harness.CONFIGURATION, "a secret itself", "path")
+                self.assert_ends(node, harness.CONFIGURATION, "the secret itself", "path")
                 self.assertNotIn(secret[20:], node.words())
 
     def test_joins_only_with_the_secret(self):
@@ -81,7 +82,7 @@ class Node(SecretTest):
         self.assertEqual([it["key"] for it in status["members"]], ["current"] * 3)
         stranger = self.joined(first)
         other = self.joined(first, DUCK_SECRET_FILE=self.new_secret("other"))
-        harness.until("one is refused", lambda: "nodes with its secret" in stranger.words())
+        harness.until("one is refused", lambda: "have the same shared secret" in stranger.words())
         harness.until("the other refuses", lambda: "another secret" in other.words())
         harness.until("it gives advice", lambda: "need the same secret" in other.words())
         self.assertNotIn("need the same secret", stranger.words())
@@ -122,7 +123,7 @@ class Node(SecretTest):
         second = self.joined(first, DUCK_SECRET_FILE=self.secret)
         harness.until("both are there", lambda: len(first.status()["members"]) == 2)
         self.assert_refused(first.command("set", "promise", "5s"), UNAUTHORISED,
-                            "needs the cluster's secret")
+                            "requires the cluster's shared secret")
         for words in (("set", "promise", "5s"), ("remove", second.address)):
             code, out, err = first.command(*words, "--secret-file", self.secret)
             self.assertEqual(code, 0, out + err)
@@ -158,7 +159,7 @@ class Rotation(SecretTest):
         for file in early, self.secret:
             file.write_text(old + new)
         for node in nodes:
-            harness.until("it trusts both", lambda: "and trusts 1 more" in node.words())
+            harness.until("it trusts both", lambda: "and trusting 1 more" in node.words())
         early.write_text(new + old)  # If all got it at once, "old" would last only a moment.
         self.until_keys([first], "current", "old")
         self.secret.write_text(new + old)
@@ -200,17 +201,17 @@ class Rotation(SecretTest):
         for file in files[1:]:
             file.write_text(new)
         heir = self.until_one_goose(others)
-        self.assertRegex(heir.status()["cause"], f"no contact with the goose {goose.address} for "
-                                                 f".*: {heir.address} refuses {goose.address} "
-                                                 r"\(its certificate was made from a secret")
+        self.assertRegex(heir.status()["cause"], f"goose, {goose.address}, did not respond for "
+                                                 f".*: {heir.address} rejected {goose.address} "
+                                                 r"\(its certificate was generated from a secret")
         for node in others:
             harness.until("it warns", lambda log=node.words: re.search(
-                   f"has lost a line that is still used by .*{goose.address}", log()))
+                   f"removed from the secret file is still used by .*{goose.address}", log()))
 
     def test_goes_on_when_the_file_is_half_written_or_gone(self):
         node = self.first(DUCK_SECRET_FILE=self.secret)
         text = self.secret.read_text()
-        for broken, why in (("", "has no secret in it"), (text[:40], "is cut off")):
+        for broken, why in (("", "does not contain a secret"), (text[:40], "is truncated")):
             self.secret.write_text(broken)
             harness.until("it says so", lambda: why in node.words())
             self.assertEqual(node.command("handover")[0], UNAUTHORISED)

@@ -62,9 +62,9 @@ class Service(harness.ClusterTest):
 
     def test_without_its_settings_founds_no_cluster(self):
         what_to_write = "/etc/default/duckduckgoose", "DUCK_JOIN=a:4001,", "DUCK_ALONE=yes"
-        for lines, why in (({}, "no setting names the cluster"), ({"DUCK_JOIN": ""}, "no setting"),
-                           ({"DUCK_EXPECT": 3}, "no setting names the cluster"),
-                           ({"DUCK_ALONE": ""}, "no setting names the cluster"),
+        for lines, why in (({}, "no cluster is configured"), ({"DUCK_JOIN": ""}, "no cluster"),
+                           ({"DUCK_EXPECT": 3}, "no cluster is configured"),
+                           ({"DUCK_ALONE": ""}, "no cluster is configured"),
                            ({"DUCK_ALONE": "yes", "DUCK_JION": "a:4001"}, "remove that line"),
                            ({"DUCK_JION": "a:4001"}, "did you mean DUCK_JOIN?")):
             with self.subTest(lines=lines):
@@ -76,19 +76,19 @@ class Service(harness.ClusterTest):
         node = self.node()
         itself = {"DUCK_JOIN": f"127.0.0.1:{node.port}", "DUCK_EXPECT": 1}
         self.configured(node, **itself)
-        self.assert_ends(node, harness.CONFIGURATION, "--join names only this node",
+        self.assert_ends(node, harness.CONFIGURATION, "--join lists only this node",
                          "/etc/default/duckduckgoose", "DUCK_JOIN=a:4001,", "DUCK_ALONE=yes")
         self.configured(node, **itself, DUCK_ALONE=None)
         harness.until("it is the goose", node.is_goose)
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0)
         self.configured(node, **itself)
-        warning = "alone in its cluster, and --join names no other node"
+        warning = "the only member of its cluster, and --join lists no other node"
         harness.until("it warns", lambda: warning in node.command("status")[1])
 
     def test_that_founded_alone_before_goes_on_and_warns(self):
         """Before the unit had DUCK_ALONE=no, a node whose settings were lost founded a cluster."""
-        warning = "this node founded a cluster alone, which no other machine can join"
+        warning = "this node is in a single-node cluster that other machines cannot join"
         node = self.configured(DUCK_ALONE=None)
         harness.until("it is the goose", node.is_goose)
         cluster = node.status()["cluster_id"]
@@ -149,7 +149,7 @@ class Service(harness.ClusterTest):
                          ("notify", "main"))
         node = self.started()
         self.main = node.process.pid
-        heard = self.hear_until("founded the cluster")
+        heard = self.hear_until("created the cluster")
         self.assertTrue(heard[0].startswith("READY=1\nSTATUS="), heard)
         node.signal(signal.SIGTERM)
         heard = self.hear_until("STOPPING=1")
@@ -167,8 +167,8 @@ class Service(harness.ClusterTest):
         words, _ = self.hear()
         self.assertTrue(words.startswith("READY=1\nSTATUS="), words)
         self.assertEqual(words.count("STATUS="), 1, "the latest alone is kept")
-        if "founded the cluster" not in words:
-            self.hear_until("founded the cluster")
+        if "created the cluster" not in words:
+            self.hear_until("created the cluster")
 
     def test_with_a_full_queue_delays_nothing(self):
         self.fill()

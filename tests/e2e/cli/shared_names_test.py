@@ -34,7 +34,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertNotIn("RUNNERS", before)
         self.assertEqual(self.ask(second, "/names"), {"names": []})
         self.assert_refused(second.command("status", "--name", "mail"), harness.TRY_AGAIN,
-                            "No machine has mail")
+                            "No machine is running mail")
         self.wait_for("mail", first, second)
         code, out, err = second.command("status")
         self.assertEqual((code, err), (0, ""))
@@ -43,8 +43,8 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
                               rf"  mail     {first.address}  unknown  " r"\d{16}  \d+ m?s +2$")
         code, out, err = second.command("status", "--name", "mail")
         self.assertEqual((code, err), (0, ""))
-        self.assertRegex(out, rf"^mail is on {first.address} for \d.*, token \d+\n"
-                              rf"its state is unknown.*\n{second.address} waits for it\n$")
+        self.assertRegex(out, rf"^mail is on {first.address} \(for \d.*\), token \d+\n"
+                              rf"its state is unknown.*\nspare: {second.address}\n$")
         self.assertEqual(first.command("status", "--name", "mail", "--quiet"), (0, "", ""))
         self.assertEqual(second.command("status", "--name", "mail", "--quiet"), (1, "", ""))
         shown = json.loads(first.command("status", "--name", "mail", "--json")[1])
@@ -54,7 +54,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         first, second, _ = self.nodes
         code, _, err = first.command("wait", "--name", "mail", "--timeout", "200ms")
         self.assertEqual(code, harness.TRY_AGAIN)
-        self.assertIn("No machine has mail or waits for it", err)
+        self.assertIn("No machine is running mail or waiting to run it", err)
         self.wait_for("mail", first)
         code, out, err = second.command("wait", "--name", "mail")
         self.assertEqual((code, err), (0, ""))
@@ -62,13 +62,13 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual(first.command("wait", "--goose", "--name", "mail", "--quiet")[0], 0)
         code, _, err = second.command("wait", "--goose", "--name", "mail", "--timeout", "200ms")
         self.assertEqual(code, harness.TRY_AGAIN)
-        self.assertIn(f"mail is not on {second.address}", err)
+        self.assertIn(f"mail is still not on {second.address}", err)
 
     def test_handover_moves_a_name_and_not_the_goose(self):
         first, second, third = self.nodes
         self.wait_for("mail", first, second)
         self.assert_refused(first.command("handover", "--name", "mail", "--to", third.address), 1,
-                            f"{third.address} does not wait for mail")
+                            f"{third.address} is not a spare for mail")
         for words in ("--to", second.address), (first.address,):
             code, out, err = third.command("handover", "--name", "mail", *words)
             self.assertEqual((code, out, err), (0, f"mail is on {words[-1]}.\n", ""))
@@ -81,7 +81,8 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         def only(node, *options):
             return harness.call("only", "--node", node.address, "--name", "report", *options, "--",
                                 "sh", "-c", 'echo "$DUCK_NAME $DUCK_TOKEN ${DUCK_TERM-none}"')
-        self.assert_refused(only(first), harness.TRY_AGAIN, "no machine has report", "not run here")
+        self.assert_refused(only(first), harness.TRY_AGAIN, "did not run the command",
+                            "no machine is running or waiting for report")
         self.wait_for("report", first, second)
         token = self.book.holder("report").token
         self.assertEqual(only(first), (0, f"report {token} none\n", ""))
@@ -99,7 +100,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual((code, err), (0, ""))
         *moves, last = out.splitlines()
         self.assertEqual(len(moves), 3, out)
-        self.assertRegex(moves[0], rf"^\w moves from {self.nodes[0].address} to ")
+        self.assertRegex(moves[0], rf"^moving \w from {self.nodes[0].address} to ")
         self.assertEqual(sorted(re.findall(r"has (\d) service", last)), ["1", "2", "2"])
         self.assertEqual(sorted(self.machines().count(it.address) for it in self.nodes), [1, 2, 2])
         self.assertEqual(self.nodes[2].command("spread")[1], last + "\n")
@@ -128,9 +129,9 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
             self.assertEqual((code, err), (0, ""))
             return out.splitlines()[1:]
         last, before = harness.until("the goose has seen it", lambda: len(rows()) == 2 and rows())
-        self.assertRegex(last, rf"^{second.address} .* an operator moved it away from "
+        self.assertRegex(last, rf"^{second.address} .* an operator moved the service from "
                                rf"{first.address}: a new disk$")
-        self.assertRegex(before, rf"^{first.address} .* no machine had it$")
+        self.assertRegex(before, rf"^{first.address} .* the service was unassigned$")
         self.assertEqual(self.goose.command("handover")[0], 0)
         harness.until("the next goose knows it", lambda: any(
                self.ask(it, "/names/mail/history")["tenures"] for it in self.nodes
@@ -145,7 +146,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.wait_for("mail", first, second)
         code, out, err = second.command("cordon", first.address)
         self.assertEqual((code, err), (0, ""))
-        self.assertIn(f"\nalone stays on {first.address}, because no other machine waits for it\n",
+        self.assertIn(f"\nalone stays on {first.address} because it has no spare\n",
                       out)
         self.assertNotIn("mail", out)
         harness.until("mail has moved", lambda: self.book.holder("mail") and

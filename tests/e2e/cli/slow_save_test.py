@@ -68,7 +68,7 @@ class SlowSaveOfRun(RunTest):
         node = self.run_one("--once", "--grace", "2s", cmd=["true"], **PRELOAD,
                             SLOW_SAVE=slowness)
         self.assertEqual(node.wait(), 0, node.words())
-        self.assert_says(node, "starts after the next renewal")
+        self.assert_says(node, "waiting for the next lease renewal before starting the command")
 
     def test_does_not_save_the_command_when_the_keeper_dies(self):
         slowness = pathlib.Path(self.folder, "slowness")

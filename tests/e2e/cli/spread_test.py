@@ -39,7 +39,7 @@ class Spread(unittest.TestCase):
         late = 202, {"in_force": False, "detail": "x leaves localhost:1."}
         (code, out, err), asked = self.spread(before, after, on_move=lambda: late)
         self.assertEqual((code, err), (0, ""))
-        self.assertEqual(out, "x moves from localhost:1 to localhost:2\n"
+        self.assertEqual(out, "moving x from localhost:1 to localhost:2\n"
                               "localhost:1 has 2 services, localhost:2 has 1 service\n")
         self.assertEqual(asked.count("/names/x/handover"), 1)
         self.assertEqual(asked.count("/names/x/status"), 5, "it looks until the name has moved")
@@ -57,7 +57,7 @@ class Spread(unittest.TestCase):
                                         on_move=lambda: is_over.wait(harness.LIMIT),
                                         options=["--timeout", "200ms"])
         self.assertEqual(code, harness.TRY_AGAIN)
-        self.assertIn("x is still on localhost:1: its command has not ended yet", err)
+        self.assertIn("x is still stopping on localhost:1", err)
         self.assertIn("`duckduckgoose status --name x`", err)
 
 

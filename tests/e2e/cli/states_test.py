@@ -30,10 +30,11 @@ class StatesTest(ServiceTest):
 class States(StatesTest):
     def test_runs_only_while_its_check_succeeds(self):
         self.run_at(self.a.port, "--health", f"test -e {self.switch}", "--start-timeout", "1m")
-        self.until_state("starting", "its check has not succeeded yet")
+        self.until_state("starting", "its health check has not passed yet")
         self.assertEqual(harness.code_of(self.a, "GET", f"/names/{self.name}/goose"), 200)
         self.assertEqual(self.code_of_running(self.a), 503)
-        self.assertIn("it is still starting", self.until_findings("name_down", "name_alone"))
+        self.assertIn("the service is still starting",
+                      self.until_findings("name_down", "name_alone"))
         self.switch.touch()
         self.until_state("running")
         self.assertEqual([self.code_of_running(it) for it in (self.a, self.b)], [200, 503])
@@ -41,22 +42,22 @@ class States(StatesTest):
         self.assertIn(f"systemctl enable --now duckduckgoose@{self.name}",
                       self.until_findings("name_alone"))
         self.switch.unlink()
-        self.until_state("failing", "its check fails: exit code 1")
+        self.until_state("failing", "its health check is failing: exit code 1")
         self.assertEqual(self.code_of_running(self.a), 503)
         self.assertRegex(self.b.command("status")[1], f"{self.name}  {self.a.address}  failing ")
-        self.assertIn("\nit is failing: its check fails: exit code 1\n",
+        self.assertIn("\nit is failing: its health check is failing: exit code 1\n",
                       self.b.command("status", "--name", self.name)[1])
         self.assertIn('duckduckgoose_name_state{,state="failing"} 1\n', self.metrics(self.a))
         self.switch.touch()
         outage, = harness.until("the history has the outage", lambda: [
             it for service in self.ask(self.c, "/history?names")["names"]
             for it in service["tenures"][0].get("outages", []) if "until" in it])
-        self.assertEqual(outage["why"], "its check fails: exit code 1")
+        self.assertEqual(outage["why"], "its health check is failing: exit code 1")
 
     def test_fails_if_its_command_does_not_stay(self):
-        for command, why in (("exit 3", "its command has ended: exit code 3"),
-                             ("true", "its command ends at once"),
-                             ("sleep 1000 &", "its command goes to the background")):
+        for command, why in (("exit 3", "its command failed with exit code 3"),
+                             ("true", "its command exited immediately"),
+                             ("sleep 1000 &", "its command forked into the background")):
             runner = self.run_at(self.a.port, cmd=self.script(command))
             self.until_state("failing", why)
             runner.signal(signal.SIGTERM)
@@ -83,7 +84,7 @@ class States(StatesTest):
         self.started()
         self.assertLess(self.lines().count("try"), 6, "it has not waited for three more failures")
         self.until_machines("running", "aside")
-        self.assertIn("its command fails again and again", self.until_findings("name_unhealthy"))
+        self.assertIn("its command failed repeatedly", self.until_findings("name_unhealthy"))
 
     def test_other_words_are_a_note_and_another_kind_is_a_fault(self):
         self.run_at(self.a.port, cmd=["sleep", "1000"])
@@ -153,7 +154,7 @@ class Units(StatesTest):
         text = self.until_findings("runner_failed", "name_nowhere")
         self.assertIn(f"journalctl -u duckduckgoose@{self.name}", text)
         harness.until("the goose knows why", lambda: (
-            "its runner refuses its settings (exit code 78)"
+            "its runner rejected the configuration (exit code 78)"
             in self.b.command("status", "--name", self.name)[1]))
         self.assertIn("duckduckgoose_name_running{} 0\n", self.metrics(self.a))
         runner = self.start_unit("CMD=sleep 1000\n")
@@ -209,7 +210,7 @@ class Units(StatesTest):
         self.until_machines("running", "failed")
         code, out, _ = self.c.command("status", "--all", "--json")
         self.assertEqual(code, 1)
-        self.assertIn("its runner does not reach the node", out)
+        self.assertIn("its runner cannot connect to the node", out)
 
     def test_cordon_fails_if_the_runner_of_the_only_spare_has_failed_or_is_stopped(self):
         self.run_at(self.b.port, cmd=["sleep", "1000"])
@@ -217,7 +218,8 @@ class Units(StatesTest):
         self.end_unit(self.start_unit("CDM=sleep 1000\n"))
         code, _, err = self.b.command("cordon")
         self.assertEqual(code, 1, err)
-        self.assertIn(f"{self.a.address} is not taking it (its runner refuses its settings", err)
+        self.assertIn(f"{self.a.address} is not taking over (its runner rejected the configuration",
+                      err)
         spare = self.start_unit("CMD=sleep 1000\nDUCK_READY=false\n")
         self.until_machines("running", "aside")
         spare.signal(signal.SIGTERM)
@@ -290,11 +292,11 @@ class Disk(harness.ClusterTest):
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "none", node.data], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", node.data], check=True)
         harness.until("it is the goose", node.start().is_goose)
-        self.assertNotIn("no room", node.command("status", "--all")[1])
+        self.assertNotIn("no space left", node.command("status", "--all")[1])
         (node.data / "filling").write_bytes(bytes(shutil.disk_usage(node.data).free))
         code, out, _ = node.command("status", "--all")
         self.assertEqual(code, 1)
-        self.assertIn("has no room left on the disk with its data", out)
+        self.assertIn("has no space left on the disk that holds its data", " ".join(out.split()))
 
 
 if __name__ == "__main__":

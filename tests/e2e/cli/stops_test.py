@@ -70,7 +70,7 @@ class Hangup(harness.ClusterTest):
         node, terminal = self.in_terminal()
         os.close(terminal)
         self.assertEqual(node.wait(), 0, node.words())
-        self.assert_says(node, "this node stops; it stays a member")
+        self.assert_says(node, "shutting down; this node remains a member")
 
     def test_is_ignored_under_nohup(self):
         node, terminal = self.in_terminal("nohup")
@@ -90,7 +90,7 @@ class Hangup(harness.ClusterTest):
                 node.start(**variables)
                 harness.until("it is the goose", node.is_goose)
                 if "DUCK_ON_GOOSE" in variables:
-                    self.assert_says(node, "the on-goose hook has succeeded")
+                    self.assert_says(node, "the on-goose hook succeeded")
                 before = node.status()
                 # As `systemctl kill`, which sends it to all processes of the service.
                 everybody = node.process.pid, *processes.children(node.process.pid)
@@ -98,7 +98,7 @@ class Hangup(harness.ClusterTest):
                 for number in signal.SIGHUP, signal.SIGUSR1:
                     for pid in everybody:
                         os.kill(pid, number)
-                    self.assert_says(node, f"{number.name} does nothing to a node")
+                    self.assert_says(node, f"ignoring {number.name}: the node has no terminal")
                 self.assertTrue(node.is_goose())
                 self.assertEqual(node.status()["token"], before["token"])
                 self.assertEqual((node.process.pid, *processes.children(node.process.pid)),
@@ -136,7 +136,7 @@ class LeaveOnStop(harness.ClusterTest):
         left = [node for node in nodes if node is not goose]
         goose.signal(signal.SIGTERM)
         self.assertEqual(goose.wait(), 0, goose.words())
-        self.assert_says(goose, "has left its cluster")
+        self.assert_says(goose, "left the cluster")
         self.until_voters(left, 1)
         heir = self.until_one_goose(left)
         self.assertGreater(heir.status()["token"], token)
@@ -153,7 +153,7 @@ class LeaveOnStop(harness.ClusterTest):
         needed.signal(signal.SIGTERM)
         newcomers = [self.joined(goose), self.joined(goose)]
         self.assertEqual(needed.wait(), 0, needed.words())
-        self.assert_says(needed, "has left its cluster")
+        self.assert_says(needed, "left the cluster")
         self.until_voters([goose, *newcomers], 3)
 
     def test_is_cancelled_if_the_node_is_needed_after_all(self):
@@ -166,7 +166,7 @@ class LeaveOnStop(harness.ClusterTest):
             os.kill(pid, signal.SIGSTOP)
         needed.signal(signal.SIGTERM)
         self.assertEqual(needed.wait(), 0, needed.words())
-        self.assert_says(needed, "stays a member")
+        self.assert_says(needed, "this node is still a member")
         needed.start()
         self.until_one_goose([goose, needed])
         for pid in both:
@@ -178,7 +178,7 @@ class LeaveOnStop(harness.ClusterTest):
         cluster = node.status()["cluster_id"]
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0, node.words())
-        self.assert_says(node, "stays a member")
+        self.assert_says(node, "this node is still a member")
         node.start()
         harness.until("it is the goose again", node.is_goose)
         self.assertEqual(node.status()["cluster_id"], cluster)
@@ -191,7 +191,7 @@ class LeaveOnStop(harness.ClusterTest):
                 node.kill()
         last.signal(signal.SIGTERM)
         self.assertEqual(last.wait(), 0, last.words())
-        self.assert_says(last, "stays a member")
+        self.assert_says(last, "this node is still a member")
 
 
 def ask_ahead(node):

@@ -47,7 +47,8 @@ class Survey(SurveyTest):
         head, verdict, table = out.split("\n\n")
         self.assertTrue(head.startswith(f"GOOSE  {goose.address}  since 20"), head)
         self.assertIn("\nbecause ", head)
-        self.assertIn("\n3 of 3 voters, survives 1 failure; named by 3 of 3 nodes\n", head)
+        self.assertIn("\n3 of 3 voters, survives 1 failure; goose recognised by 3 of 3 nodes\n",
+                      head)
         self.assertIn(" in the last 24 h", head)
         self.assertEqual(verdict, "nothing is wrong")
         self.assertEqual(len(table.splitlines()), 4)
@@ -62,17 +63,43 @@ class Survey(SurveyTest):
         code, out, err = goose.command("status", "--all")
         self.assertEqual((code, err), (WRONG, ""))
         self.assertIn(f"\n1. {one.address} refused the connection", out)
-        self.assertIn(f"\n   type: DUCK_PORT={one.port} duckduckgoose\n", out)
+        self.assertIn("restart it with the same --data option", " ".join(out.split()))
+        self.assertNotIn("DUCK_PORT=", out, "without --data it would create a new cluster")
         two.kill()
         harness.until("there is no goose", lambda: not goose.is_goose())
         code, out, err = goose.command("status", "--all")
         self.assertEqual((code, err), (harness.TRY_AGAIN, ""))
         self.assertTrue(out.startswith("NO GOOSE  since 20"), out)
-        self.assertIn("knows no goose: 2 of 3 voters unreachable", out)
+        self.assertIn("sees no goose: 2 of 3 voters are unreachable", out)
         goose.kill()
         code, out, err = goose.command("status", "--all")
         self.assertEqual((code, err), (harness.NOBODY, ""))
         self.assertTrue(out.startswith("NO ANSWER"), out)
+
+    def test_suggests_a_start_command_only_if_it_would_find_the_state_file(self):
+        first, dead = self.first(), self.node()
+        dead.data = pathlib.Path(self.folder, "duckduckgoose", str(dead.port))
+        dead.data.parent.mkdir()
+        dead.start(DUCK_JOIN=first.address)
+        nodes = [first, dead, self.joined(first)]
+        self.until_voters(nodes, 3)
+        dead.kill()
+        self.until_one_goose([first, nodes[2]])
+
+        def advice():
+            env = harness.environment(XDG_STATE_HOME=self.folder)
+            code, out, err = harness.call("status", "--all", "--node", first.address, env=env)
+            self.assertEqual((code, err), (WRONG, ""), out)
+            return out
+
+        out = advice()
+        self.assertIn(f"\n   run: DUCK_PORT={dead.port} duckduckgoose\n", out)
+        self.assertNotIn("--data", out)
+        # The default directory now has the state file of a different node.
+        shutil.copy(first.data / "record", dead.data)
+        out = advice()
+        self.assertIn("restart it with the same --data option", " ".join(out.split()))
+        self.assertNotIn("DUCK_PORT=", out)
 
     def test_finds_the_others_if_the_node_of_this_machine_is_dead(self):
         nodes = self.cluster(3)
@@ -93,7 +120,7 @@ class Survey(SurveyTest):
         os.kill(duck.pid(), signal.SIGSTOP)
         _, found, answer = self.survey(None, "--node", goose.address, "--timeout", "1s")
         self.assertIn("unreachable", found)
-        self.assertIn("takes connections, but does not answer", answer["findings"][0]["what"])
+        self.assertIn("accepts connections but is not responding", answer["findings"][0]["what"])
 
     def test_finds_a_node_with_another_secret(self):
         own = pathlib.Path(self.folder, "third")
@@ -243,7 +270,7 @@ class WithFakeNode(SurveyTest):
             self.answer(first, 0)
             code, found, answer = self.survey(None, "--node", first.address, "--timeout", "500ms")
         self.assertEqual((code, found), (WRONG, {"unreachable"}))
-        self.assertIn("takes connections, but does not answer", answer["findings"][0]["what"])
+        self.assertIn("accepts connections but is not responding", answer["findings"][0]["what"])
         self.assertEqual([it.get("error") is None for it in answer["nodes"]].count(False), 1)
 
     def test_200_nodes_that_never_answer_cost_one_limit(self):

@@ -45,9 +45,10 @@ class Delay(TakeoverTest):
         command, _ = self.started()
         self.b.kill()
         self.until_line("term")
-        self.until_status(f"{self.b.address} has not confirmed that it has stopped there; free in ")
+        self.until_status(f"{self.b.address} has not confirmed that the service has stopped; "
+                          "another machine can take over in ")
         self.b.start(DUCK_PROMISE="2s")
-        self.until_status(f"it is still stopping on {self.b.address}")
+        self.until_status(f"waiting for the service to finish stopping on {self.b.address}")
         self.assertEqual(harness.code_of(self.b, "GET", f"/names/{self.name}/goose"), 503)
         self.assertTrue(alive(command))
         self.assertEqual(self.starts(), 1)
@@ -59,7 +60,7 @@ class Delay(TakeoverTest):
         self.two_runners("300s", "--stop-timeout", "1ms", cmd=self.stops_slowly())
         code, out, err = self.a.command("handover", "--name", self.name, "--timeout", "8s")
         self.assertEqual(code, 75, err)
-        self.assertIn("has not stopped yet. This waits for that, up to ", out)
+        self.assertIn("is still stopping; waiting up to ", out)
         self.switch.touch()
         self.started(2)
         self.assertIn("clean", self.lines())
@@ -81,10 +82,10 @@ class FailingHook(TakeoverTest):
         self.broken.touch()
         code, _, err = self.a.command("handover", "--name", self.name, "--timeout", "50s")
         self.assertEqual(code, 1, err)
-        self.assertIn(f"so no other machine gets {self.name}", err)
+        self.assertIn("so no other machine can take it over", err)
 
     def until_blocked(self):
-        self.until_status(f"type `systemctl stop duckduckgoose@{self.name}` there")
+        self.until_status(f"run `systemctl stop duckduckgoose@{self.name}`")
 
     def test_keeps_the_service_from_the_others_also_at_a_new_goose(self):
         self.until_blocked()
@@ -99,7 +100,8 @@ class FailingHook(TakeoverTest):
     def test_blocks_after_each_restart_of_its_runner_and_not_while_that_is_stopped(self):
         def restarted():
             runner = self.run_at(self.b.port, "--takeover-delay", "1s", "--on-duck", "false")
-            self.assert_says(runner, "may still run here, and no other machine gets it")
+            self.assert_says(runner, "might still be running here and no other machine can "
+                                     "take over")
             return runner
         self.until_blocked()
         self.holder.kill()
@@ -164,9 +166,9 @@ class Warm(TakeoverTest):
 class Refusals(harness.ClusterTest):
     def test_say_what_to_write(self):
         for words, code, text in (
-                (["--name", "db", "--takeover-delay", "301s"], 2, "is longer than 5 min"),
+                (["--name", "db", "--takeover-delay", "301s"], 2, "maximum takeover delay is 5m"),
                 (["--name", "db", "--takeover-delay", "9s", "--elector", "script:/bin/true"], 2,
-                 "write DUCK_GRACE"),
+                 "set DUCK_GRACE"),
                 (["--takeover-delay", "9s"], 2, "run --name NAME"),
                 (["--ready", "true"], 2, "run --name NAME")):
             self.assert_refused(harness.call("run", *words, "--", "true"), code, text)

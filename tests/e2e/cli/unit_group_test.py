@@ -83,7 +83,7 @@ class Follow(WithGroup):
         follow = self.start("follow")
         self.until_job(STOP_ONESHOT)
         self.units_are("inactive", "failed")
-        self.assert_ends(follow, harness.TRY_AGAIN, "web.service has ended: signal")
+        self.assert_ends(follow, harness.TRY_AGAIN, "web.service failed with result signal")
 
     def test_stops_the_others_when_systemd_refuses_a_start(self) -> None:
         self.units_are("active", "inactive")
@@ -279,21 +279,21 @@ class Option(unit_test.WithScript):
 
     def test_guards_its_unit_until_the_file_of_the_name_does(self) -> None:
         runner = self.runner("--unit", "web")
-        self.assert_says(runner, "waits for the node")
+        self.assert_says(runner, "waiting for the local node")
         runner.signal(signal.SIGTERM)
         runner.wait()
         self.assertEqual(guarded(self.runtime), {"web.service": []})
         self.assertEqual(self.jobs()[0], "daemon-reload")
         (NAMES / "web").write_text("UNIT=web")
-        self.assert_says(self.runner(), "waits for the node")
+        self.assert_says(self.runner(), "waiting for the local node")
         self.assertEqual(guarded(self.runtime), {})
 
     def test_refuses_and_leaves_no_guard(self) -> None:
         other = LOADED["DropInPaths"].replace("-web.conf", "-db.conf")
         oneshot = {"Type": "oneshot", "RemainAfterExit": "yes", "ExecStop": "{ path=down }"}
         for words, more, code, why in (
-                (["web", "--", "true"], {}, harness.USAGE, "does not go with a command"),
-                ([","], {}, harness.USAGE, "must name a service"),
+                (["web", "--", "true"], {}, harness.USAGE, "cannot be combined with a command"),
+                ([","], {}, harness.USAGE, "expected a systemd service"),
                 (["srv.mount,web"], {}, harness.USAGE, "two machines can mount"),
                 (["web"], {"DropInPaths": other}, harness.CONFIGURATION, "another service"),
                 (["web"], oneshot, harness.CONFIGURATION, "--takeover-delay")):

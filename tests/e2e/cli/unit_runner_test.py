@@ -57,7 +57,7 @@ class ShortRun(UnitRunnerTest):
         self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), harness.TRY_AGAIN)
 
     def test_counts_as_a_failed_start_if_the_unit_is_to_stay(self) -> None:
-        self.assert_says(self.start_permitted(), "no other machine waits for web")
+        self.assert_says(self.start_permitted(), "no other machine can take over web")
 
 
 class FailedStop(UnitRunnerTest):
@@ -142,7 +142,7 @@ class SecondServiceFile(UnitRunnerTest):
         other = Runner(self.folder, self.goose.port)
         self.nodes.append(other)
         other.start_for("web.bak", "--", "sleep", "infinity")
-        self.until_surveyed("findings", "the same unit for web and web.bak")
+        self.until_surveyed("findings", "the same systemd unit for web and web.bak")
 
 
 if __name__ == "__main__":

@@ -153,7 +153,7 @@ class Follow(WithScript):
     def test_fails_with_the_unit(self) -> None:
         self.unit_is("failed", Result="core-dump")
         self.assert_ends(self.start("follow"), harness.TRY_AGAIN,
-                         "web.service has ended: core-dump")
+                         "web.service failed with result core-dump")
 
     def test_stops_a_start_that_has_lost_its_processes(self) -> None:
         self.unit_is("activating")
@@ -163,8 +163,8 @@ class Follow(WithScript):
     def test_tells_why_systemd_refuses(self) -> None:
         self.on("start", "echo 'Unit web.socket is masked.' >&2; exit 1")
         follow = self.start("follow")
-        self.assert_ends(follow, harness.TRY_AGAIN, "has failed: Unit web.socket is masked.")
-        self.assertNotIn("does not answer", follow.words())
+        self.assert_ends(follow, harness.TRY_AGAIN, "` failed: Unit web.socket is masked.")
+        self.assertNotIn("is not responding", follow.words())
 
     def test_ends_without_an_answer_only_if_the_unit_has_no_process(self) -> None:
         self.group_has(7)
@@ -173,7 +173,7 @@ class Follow(WithScript):
         harness.until("it asks", lambda: len(self.calls()) > 1)
         self.assertRaises(subprocess.TimeoutExpired, follow.wait, 0.2)
         self.group_has()
-        self.assert_ends(follow, harness.TRY_AGAIN, "systemd does not answer")
+        self.assert_ends(follow, harness.TRY_AGAIN, "systemd is not responding")
 
 
 class End(WithScript):
@@ -199,7 +199,7 @@ class End(WithScript):
         (self.group / "cgroup.freeze").write_text("1")
         self.group_has(7)
         self.on("show", "exit 1")
-        self.assert_ends(self.start("end"), harness.TRY_AGAIN, "systemd does not answer")
+        self.assert_ends(self.start("end"), harness.TRY_AGAIN, "systemd is not responding")
         self.assertTrue(self.is_killed())
 
     def test_stops_a_start_that_has_lost_its_processes(self) -> None:
@@ -400,8 +400,8 @@ class Runs(WithRunner):
         self.assertEqual((self.home / "undone").read_text(), "undone\n" * 2)
 
     def test_refuses_a_start_without_the_name(self) -> None:
-        self.assert_says(self.runner(harness.free_port()), "waits for the node")
-        self.assert_refused(harness.call(*GUARD), 1, "starts only on the machine that has web")
+        self.assert_says(self.runner(harness.free_port()), "waiting for the local node")
+        self.assert_refused(harness.call(*GUARD), 1, "only on the active machine for service web")
 
     def test_refuses_a_start_while_the_name_is_given_away(self) -> None:
         first, second = self.goose, self.joined(self.goose)
@@ -475,13 +475,13 @@ class Runs(WithRunner):
         pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # as a reload does
         harness.until("the note goes", lambda: advice not in node.command(*survey)[1])
         self.unit_is("active", MainPID=os.getpid())
-        self.assert_says(runner, "is in another control group")
+        self.assert_says(runner, "is in a different control group")
 
     def test_refuses_a_unit_that_it_cannot_guard(self) -> None:
-        for lines, more, why in (("", {"DropInPaths": ""}, "would start web.service also without"),
-                                 ("", {"Type": "oneshot"}, "has no process"),
-                                 ("DUCK_ELECTOR=script:/bin/true", {}, "needs a node"),
-                                 ("DUCK_WARM=yes", {}, "--warm does not go with UNIT=")):
+        for lines, more, why in (("", {"DropInPaths": ""}, "could start web.service even when"),
+                                 ("", {"Type": "oneshot"}, "has no long-running process"),
+                                 ("DUCK_ELECTOR=script:/bin/true", {}, "requires a local node"),
+                                 ("DUCK_WARM=yes", {}, "--warm cannot be combined with UNIT=")):
             self.unit_is("inactive", **more)
             self.assert_ends(self.runner(harness.free_port(), lines), harness.CONFIGURATION, why)
         self.assertEqual(self.jobs(), ["daemon-reload"], "the files may have changed")

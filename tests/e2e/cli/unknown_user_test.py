@@ -30,7 +30,7 @@ class UnknownUser(secret_fixture.SecretTest):
             fake_runner.FakeRunner.say(line, type="runner", protocol=[1, 1], version="test",
                                        run="0" * 32, name="mail", priority=100)
             answer = json.loads(answers.readline())
-        self.assertIn("cannot see which user", answer.get("refused", "it has the name"))
+        self.assertIn("cannot identify the runner's user", answer.get("refused", "it has the name"))
 
 
 if __name__ == "__main__":
