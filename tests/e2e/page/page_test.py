@@ -19,13 +19,14 @@ class Page(PageTest):
         goose = self.until_one_goose(nodes)
         asked, other = (it for it in nodes if it is not goose)
         self.look_at(asked)
-        self.until_shown(f"{goose.address} is the goose", "founded the cluster",
+        self.until_shown(f"{goose.address} is the goose", "after the cluster was created.",
                          "This cluster survives 1 failure.", f"as seen by {asked.address}")
         os.kill(goose.pid(), signal.SIGKILL)
         next_goose = self.until_one_goose([asked, other])
         self.until_shown(f"{next_goose.address} is the goose",
-                         "died, and its keeper told the voters",
-                         f"{goose.address} is cut off. Now this cluster survives no failure.")
+                         f"ago) after the node on {goose.address} died.",
+                         f"{goose.address} is unreachable. This cluster cannot survive another",
+                         without=["reports:"])
         self.assertEqual(self.browser.errors(), [])
 
     def test_says_what_a_new_cluster_waits_for(self):
@@ -34,9 +35,9 @@ class Page(PageTest):
         node.start(DUCK_EXPECT=3, DUCK_JOIN=join)
         harness.until("it answers", node.status)
         self.look_at(node)
-        self.until_shown("There is no goose", f"{node.address} waits to found cluster default",
-                         f"missing: {second.address} (refused)", "To change something",
-                         without=["Machines", "What happened"])
+        self.until_shown("There is no goose", f"{node.address} reports: ",
+                         f"{second.address} (refused)", "This page is read-only",
+                         without=["Machines", "History"])
         self.assertEqual(self.browser.errors(), [])
 
     def test_says_that_a_cut_node_cannot_know_the_goose(self):
@@ -47,8 +48,8 @@ class Page(PageTest):
         self.until_shown(f"{goose.address} is the goose")
         for it in goose, other:
             it.kill()
-        self.until_shown(f"{asked.address} knows no goose",
-                         "2 of 3 voters unreachable", "cut off for", "No goose for")
+        self.until_shown(f"{asked.address} sees no goose",
+                         "2 of 3 voters", "unreachable for", "No goose for")
         self.assertEqual(self.run_in_page("document.querySelectorAll('.gap').length"), 1)
 
     def test_goes_to_another_node_when_its_own_one_dies(self):
@@ -60,10 +61,10 @@ class Page(PageTest):
         rest = [it for it in nodes if it is not goose]
         next_goose = self.until_one_goose(rest)
         self.until_shown(f"{next_goose.address} is the goose",
-                         f"{goose.address} does not answer any more")
+                         f"{goose.address} stopped responding, so you were redirected")
         for it in rest:
             it.kill()
-        self.until_shown("No machine answers", "was the goose", "What you see is old")
+        self.until_shown("Cannot reach the cluster", "was the goose", "This page is out of date")
         links = self.run_in_page("[...document.querySelectorAll('#moved a')].map((it) => it.href)")
         self.assertIn(f"http://{goose.address}/", links)
 
@@ -128,7 +129,7 @@ class Page(PageTest):
         self.until_shown("Cluster later", "new:1 is the goose")
         self.assertEqual(self.run_in_page("titles"), [])
         node.close()
-        self.until_shown("knows no goose", "has not heard of the newest one yet",
+        self.until_shown("sees no goose", "has not heard about the latest election",
                          without=[f"{goose['address']} is the goose"])
         other.say(**new | {"token": token + 2})
         self.until_shown("new:1 is the goose")
@@ -139,7 +140,7 @@ class Page(PageTest):
         for end in "/", "":
             node.asked.clear()
             self.browser.open(f"http://{node.address}{node.prefix}{end}")
-            self.until_shown("is the goose", "What happened", "as seen by")
+            self.until_shown("is the goose", "Machines", "History", "as seen by")
             links = self.run_in_page("[...document.querySelectorAll('footer a')]"
                                      ".map((it) => new URL(it.href).pathname)")
             self.assertEqual(links, [node.prefix + path for path in
@@ -163,16 +164,16 @@ class Page(PageTest):
             self.look_at(node)
             self.until_shown("is the goose", f"as seen by {node.address}")
             self.joined(node)
-            self.until_shown("does not vote")
+            self.until_shown("non-voter")
 
     def test_hands_out_commands_that_work(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         other = next(it for it in nodes if it is not goose)
         self.look_at(goose)
-        self.until_shown(f"{goose.address} is the goose", f"{other.address} votes, can take over")
+        self.until_shown(f"{goose.address} is the goose", f"{other.address} voter, can take over")
         self.run_in_page(f"document.querySelector('.name[title=\"{other.address}\"]').click()")
-        self.until_shown("Make it the goose")
+        self.until_shown("Make this machine the goose")
         command = self.run_in_page("document.querySelector('.panel code').innerText")
         self.run_in_page("document.querySelector('.panel .copy').click()")
         self.until_shown("Copied")
@@ -202,6 +203,27 @@ class Page(PageTest):
                    if it.get("role", {}).get("value") == "button"]
         self.assertTrue(buttons and all(buttons), "a screen reader cannot name a button")
 
+    def test_explains_an_election_by_its_code_whatever_the_wording(self):
+        node = self.fake_node()
+        last = node.history["tenures"][0]
+        before = last | {"token": last["token"] - 1, "goose": {"id": "0" * 16, "address": "old:1"}}
+        coded = "ago) after old:1 stopped responding."
+        for code, cause, extra, words in (
+            ("promise_ran_out", "no contact with the goose old:1 for 1.0 s", "", coded),
+            ("promise_ran_out", "the previous goose, old:1, did not respond for 1.0 s", "", coded),
+            ("promise_ran_out", "other:1 is gone", "", "ago): other:1 is gone."),
+            ("from_the_future", "old:1 flew south", "", "ago): old:1 flew south."),
+            ("handover", "old:1 left", "; a twin exists", "reports: old:1 left; a twin exists."),
+        ):
+            with self.subTest(cause):
+                causes = {"cause_code": code, "cause": cause}
+                node.history = node.history | {"tenures": [last | causes, before]}
+                node.status |= causes | {"cause": cause + extra}
+                self.look_at(node)
+                self.until_shown(words)
+                self.run_in_page("document.querySelector('.tenure.now').click()")
+                self.until_shown(cause)
+
     def test_fits_with_two_hundred_nodes(self):
         node = self.fake_node()
         first = node.status["members"][0]
@@ -212,7 +234,7 @@ class Page(PageTest):
         node.status |= {"members": members[:69], "observers": 195,
                         "voters": 5, "voters_connected": 5, "tolerates": 2}
         self.look_at(node)
-        self.until_shown("This cluster survives 2 failures.", "195 more machines do not vote")
+        self.until_shown("This cluster survives 2 failures.", "195 more non-voting machines")
         for width in 320, 390, 1280:
             self.browser.look_like(width, 800)
             self.assertLessEqual(self.run_in_page("document.scrollingElement.scrollWidth"), width)

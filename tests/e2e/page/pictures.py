@@ -77,7 +77,7 @@ def play(a, b, c):
 def take_picture(chromium, url, path):
     chromium.look_like(WIDTH, 800, scale=SCALE)
     chromium.open(url)
-    harness.until("the page shows the outage", lambda: "was on no machine" in chromium.text())
+    harness.until("the page shows the outage", lambda: "was down for" in chromium.text())
     height = chromium.run("$('machines').offsetTop") - 10
     chromium.look_like(WIDTH, height, scale=SCALE)
     chromium.picture(path)

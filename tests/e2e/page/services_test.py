@@ -50,8 +50,8 @@ class ServicesTest(PageTest):
 class Services(ServicesTest):
     def test_are_the_subject_only_if_there_are_some(self):
         node = self.show(service("web", vips=["10.0.0.7"]), service("mail"), service("db"))
-        self.until_look("good", "All 3 services run", "a is the goose since",
-                        "web 10.0.0.7 runs on a for 2 h spares: b and c")
+        self.until_look("good", "All 3 services are running", "a is the goose. It was elected at",
+                        "web 10.0.0.7 running on a for 2 h spares: b and c")
         node.names = {"names": []}
         self.until_shown("a is the goose", without=["ervice"])
         self.assertEqual(self.browser.errors(), [])
@@ -61,14 +61,14 @@ class Services(ServicesTest):
         nowhere = {"goose": None, "state": None, "waiting": []}
         for changes, look, *parts in (
             ({"state": "failing", "why": bad}, "bad", f"web is failing on a: {bad}."),
-            ({"free_in_ms": 900, "state": None}, "bad", "web is on no machine: a is silent."),
-            (nowhere | {"cause": bad}, "bad", f"web is on no machine: {bad}."),
+            (nowhere, "bad", "web is down: waiting for a machine to take over."),
+            (nowhere | {"cause": bad}, "bad", f"web is down: {bad}."),
             ({"state": "starting", "state_ms": 9000}, "warn", "web is starting on a."),
-            ({"differs": True}, "warn", "but 1 is at risk", "web has another address"),
+            ({"differs": True}, "warn", "but 1 is at risk", "web is configured inconsistently"),
             ({"machines": [B | {"state": "failed", "why": bad}]}, "warn",
-             f"web has a failed runner on b: {bad}.", "spares: c failed: b"),
+             f"web has a failed runner on b: {bad}.", "spares: c runner failed: b"),
             ({"machines": [B | {"state": "aside", "why": bad}, C | {"state": "stopped"}]}, "warn",
-             "web has no spare", f"aside: b ({bad}) stopped: c"),
+             "web has no spare", f"standing aside: b ({bad}) runner stopped: c"),
         ):
             with self.subTest(changes):
                 self.show(service("mail"), service("web", **changes))
@@ -76,11 +76,30 @@ class Services(ServicesTest):
                 self.assertIn("c8322b", self.run_in_page("$('icon').href"))
                 self.assertEqual(self.run_in_page("document.images.length"), 0)
 
+    def test_say_what_a_takeover_is_waiting_for(self):
+        delay = {"goose": None, "delay_ms": 10000}
+        for changes, words in (
+            (delay, "waiting 6 s more for the takeover delay."),
+            (delay | {"stopping": A},
+             "a has not confirmed the stop; waiting 6 s more for the takeover delay."),
+            ({"delay_ms": 10000}, "a is not responding; waiting 6 s more for the takeover delay."),
+            ({}, "a is not responding; waiting 6 s more for its lease to expire."),
+            ({"goose": None}, "waiting 6 s more for any previous lease to expire."),
+        ):
+            with self.subTest(changes):
+                self.show(service("stack", state=None, free_in_ms=5400, **changes))
+                self.until_look("bad", f"stack is down: {words}")
+
+    def test_share_a_line_if_they_have_the_same_problem(self):
+        self.show(*(service(it, state="failing", waiting=[]) for it in ("db", "web")))
+        self.until_shown("No services are running", "db and web are failing on a.",
+                         "db and web have no spare")
+
     def test_look_well_without_a_fault(self):
         for changes, *parts in (
             ({"state": None, "state_ms": None}, "web is on a", "state unknown"),
             ({"state": "later", "machines": [B | {"state": "later"}]}, "unknown spares: b and c"),
-            ({"machines": [B | {"state": "stopped"}]}, "spares: c stopped: b"),
+            ({"machines": [B | {"state": "stopped"}]}, "spares: c runner stopped: b"),
             ({"state": "starting", "state_ms": 0}, "web is starting"),
         ):
             with self.subTest(changes):
@@ -89,38 +108,40 @@ class Services(ServicesTest):
         node = self.show(service("web", waiting=[]))
         self.until_shown("web has no spare")
         node.say(voters=1, voters_connected=1, members=node.status["members"][:1])
-        self.until_look("good", "web runs on a", without=["no spare"])
+        self.until_look("good", "web is running on a", without=["no spare"])
 
     def test_have_no_spare_that_cannot_take_over(self):
         node = self.show(service("web"))
         self.until_shown("spares: b and c")
         a, b, c = node.status["members"]
         node.say(members=[a, b, c | {"connected": False}], voters_connected=2, tolerates=0)
-        self.until_look("warn", "one more failure ends the majority", "spares: none cut off: c")
+        self.until_look("warn", "would lose its quorum", "spares: none unreachable: c")
         node.say(members=[a | {"voter": False}, b, c | {"connected": False}])
-        self.until_shown("spares: b cut off: c")
+        self.until_shown("spares: b unreachable: c")
 
     def test_are_not_known_without_a_fresh_list(self):
         node = self.show(service("web"))
-        self.until_shown("web runs on a")
+        self.until_shown("web is running on a")
         names, node.names = node.names, None
-        self.until_look("warn", "not known if the services run", "web was on a spares: unknown")
+        self.until_look("warn", "Service status is unknown", "web last seen on a spares: unknown")
         node.names = names
-        self.until_look("good", "web runs on a")
+        self.until_look("good", "web is running on a")
         node.say(goose=None)
-        self.until_shown("No service runs without a goose", "web was on a", without=["runs on"])
+        self.until_shown("Services cannot run without a goose", "web last seen on a",
+                         without=["running on"])
 
     def test_have_their_moves_and_outages_told(self):
         first = {"goose": C, "token": 6, "from": at("00:00"), "cause": "", "cause_code": "free"}
-        last = {"goose": A, "token": 7, "from": at("10:00"), "gap_ms": 2500, "cause": "c:1 died"}
+        last = {"goose": A, "token": 7, "from": at("10:00"), "gap_ms": 2500,
+                "cause": "c:1 fell silent", "cause_code": "silent"}
         node = self.show(service("web"), service("mail"), past=[
             {"name": it, "tenures": [last, first]} for it in ("web", "mail")])
-        self.until_shown("mail and web moved to a after 2.5 s on no machine, because c died.",
-                         "mail and web started on c.", "was on no machine for 2.5 s")
+        self.until_shown("mail and web moved to a after c stopped responding. Downtime: 2.5 s.",
+                         "mail and web started on c.", "was down for 2.5 s")
         outage = {"from": at("20:00"), "until": at("20:42"), "why": "its check fails"}
         node.history["names"][0]["tenures"][0] = last | {"outages": [outage]}
         node.names = {"names": [service("web", state_ms=0), service("mail")]}
-        self.until_shown("web failed on a for 42 s, because its check fails.",
+        self.until_shown("web failed on a for 42 s: its check fails.",
                          "web was failing on a for 42 s")
         self.assertEqual(self.run_in_page("document.querySelectorAll('#lanes .gap').length"), 3)
 
@@ -144,8 +165,8 @@ class Disabled(ServicesTest):
         self.show(service("web"), service("mail"),
                   disabled("db", machines=[B | {"state": "failed", "why": "it crashed"}]),
                   past=[{"name": "db", "tenures": [self.FIRST]}])
-        self.until_look("good", "2 services run; db is disabled", "db disabled since",
-                        "db was disabled: \u201c<b>restore\u201d",
+        self.until_look("good", "2 services are running; db is disabled", "db disabled since",
+                        "db was disabled. Reason: \u201c<b>restore\u201d",
                         "duckduckgoose enable db --node b:1", without=["enable web"])
         self.assertEqual((self.count(self.RED), self.count("#lanes .off")), (0, 1))
         self.show(disabled("db"), disabled("web"))
@@ -160,9 +181,9 @@ class Disabled(ServicesTest):
         held = {"goose": A, "token": 7, "cause": None}
         for changes, look, words in (
             (held | {"state": "stopping"}, "warn", "still stopping on a"),
-            (held | {"free_in_ms": 900}, "warn", "possibly still running on a"),
-            ({"stopping": A, "cause": "fix it"}, "bad", "possibly still running on a: fix it."),
-            ({}, "warn", "possibly still running: the stop has not been confirmed"),
+            (held | {"free_in_ms": 900}, "warn", "might still be running on a: a is not"),
+            ({"stopping": A, "cause": "fix it"}, "bad", "might still be running on a: fix it."),
+            ({}, "warn", "might still be running: the stop has not been confirmed"),
         ):
             with self.subTest(changes):
                 self.show(service("web"), disabled("db", stopped=False, **changes))
@@ -181,7 +202,7 @@ class Disabled(ServicesTest):
                 self.show(service("db"), past=[{"name": "db", "tenures": [last, self.FIRST]}],
                           periods=[{"name": "db", "from": at(begin), "until": at(end)}
                                    for begin, end in periods])
-                self.until_look("good", "db was disabled", "db started on a")
+                self.until_look("good", "db was disabled", "db started on a after being enabled.")
                 self.assertEqual((self.count("#lanes .gap"), self.count("#lanes .off")), (gaps, 1))
                 self.assertEqual(self.count(self.RED) > 0, gaps > 0)
 
@@ -199,7 +220,7 @@ class RealService(ServicesTest, ServiceTest):
         self.assertEqual(self.count(Disabled.RED), 0)
         words = shlex.split(self.run_in_page("document.querySelector('#commands code').innerText"))
         self.assertEqual(harness.call(*words[1:])[0], 0)
-        self.until_shown(f"{self.name} runs on", f"{self.name} was disabled",
+        self.until_shown(f"{self.name} running on", f"{self.name} was disabled",
                          without=["duckduckgoose enable"])
         self.assertEqual(self.browser.errors(), [])
 

@@ -1,26 +1,24 @@
-// "What happened": the timelines as words, the newest first.
+// The History section: the timelines as sentences, newest first.
 
 const changesShown = 8, changesMost = 100;
 const together = 10 * second;  // Services that do the same within this time share a line.
 
-/// The news in a span of a service: [verb and machine, cause]. Nothing: the next tenure tells it.
+/// What a span says that its service or machine did. Falsy: the next tenure reports it.
 function deedOf(span) {
-  if (span.isDisabled) return ["disabled"];
-  if (span.gap && !span.goose) return span.to === null && ["stopped running", span.cause];
-  const machine = short(nameOf(span.goose));
-  if (span.gap) return [`failed on ${machine}`, span.cause];
-  // Nobody needs a reason for the very first start.
-  return [`${span.isMove ? "moved to" : "started on"} ${machine}`,
-          (span.cause_code !== "free" || span.gap_ms) && span.cause];
+  if (span.isDisabled) return "disabled";
+  if (span.gap && !span.goose) return span.service && span.to === null && "went down";
+  if (!span.service) return "became the goose";
+  const verb = span.gap ? "failed on" : span.isMove ? "moved to" : "started on";
+  return `${verb} ${short(nameOf(span.goose))}`;
 }
 
 /// The changes, each with the `names` of its services, or none for a new goose.
 function changesOf(spans) {
   const changes = [];
   for (const it of [...spans].sort((a, b) => b.from - a.from)) {
-    const deed = it.service ? deedOf(it) : !it.gap && ["became the goose", it.cause];
+    const deed = deedOf(it);
     if (!deed) continue;
-    const key = JSON.stringify([deed, it.because, it.gap && it.to === null]);
+    const key = JSON.stringify([deed, explained(it), it.gap && it.to === null]);
     const same = it.service && changes.find((change) => change.key === key
       && change.from - it.from < together && !change.names.includes(it.service));
     const ms = it.gap ? it.to && it.to - it.from : it.gap_ms ?? 0;
@@ -31,7 +29,7 @@ function changesOf(spans) {
     } else if (changes.length === changesMost) {
       break;
     } else {
-      changes.push({ ...it, key, to: 0, deed: deed[0], cause: deed[1], ms, names: [it.service],
+      changes.push({ ...it, key, to: 0, deed, ms, names: [it.service],
                      isGuess: it.about?.includes("gap_ms") });
     }
   }
@@ -39,14 +37,14 @@ function changesOf(spans) {
 }
 
 function wordsOf(change) {
-  const { service, gap, ms, deed } = change;
+  const { service, gap, ms, deed, names } = change;
   const length = `${change.isGuess ? "up to " : ""}${rough(ms)}`;
-  const outage = gap ? ` ${deed}${ms ? ` for ${length}` : ""}`
-    : ms >= gapShown && ` after ${length} ${service ? "on no machine" : "without one"}`;
-  return [make("b", {}, service ? listed(change.names.sort(byName)) : short(nameOf(change.goose))),
-          change.isDisabled && (change.names.length > 1 ? " were" : " was"),
-          !gap && ` ${deed}`, outage && make("span", { className: "bad" }, outage),
-          becauseOf(change)];
+  const red = (text) => make("span", { className: "bad" }, text);
+  const subject = make("b", {}, service ? listed(names.sort(byName)) : short(nameOf(change.goose)));
+  if (gap) return [subject, red(` ${deed}${ms ? ` for ${length}` : ""}`), explained(change)];
+  return [subject, change.isDisabled && ` ${agree("was", names.length)}`, ` ${deed}`,
+          explained(change),
+          ms >= gapShown && red(` ${service ? "Downtime:" : "No goose for"} ${length}.`)];
 }
 
 function drawChanges(spans) {
@@ -59,7 +57,7 @@ function drawChanges(spans) {
                   make("td", {}, dayOf(it.from)), make("td", {}, clock.format(it.from)),
                   make("td", {}, wordsOf(it)));
     });
-    return firstOf("earlier", rows, changesShown, "earlier changes",
+    return firstOf("earlier", rows, changesShown,
                    (part) => make("table", {}, make("tbody", {}, part)));
   });
 }

@@ -8,40 +8,40 @@ function commandsFor(state, member) {
   return commands([
     isGoose && ["Make another machine the goose", `duckduckgoose handover ${node}`],
     !isGoose && member.voter && !member.cordoned && !isCut(state, member)
-      && ["Make it the goose", `duckduckgoose handover ${name} ${node}`],
-    member.cordoned ? ["Let it be the goose again", `duckduckgoose uncordon ${name} ${node}`]
-      : ["Keep it from being the goose, to patch it", `duckduckgoose cordon ${name} ${node}`],
-    ["Remove it for ever", `duckduckgoose remove ${name} ${node}`],
+      && ["Make this machine the goose", `duckduckgoose handover ${name} ${node}`],
+    member.cordoned ? ["Uncordon after maintenance", `duckduckgoose uncordon ${name} ${node}`]
+      : ["Cordon (drain) for maintenance", `duckduckgoose cordon ${name} ${node}`],
+    ["Remove permanently", `duckduckgoose remove ${name} ${node}`],
   ]);
 }
 
 /// What a node says of itself, if it is no usual duck.
-const ownRoles = { waiting: "is in no cluster yet", joining: "joins",
-                   restarting: "may not vote yet", removed: "was removed",
-                   witness: "votes, is never the goose" };
+const ownRoles = { waiting: "not in a cluster yet", joining: "joining",
+                   restarting: "restarted, cannot vote yet", removed: "removed",
+                   witness: "witness (votes only)" };
 
 /// What a machine is now, as [look, words].
 function roleOf(state, member, came) {
-  if (!member) return ["dim", "not in the cluster now"];
+  if (!member) return ["dim", "no longer in the cluster"];
   if (isCut(state, member)) {
     const isHeard = member.heard_ms !== undefined;
-    return ["bad", "cut off", ...(isHeard ? [" for ", since(came - member.heard_ms)] : [])];
+    return ["bad", "unreachable", ...(isHeard ? [" for ", since(came - member.heard_ms)] : [])];
   }
   if (member.mode === "goose") return ["now", "goose"];
   const own = member.id === state.id && ownRoles[state.role];
   if (own) return ["dim", own];
-  if (member.cordoned) return ["warn", `${member.voter ? "votes, " : ""}may not be the goose`];
-  return ["dim", member.voter ? "votes, can take over" : "does not vote"];
+  if (member.cordoned) return ["warn", `${member.voter ? "voter" : "non-voter"}, cordoned`];
+  return ["dim", member.voter ? "voter, can take over" : "non-voter"];
 }
 
 function panelOf(state, member) {
   const isMe = member.id === state.id;
   return make("div", { className: "panel", id: `panel-${member.id}` },
     make("p", {}, make("b", {}, member.address),
-         ` runs ${member.version ?? "an unknown version"}. `,
-         isMe ? "It shows you this page." : linkTo(member.address, "See the cluster as it does")),
+         ` is running ${member.version ? `version ${member.version}` : "an unknown version"}. `,
+         isMe ? "It is serving this page." : linkTo(member.address, "Open its web UI")),
     member.trouble && make("p", { className: "bad" },
-                           `${state.address} has no link to it: ${member.trouble}.`),
+                           `${state.address} cannot connect to it: ${member.trouble}.`),
     commandsFor(state, member));
 }
 
@@ -80,7 +80,7 @@ function drawMachines(state, members, came, spans, view) {
   const rest = folded.map((it) => it.address).sort(byName);
   show("others", rest, () => rest.length > 0 && make("details", { id: "folded" },
     make("summary", { id: "folded-title" },
-         `${rest.length} more machines do not vote, and are connected`),
+         `${rest.length} more non-voting machines, all connected`),
     make("ul", { className: "names" }, ...rest.map((it) => make("li", {}, linkTo(it))))));
 }
 
@@ -99,10 +99,10 @@ function drawCommands(state, all) {
   const node = `--node ${quoted(state.address)}`;
   show("commands", [commandToAdd(state), state.voters > 1, hasServices, disabled], () => commands([
     ...disabled.map((it) => [`Enable ${it}`, `duckduckgoose enable ${quoted(it)} ${node}`]),
-    hasServices && ["Ask all machines what is wrong", `duckduckgoose status --all ${node}`],
+    hasServices && ["Check all machines for problems", `duckduckgoose status --all ${node}`],
     state.voters > 1 && ["Make another machine the goose", `duckduckgoose handover ${node}`],
-    ["Add a machine: start this on it", commandToAdd(state)],
-    ["Ask all machines what happened", `duckduckgoose history --since 24h ${node}`],
-    ["See the cluster in a terminal", `duckduckgoose status ${node}`],
+    ["Add a machine (run this on it)", commandToAdd(state)],
+    ["Show the history from all machines", `duckduckgoose history --since 24h ${node}`],
+    ["Show the status in a terminal", `duckduckgoose status ${node}`],
   ]));
 }

@@ -3,6 +3,10 @@
 const servicesShown = 12;
 let showsAll = false;  // The reader wants to see more than `servicesShown`.
 
+/// The reasons why a machine is not a spare, by its `role`.
+const absences = { failed: "runner failed", aside: "standing aside", stopped: "runner stopped",
+                   unreachable: "unreachable" };
+
 /// Two lines of a lane: a fact, and a smaller remark.
 const cell = (look, fact, ...remark) => make("div", { className: "cell" },
   make("span", { className: look }, fact), " ", make("small", { className: "dim" }, ...remark));
@@ -13,16 +17,16 @@ function serviceLane(service, track) {
     : phase === "unknown" ? "state unknown"
     : began && phase !== "doubted" && ["for ", since(began)];
   // A reason has room only if a single machine stands aside.
-  const remarks = ["failed", "aside", "stopped", "cut off"].map((role) => {
+  const remarks = Object.entries(absences).map(([role, label]) => {
     const machines = listed(machinesIn(others, role));
     const why = role === "aside" && others.find((it) => it.machine === machines)?.why;
     return machines && make("div", { className: role === "failed" && !disabled ? "bad" : "" },
-                            `${role}: ${machines}`, why && ` (${short(why)})`);
+                            `${label}: ${machines}`, why && ` (${short(why)})`);
   });
   return make("li", { className: "lane" },
     cell("service", name, listed(service.vips ?? []),
-         service.differs && make("span", { className: "bad" }, " differs")),
-    cell(service.look, service.words.replace(/^is /, ""), length),
+         service.differs && make("span", { className: "bad" }, " config mismatch")),
+    cell(service.look, service.status, length),
     disabled ? cell("dim", inQuotes(disabled.because) ?? "no reason given", remarks)
       : cell(spares.length === 0 && findings.length > 0 ? "warn" : "dim",
              `spares: ${phase === "doubted" ? "unknown" : listed(spares) || "none"}`, remarks),

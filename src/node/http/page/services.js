@@ -44,7 +44,8 @@ function othersFor(service) {
   const all = new Map([...service.waiting ?? [], ...service.machines ?? []]
     .filter((it) => it.id !== service.goose?.id).map((it) => [it.id, it]));
   return [...all.values()].map((it) => {
-    const role = members.some((member) => member.id === it.id && isCut(state, member)) ? "cut off"
+    const isUnreachable = members.some((member) => member.id === it.id && isCut(state, member));
+    const role = isUnreachable ? "unreachable"
       : ["waiting", "aside", "failed", "stopped"].includes(it.state) ? it.state
         : waiting.has(it.id) ? "waiting" : "unknown";
     return { machine: short(nameOf(it)), role, why: it.why };
@@ -54,56 +55,70 @@ function othersFor(service) {
 const machinesIn = (others, role) =>
   others.filter((it) => it.role === role).map((it) => it.machine);
 
+/// What the goose is waiting for before it reassigns a service, or undefined if it is not waiting.
+function waitOf({ goose, stopping, free_in_ms: left, delay_ms: delay }) {
+  if (left === undefined) return undefined;
+  const holder = stopping ?? goose;
+  const problem = holder
+    ? `${nameOf(holder)} ${stopping ? "has not confirmed the stop" : "is not responding"}; ` : "";
+  const time = left < minute ? `${Math.max(1, Math.ceil(left / second))} s` : rough(left);
+  const what = delay ? "for the takeover delay"
+    : holder ? "for its lease to expire" : "for any previous lease to expire";
+  return `${problem}waiting ${time} more ${what}`;
+}
+
 /// A disabled service is a problem only until its stop is confirmed. `phase` is "disabled" after
 /// that, "stopping" while its machine is stopping it, and otherwise "unconfirmed".
 function judgedDisabled(service) {
   const { goose, stopping, disabled } = service;
   const base = { ...service, others: othersFor(service), spares: [], findings: [] };
-  if (disabled.stopped) return { ...base, phase: "disabled", look: "dim", words: "is disabled" };
+  if (disabled.stopped) return { ...base, phase: "disabled", look: "dim", status: "disabled" };
   const holder = stopping ?? goose;
-  const where = holder ? ` on ${short(nameOf(holder))}` : "";
   // Without a holder, `cause` only repeats that the service is disabled.
   const cause = holder && service.cause;
   const isStopping = goose && !stopping && !cause && service.free_in_ms === undefined;
-  const words = `is disabled, but ${isStopping ? "still stopping" : "possibly still running"}`;
+  const status = `disabled, but ${isStopping ? "still stopping" : "might still be running"}` +
+    (holder ? ` on ${short(nameOf(holder))}` : "");
   const isRecent = Date.now() - timeOf(disabled.since) < startMost;
   const look = cause ? "bad" : isRecent ? "" : "warn";
-  const why = isStopping ? service.why : cause ?? "the stop has not been confirmed yet";
-  return { ...base, phase: isStopping ? "stopping" : "unconfirmed", look, words: words + where,
-           findings: look ? [[look, words + where, why]] : [] };
+  const why = isStopping ? service.why
+    : cause ?? waitOf(service) ?? "the stop has not been confirmed yet";
+  return { ...base, phase: isStopping ? "stopping" : "unconfirmed", look, status,
+           findings: look ? [[look, "is", status, why]] : [] };
 }
 
-/// A service as the page shows it. `phase` is its state, or "nowhere". Each of its `findings` is
-/// [look, words, why], where the words follow the name of the service.
+/// A service as the page shows it. `phase` is its state, or "down". `status` completes the sentence
+/// "NAME is ...". Each of its `findings` is [look, verb, rest of the sentence, why].
 function judged(service) {
   if (service.disabled) return judgedDisabled(service);
   const { goose, cause, why } = service;
   const machine = goose && short(nameOf(goose));
-  const phase = !goose || cause || service.free_in_ms !== undefined ? "nowhere"
+  const phase = !goose || cause || service.free_in_ms !== undefined ? "down"
     : ["starting", "running", "failing", "stopping"].includes(service.state) ? service.state
       : service.leaves ? "stopping" : "unknown";
   const others = othersFor(service);
   // Only a goose moves a service. If the vote of this machine is needed, its death leaves no goose.
-  const isNeeded = phase !== "nowhere" && state.tolerates === 0
+  const isNeeded = phase !== "down" && state.tolerates === 0
     && members.some((it) => it.id === goose.id && it.voter);
   const [waiting, failed] = ["waiting", "failed"].map((role) => machinesIn(others, role));
   const spares = cause || isNeeded ? [] : waiting;
   const needsSpare = members.length > 1 && (waiting.length > 0 || !service.spare_optional);
   const isSlow = ["starting", "stopping"].includes(phase) && Date.now() - service.began > startMost;
-  const words = phase === "nowhere" ? "is on no machine" : phase === "unknown" ? `is on ${machine}`
-    : `${phase === "running" ? "runs" : `is ${phase}`} on ${machine}`;
-  const look = ["nowhere", "failing"].includes(phase) ? "bad" : isSlow ? "warn" : "";
-  const silent = goose ? `${machine} is silent` : "no machine has taken it yet";
+  const status = phase === "down" ? phase
+    : phase === "unknown" ? `on ${machine}` : `${phase} on ${machine}`;
+  const look = ["down", "failing"].includes(phase) ? "bad" : isSlow ? "warn" : "";
+  const whyDown = cause ?? waitOf(service) ?? "waiting for a machine to take over";
   const findings = [
-    look && [look, words, phase === "nowhere" ? cause ?? silent : why],
-    failed.length > 0 && ["bad", `has a failed runner on ${listed(failed)}`,
+    look && [look, "is", status, phase === "down" ? whyDown : why],
+    failed.length > 0 && ["bad", "has", `a failed runner on ${listed(failed)}`,
                           others.find((it) => it.role === "failed").why],
-    service.differs && ["bad", "has another address or kind of service on some machines"],
-    phase !== "nowhere" && spares.length === 0 && needsSpare && ["warn", "has no spare",
-      waiting.length > 0 ? "one more failure ends the majority"
-        : "no other machine waits for it"],
+    service.differs && ["bad", "is", "configured inconsistently",
+                        "the virtual IP, takeover delay or kind of service varies by machine"],
+    phase !== "down" && spares.length === 0 && needsSpare && ["warn", "has", "no spare",
+      waiting.length > 0 ? "the cluster would lose its quorum if the active machine failed"
+        : "no other machine is ready to take over"],
   ].filter(Boolean);
-  return { ...service, machine, phase, words, look, others, spares, findings };
+  return { ...service, phase, status, look, others, spares, findings };
 }
 
 /// The services, the worst first. Without a fresh list the page only says where they were. A page
@@ -113,8 +128,8 @@ function servicesNow(isKnown) {
   const all = services ?? running?.map((it) => ({ name: it.name, goose: it.tenures[0].goose }));
   const doubted = (it) => ({
     ...it, phase: "doubted", look: "dim", others: [], spares: [], findings: [],
-    words: it.disabled?.stopped ? "was disabled"
-      : `was on ${it.goose ? short(nameOf(it.goose)) : "no machine"}` });
+    status: it.goose ? `last seen on ${short(nameOf(it.goose))}`
+      : it.disabled ? "was disabled" : "was down" });
   const rank = (it) => it.look === "bad" ? 0 : it.look === "warn" ? 1
     : it.findings[0] ? 2 : it.disabled ? 3 : 4;
   return (all ?? []).map(isKnown ? judged : doubted)

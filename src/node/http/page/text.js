@@ -52,7 +52,12 @@ function dayOf(time) {
   const before = new Date(midnight - 12 * hour).setHours(0, 0, 0, 0);
   return time >= before ? "yesterday" : date.format(time);
 }
-const when = (time, as = clock) => `${dayOf(time)} ${as.format(time)}`;
+
+/// "05:45", "05:45 yesterday", "05:45 on Mon 21 Dec"
+function when(time, as = clock) {
+  const name = dayOf(time);
+  return as.format(time) + ({ today: "", yesterday: " yesterday" }[name] ?? ` on ${name}`);
+}
 
 /// A time span that ends now. tick() keeps it right, and a screen reader does not say it each time.
 function since(time) {
@@ -84,11 +89,11 @@ function show(id, facts, draw) {
   if (focus) $(focus)?.focus({ preventScroll: true });
 }
 
-/// The first `most` of `items`, and the others behind a line that says how many `more` there are.
-const firstOf = (id, items, most, more, wrap) => [
+/// The first `most` of `items`, with the rest collapsed below them.
+const firstOf = (id, items, most, wrap) => [
   items.length > 0 && wrap(items.slice(0, most)),
   items.length > most && make("details", { id },
-    make("summary", { id: `${id}-title` }, `${items.length - most} ${more}`),
+    make("summary", { id: `${id}-title` }, `${items.length - most} more`),
     wrap(items.slice(most)))];
 
 /// What all addresses end with, such as ".example.net:4001". People leave that out when they speak
@@ -110,6 +115,8 @@ const byName = new Intl.Collator("en", { numeric: true }).compare;
 const listed = (names) => names.length < 2 ? names.join("")
   : names.length > 4 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`
   : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+/// `verb` is "is", "has" or "was". Returns the form that agrees with a subject of `count` things.
+const agree = (verb, count) => count === 1 ? verb : { is: "are", has: "have", was: "were" }[verb];
 /// A node without a secret has no TLS, but a web server in front of it may have.
 const urlOf = (address) => `${state.secure ? location.protocol : "http:"}//${address}/`;
 const linkTo = (address, text = short(address)) => make("a", { href: urlOf(address) }, text);
@@ -127,7 +134,7 @@ function copy(code, button) {
   const selection = getSelection();
   selection.removeAllRanges();
   selection.addRange(range);
-  button.textContent = document.execCommand("copy") ? "Copied" : "Marked";
+  button.textContent = document.execCommand("copy") ? "Copied" : "Selected";
   setTimeout(() => { button.textContent = "Copy"; }, 1500);
 }
 

@@ -7,18 +7,52 @@ const ranges = [["10 min", 10 * minute], ["1 h", hour], ["6 h", 6 * hour], ["1 d
 let range = null;   // Chosen by the reader. null: all that is known, up to 3 days.
 const picked = {};  // For each timeline, the key of the tenure or gap that the reader has chosen.
 
-/// The machine may have another address now than in its tenure.
-function atItsPlace({ goose, cause }) {
-  const address = members.find((it) => it.id === goose.id)?.address;
-  if (!address || !goose.address) return {};
-  return { goose: { ...goose, address }, cause: cause.replaceAll(goose.address, address) };
+/// Why a tenure began, by `cause_code`, as a phrase that follows "after". `last` is the machine of
+/// the previous tenure. For any other code, the page quotes the node's own message.
+const reasons = new Map(Object.entries({
+  handover: (last) => `${last} handed over`,
+  removed: (last) => `${last} left the cluster`,
+  proof_of_death: (last) => `the node on ${last} died`,
+  promise_ran_out: (last) => `${last} stopped responding`,
+  lost_majority: (last) => `${last} lost its quorum`,
+  newer_term: (last) => `${last} stepped down for a new election`,
+  unguarded: (last) => `${last} lost its keeper (watchdog process)`,
+  unhealthy: (last) => `${last} failed its health check`,
+  command_failed: (last) => `a command, hook or virtual IP failed on ${last}`,
+  lease_ran_low: (last) => `${last} failed to renew its lease in time`,
+  silent: (last) => `${last} stopped responding`,
+  moved: (last) => `an operator requested a handover from ${last}`,
+}));
+/// The same for codes that involve no previous machine. Empty: there is nothing worth saying.
+const plainReasons = new Map(Object.entries({
+  founded: "the cluster was created", recovered: "the cluster was recovered",
+  enabled: "being enabled", free: "", earlier: "",
+}));
+
+/// A machine's address might have changed since its tenure.
+const atItsPlace = (goose) =>
+  ({ ...goose, address: members.find((it) => it.id === goose.id)?.address ?? goose.address });
+
+/// The `reason` and `cause` for a tenure's span. The history can have holes, so the tenure `before`
+/// is blamed only if the node's message names its machine, whatever the wording.
+function causesOf({ goose, cause, cause_code: code }, before) {
+  const isBlamed = before && before.goose.id !== goose.id && cause?.includes(nameOf(before.goose));
+  const reason = plainReasons.get(code)
+    ?? (isBlamed ? reasons.get(code)?.(nameOf(atItsPlace(before.goose))) : undefined);
+  return { reason, cause };
+}
+
+/// The end of a sentence about a span: why it began, and the reason that an operator gave.
+function explained({ reason, cause, because }) {
+  const why = reason ? ` after ${reason}` : reason === undefined && cause ? `: ${cause}` : "";
+  return `${short(why)}.${because ? ` Reason: ${inQuotes(because)}.` : ""}`;
 }
 
 /// The tenures and gaps, the oldest first. `history` is an answer of /history.
 function past(history, state) {
   const spans = [];
   let next = null;  // The beginning of the gap after this tenure.
-  for (const it of history.tenures) {
+  for (const [i, it] of history.tenures.entries()) {
     const from = timeOf(it.from);
     const isNow = next === null && state.goose && it.token === state.token;
     const end = isNow ? null
@@ -27,11 +61,13 @@ function past(history, state) {
       const from = state.since ? timeOf(state.since) : end;
       spans.push({ key: "gap-now", from, to: null, gap: true, cause: state.cause });
     }
-    spans.push({ ...it, ...atItsPlace(it), key: `t${it.token}`, from, to: end });
+    const causes = causesOf(it, history.tenures[i + 1]);
+    spans.push({ ...it, ...causes, goose: atItsPlace(it.goose), key: `t${it.token}`, from,
+                 to: end });
     const gap = it.gap_ms ?? 0;
     next = from - gap;
     if (gap >= gapShown && it !== history.tenures.at(-1)) {
-      spans.push({ key: `g${it.token}`, from: next, to: from, gap: true, cause: it.cause,
+      spans.push({ ...causes, key: `g${it.token}`, from: next, to: from, gap: true,
                    isGuess: it.about?.includes("gap_ms") });
     }
   }
@@ -67,7 +103,8 @@ function downtimeIn(gap, periods) {
 function pastOf(service) {
   const { name, token, goose, phase } = service;
   const kept = history.names?.find((it) => it.name === name)?.tenures ?? [];
-  const tenures = kept.map((it) => ({ ...it, ...atItsPlace(it), from: timeOf(it.from) }));
+  const tenures = kept.map((it, i) => ({ ...it, ...causesOf(it, kept[i + 1]),
+                                         goose: atItsPlace(it.goose), from: timeOf(it.from) }));
   // The history comes later than the list, and a node that does not vote may have none.
   if (service.from && !kept.some((it) => it.token >= token)) {
     tenures.unshift({ goose, token, from: service.from });
@@ -75,16 +112,16 @@ function pastOf(service) {
   const spans = [];
   const add = (key, span) => spans.push({ ...span, service: name, key: `${name}-${key}` });
   const periods = disabledPeriods(service);
-  const isOver = ["nowhere", "doubted", "disabled", "unconfirmed"].includes(phase);
+  const isOver = ["down", "doubted", "disabled", "unconfirmed"].includes(phase);
   let next = null;  // The beginning of the gap after this tenure.
   for (const [i, { outages = [], ...it }] of tenures.entries()) {
     // If nobody has seen the end, it came with the end of the last goose, or of the last list.
     const unseen = service.disabled ? timeOf(service.disabled.since)
-      : phase === "nowhere" || !services ? timeOf(state.since) : listing.came;
+      : phase === "down" || !services ? timeOf(state.since) : listing.came;
     const to = i === 0 && !isOver ? null
       : it.until ? timeOf(it.until) : next ?? Math.max(it.from, unseen || 0);
-    if (i === 0 && (phase === "nowhere" || (isOver && service.disabled))) {
-      const gap = { from: to, to: null, gap: true, cause: service.findings[0]?.[2] };
+    if (i === 0 && (phase === "down" || (isOver && service.disabled))) {
+      const gap = { from: to, to: null, gap: true, cause: service.cause };
       for (const [n, part] of downtimeIn(gap, periods).entries()) add(`now${n}`, part);
     }
     for (const { from, until, why } of [...outages].reverse()) {
@@ -100,7 +137,8 @@ function pastOf(service) {
       if (period) period.to = Math.min(period.to ?? Infinity, it.from);
       else if (it.gap_ms) periods.push({ from: next, to: it.from });
     }
-    const gaps = downtimeIn({ from: next, to: it.from, gap: true, cause: !wasEnabled && it.cause,
+    const { reason, cause } = it;
+    const gaps = downtimeIn({ from: next, to: it.from, gap: true, reason, cause,
                               isGuess: it.about?.includes("gap_ms") }, periods);
     const last = gaps.find((gap) => gap.to === it.from);
     add(`t${it.token}`, { ...it, to, gap_ms: last && last.to - last.from,
@@ -111,24 +149,22 @@ function pastOf(service) {
   return spans.reverse().sort((a, b) => a.from - b.from);
 }
 
-const becauseOf = (span) => span.cause ? `, because ${causeOf(span)}.`
-  : span.because ? `: ${inQuotes(span.because)}.` : ".";
-
 function describe(span) {
-  const length = span.to === null ? since(span.from) : rough(span.to - span.from);
-  const isOneDay = span.to !== null && dayOf(span.from) === dayOf(span.to);
-  const times = span.to === null ? `since ${when(span.from)}`
-    : `${when(span.from)} to ${isOneDay ? clock.format(span.to) : when(span.to)}`;
-  const { service, gap } = span;
+  const { service, gap, from, to } = span;
+  const length = to === null ? since(from) : rough(to - from);
+  const times = to === null ? `since ${when(from)}`
+    : `${dayOf(from) === dayOf(to) ? clock.format(from) : when(from)} to ${when(to)}`;
   const machine = span.goose && short(nameOf(span.goose));
-  const was = span.to === null ? "has been" : "was";
-  const what = !service ? gap ? "" : ` ${was} the goose`
-    : span.isDisabled ? ` ${was} disabled`
-      : ` ${was} ${gap && machine ? "failing " : ""}on ${machine ?? "no machine"}`;
+  const status = !service ? "the goose" : span.isDisabled ? "disabled"
+    : !machine ? "down" : `${gap ? "failing " : ""}on ${machine}`;
+  const subject = service ?? machine;
   const look = { className: gap ? "bad" : "" };
-  return [make("b", service ? {} : look, service ?? machine ?? "No goose"),
-          make("span", look, what),
-          span.isGuess ? " for up to " : " for ", length, `, ${times}${becauseOf(span)}`];
+  // The node's message adds what has no field, such as who voted.
+  const details = !service && span.reason && short(` Details: ${span.cause}.`);
+  return [make("b", subject ? {} : look, subject ?? "No goose"),
+          make("span", look, subject && ` ${to === null ? "has been" : "was"} ${status}`),
+          span.isGuess ? " for up to " : " for ", length, ` (${times})${explained(span)}`,
+          make("span", { className: "dim" }, details)];
 }
 
 /// Shows the cause of the tenure or gap that the reader has chosen in the timeline `id`. In the
@@ -143,10 +179,10 @@ function drawPicked(id, inside) {
   }
   $(id).onkeydown = (event) => moveByKeys(event, inside);
   // Only a new text is said again by a screen reader.
-  const facts = [span?.key, span?.to, span?.cause, span?.because];
-  const hint = "Touch a bar, and read here why that machine " +
-    (id === "timeline" ? "was the goose." : "had the service.");
-  show(`${id}-picked`, facts, () =>
+  const facts = span && [span.key, span.to, when(span.from), explained(span)];
+  const hint = "Select a bar to see why " +
+    (id === "timeline" ? "that machine became the goose." : "the service ran on that machine.");
+  show(`${id}-picked`, facts ?? null, () =>
     span ? describe(span) : make("span", { className: "dim" }, hint));
 }
 

@@ -1,93 +1,93 @@
-// The sentence on top: who is the goose, since when, why, and what the cluster survives. A verdict
-// about the services comes before it.
+// The top of the page: which machine is the goose, since when and why, and how many failures the
+// cluster survives. If there are services, the verdict on them is the headline.
 
 const isCut = (state, member) => member.id !== state.id && !member.connected;
 
-/// A word of `undone` as the option of a node: "a command", "--vip 10.0.0.5".
+/// An entry of `undone` as the option of a node: "a command", "--vip 10.0.0.5".
 const optionOf = (work) => work === "command" ? "a command"
   : `--${work.replace("=", " ").replace("_", "-")}`;
 
-const failures = (number) => `${number || "no"} failure${number > 1 ? "s" : ""}`;
-
-/// The failures that the cluster survives, the worst first: [look, sentence].
+/// The cluster's fault tolerance, followed by any warnings: [look, sentence].
 function survival(state) {
   const lines = [];
   const { voters, voters_connected: reached, tolerates } = state;
   if (voters === undefined) return lines;
   const cut = state.members.filter((it) => it.voter && isCut(state, it)).map((it) => it.address);
-  const missing = cut.length ? `${listed(cut)} ${cut.length > 1 ? "are" : "is"} cut off. ` : "";
+  const missing = cut.length ? `${listed(cut)} ${agree("is", cut.length)} unreachable. ` : "";
   if (2 * reached <= voters) {
-    lines.push(["bad", `${missing}${state.address} reaches ${reached} of ${voters} voters, which ` +
-                       "is no majority."]);
+    lines.push(["bad", `${missing}${state.address} can reach only ${reached} of ${voters} ` +
+                       "voters, which is not a quorum."]);
   } else if (voters === 1) {
-    lines.push(["warn", "This cluster survives no failure, because no other machine votes. With " +
-                        "three machines it survives 1."]);
+    lines.push(["warn", "This cluster cannot survive a failure because it has only one voter. " +
+                        "It takes three machines to survive one."]);
+  } else if (!tolerates) {
+    lines.push(["bad", `${missing}This cluster cannot survive ${missing ? "another" : "a"} ` +
+                       "failure."]);
   } else {
-    const begin = missing ? `${missing}Now this` : "This";
-    lines.push([tolerates === 0 ? "bad" : missing ? "warn" : "good",
-                `${begin} cluster survives ${failures(tolerates)}.`]);
+    lines.push([missing ? "warn" : "good", `${missing}This cluster ${missing && "still "}` +
+                `survives ${tolerates} failure${tolerates > 1 ? "s" : ""}.`]);
   }
   const fatal = state.fatal_host;
   if (fatal && voters > 1) {
-    lines.push(["warn", `${fatal.host} has ${fatal.votes} of ${voters} votes: if this host ` +
-                        "fails, there is no goose."]);
+    lines.push(["warn", `${fatal.host} runs ${fatal.votes} of ${voters} voters. If that host ` +
+                        "fails, the cluster loses its quorum."]);
   }
   if (state.undone && state.goose) {
-    lines.push(["bad", "Nobody does the work: the goose runs without " +
-                       `${listed(state.undone.map(optionOf))}.`]);
+    lines.push(["bad", "Some work is not being done: unlike other nodes, the goose was started " +
+                       `without ${listed(state.undone.map(optionOf))}.`]);
   }
-  if (state.vip_trouble) lines.push(["bad", `${state.vip_trouble}.`]);
-  if (!state.healthy) lines.push(["bad", `${state.address} is not healthy.`]);
-  if (state.draining) lines.push(["warn", `${state.address} is about to stop.`]);
+  if (state.vip_trouble) lines.push(["bad", `Virtual IP problem: ${state.vip_trouble}.`]);
+  if (!state.healthy) lines.push(["bad", `${state.address} is unhealthy.`]);
+  if (state.draining) lines.push(["warn", `${state.address} is shutting down.`]);
   return lines;
 }
 
-/// Why there is this goose, or none, as the second half of a sentence that has named the goose.
-function causeOf(it) {
-  let cause = it.service ? it.cause : it.cause.replaceAll("this node", state.address);
-  if (it.goose && !it.service) {
-    const name = nameOf(it.goose);
-    if (cause.endsWith(` to ${name}`)) cause = cause.slice(0, -` to ${name}`.length);
-    if (cause.startsWith(`${name} `)) cause = `it${cause.slice(name.length)}`;
-  }
-  return short(cause) + (it.because ? `: \u201c${it.because}\u201d` : "");
+/// When and why the goose was elected, or why there is none. `tenure` is the goose's span.
+function whyOf(state, tenure) {
+  const begin = state.since && timeOf(state.since);
+  const time = begin ? [when(begin, clockShort), " (", since(begin), " ago)"] : [];
+  // A node appends its own problems to the cause, and not all of them have a field.
+  const report = state.cause && state.cause !== tenure?.cause
+    && short(` ${state.address} reports: ${state.cause}.`);
+  if (!state.goose) return [...begin ? ["Since ", ...time, "."] : [], report];
+  return ["It was elected", begin && " at ", ...time,
+          explained(report ? { because: tenure?.because } : tenure ?? {}), report];
 }
 
-/// `isBehind`: another node knew a newer goose than this one. `isLost`: no node answers any more.
+/// `isBehind`: another node knew a newer goose than this one. `isLost`: no node is responding.
 /// `verdict` is the headline about the services, if there is one.
 function drawTop(state, came, { isBehind, isLost }, tenure, verdict) {
   const goose = state.goose && !isBehind && !isLost ? nameOf(state.goose) : null;
-  // A node that is cut off cannot know if the others have a goose.
+  // A node without a quorum cannot know whether the others have a goose.
   const isAlone = 2 * state.voters_connected <= state.voters;
-  const nobody = isLost ? "No machine answers this browser"
-    : isBehind || isAlone ? `${short(state.address)} knows no goose` : "There is no goose";
+  const nobody = isLost ? "Cannot reach the cluster"
+    : isBehind || isAlone ? `${short(state.address)} sees no goose` : "There is no goose";
   const isGoose = () => [make("b", { title: goose }, short(goose)), " is the goose"];
   show("goose", [goose, nobody, verdict], () => verdict?.[1] ?? (goose ? isGoose() : nobody));
   document.body.dataset.look = verdict?.[0] ?? "";
-  const begin = state.since && timeOf(state.since);
-  const because = tenure?.token === state.token && goose ? tenure.because : undefined;
-  show("why", [begin, state.cause, isBehind, isLost, because, verdict && goose], () => {
-    if (isBehind) return "because it has not heard of the newest one yet.";
+  const begin = state.since && when(timeOf(state.since));
+  const facts = [begin, state.cause, isBehind, isLost, goose, !verdict,
+                 tenure && [tenure.cause, explained(tenure)]];
+  show("why", facts, () => {
+    if (isBehind) return "It has not heard about the latest election yet.";
     if (isLost) {
       const last = state.goose ? `${nameOf(state.goose)} was the goose` : "there was no goose";
-      return [short(`${state.address} said that ${last}, `), since(came),
-              " ago. This page goes on trying."];
+      return [short(`${state.address} last responded `), since(came),
+              short(` ago, when ${last}. Still trying to reconnect.`)];
     }
-    return [verdict && [...isGoose(), " "],
-            begin && ["since ", when(begin, clockShort), ", for ", since(begin)],
-            state.cause && `, because ${causeOf({ ...state, because })}.`].flat();
+    return [...verdict ? [...isGoose(), ". "] : [], ...whyOf(state, tenure)];
   });
-  // The cause says already which voters are missing.
+  // The cause already lists the missing voters.
   const lines = isLost ? [] : survival(state).slice(state.cause_code === "no_majority" ? 1 : 0);
   if (!goose && !isLost && document.body.matches(".services")) {
-    lines.push(["bad", "No service runs without a goose."]);
+    lines.push(["bad", "Services cannot run without a goose."]);
   }
   show("survival", lines, () =>
     lines.map(([look, text]) => make("li", { className: look }, short(text))));
   document.body.classList.toggle("no-goose", !goose);
   const title = verdict?.[1]
-    ?? (goose ? `${short(goose)} is the goose` : isLost ? "No answer" : "No goose");
-  // A hidden page asks for nothing, so its tab must not go on saying that all services run.
+    ?? (goose ? `${short(goose)} is the goose` : isLost ? "No response" : "No goose");
+  // A hidden page gets no updates, so its tab must not keep saying that all is well.
   const isAsleep = verdict && document.hidden;
   document.title = isAsleep ? `Cluster ${state.cluster}` : `${title} - ${state.cluster}`;
   const isWell = verdict ? verdict[0] === "good" : goose;

@@ -1,4 +1,4 @@
-// The headline of a cluster with services: whether all of them run, and which does not and why.
+// The headline for a cluster with services, and the list of their problems.
 
 const findingsShown = 5;
 
@@ -12,7 +12,7 @@ function verdictOf(all) {
   if (pending.length > 0) {
     return [["bad", "warn"].find((worst) => pending.some((it) => it.look === worst)) ?? look,
             pending.length > 1 ? `${pending.length} disabled services might still be running`
-              : `${pending[0].name} ${pending[0].words}`];
+              : `${pending[0].name} is ${pending[0].status}`];
   }
   const note = disabled.length === 1 ? `${disabled[0].name} is disabled`
     : `${disabled.length} ${sentence ? "" : "services "}are disabled`;
@@ -24,22 +24,19 @@ function verdictOfEnabled(all, hasMore) {
   const down = all.filter((it) => !["running", "unknown"].includes(it.phase));
   const risky = all.filter((it) => it.findings.length > 0);
   const look = down.some((it) => it.look === "bad") ? "bad" : risky.length > 0 ? "warn" : "good";
-  if (down.length === 1) {
-    const [{ name, phase, words }] = down;
-    return [look, `${name} ${phase === "nowhere" ? words : `is ${phase}`}`];
-  }
-  if (down.length === all.length) return [look, "No service runs"];
-  if (down.length > 0) return [look, `${down.length} of ${all.length} services do not run`];
-  // An older release does not tell if its service runs.
-  const verb = all.some((it) => it.phase === "unknown") ? "have a machine" : "run";
-  const well = all.length === 1 ? `${all[0].name} ${all[0].words}`
-    : `${hasMore ? all.length : all.length === 2 ? "Both" : `All ${all.length}`} services ${verb}`;
-  const who = risky.length === all.length ? "" : `${risky.length} `;
-  return [look, look === "good" ? well
-    : `${well}, but ${who}${risky.length > 1 ? "are" : "is"} at risk`];
+  if (down.length === 1) return [look, `${down[0].name} is ${down[0].phase}`];
+  if (down.length === all.length) return [look, "No services are running"];
+  if (down.length > 0) return [look, `${down.length} of ${all.length} services are not running`];
+  // An older version does not report whether its service is running.
+  const status = all.some((it) => it.phase === "unknown") ? "assigned to a machine" : "running";
+  const count = hasMore ? all.length : all.length === 2 ? "Both" : `All ${all.length}`;
+  const well = all.length === 1 ? `${all[0].name} is ${all[0].status}`
+    : `${count} services are ${status}`;
+  const who = risky.length < all.length ? `${risky.length} ${agree("is", risky.length)} ` : "";
+  return [look, look === "good" ? well : `${well}, but ${who}at risk`];
 }
 
-/// Services with the same finding share a line, because one dead machine may concern sixty.
+/// Services with the same finding share a line, because one dead machine can affect sixty.
 function drawFindings(all) {
   const lines = new Map();
   // The first finding of each service comes before the second one of any.
@@ -47,10 +44,9 @@ function drawFindings(all) {
     all.filter((it) => it.findings[i]).map((it) => [it.name, it.findings[i]]))) {
     lines.set(`${finding}`, [finding, [...lines.get(`${finding}`)?.[1] ?? [], name]]);
   }
-  const line = ([[look, words, why], names]) => make("li", {},
-    make("b", { className: look }, listed(names)), " ",
-    names[1] ? words.replace(/^is/, "are").replace(/^has/, "have") : words,
+  const line = ([[look, verb, rest, why], names]) => make("li", {},
+    make("b", { className: look }, listed(names)), ` ${agree(verb, names.length)} ${rest}`,
     why && `: ${short(why)}`, ".");
   show("findings", [...lines], () => firstOf("rest", [...lines.values()].map(line), findingsShown,
-                                             "more", (part) => make("ul", {}, part)));
+                                             (part) => make("ul", {}, part)));
 }

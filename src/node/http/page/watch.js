@@ -131,11 +131,12 @@ function draw() {
   const hasGoose = state.goose && !isBehind && !isLost;
   const all = servicesNow(hasGoose && isListFresh());
   const verdict = !hasGoose || services?.length === 0 ? null
-    : isListFresh() ? verdictOf(all) : ["warn", "It is not known if the services run"];
+    : isListFresh() ? verdictOf(all) : ["warn", "Service status is unknown"];
   const spans = past(history, state), serviceSpans = all.flatMap(pastOf);
   const view = viewOf([...spans, ...serviceSpans]);
   document.body.classList.toggle("services", all.length > 0);
-  drawTop(state, came, { isBehind, isLost }, history.tenures[0], verdict);
+  const tenure = spans.find((it) => !it.gap && it.to === null);
+  drawTop(state, came, { isBehind, isLost }, tenure, verdict);
   drawFindings(all);
   drawRanges(view, $(all.length > 0 ? "services-title" : "machines-title"));
   drawServices(all, serviceSpans, view);
@@ -192,7 +193,7 @@ async function check() {
 /// Goes to the first node that answers. This page may not read the answers of other nodes, and need
 /// not: it only sees that there is one.
 async function goToAnother() {
-  if (!state) return note("This node does not answer.");
+  if (!state) return note("This node is not responding.");
   document.body.classList.add("stale");
   const others = othersOf(state).map((it) => it.address);
   const next = await Promise.any(others.map(async (address) => {
@@ -208,7 +209,7 @@ async function goToAnother() {
   isLost = true;
   draw();
   const links = [state.address, ...others.slice(0, 8)].flatMap((it) => [linkTo(it), " "]);
-  note("What you see is old. To try by hand: ", ...links);
+  note("This page is out of date. Try a node directly: ", ...links);
 }
 
 // Nobody looks at a hidden page, so it asks for nothing.
@@ -227,6 +228,6 @@ setInterval(() => {
 }, 500);
 setInterval(() => { if (!document.hidden) draw(); }, 5 * second);
 if (former) {
-  note(`${former.from} does not answer any more, so another machine shows you this page.`);
+  note(`${former.from} stopped responding, so you were redirected to this node.`);
 }
 if (!document.hidden) listen();
