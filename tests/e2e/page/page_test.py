@@ -224,6 +224,15 @@ class Page(PageTest):
                 self.run_in_page("document.querySelector('.tenure.now').click()")
                 self.until_shown(cause)
 
+    def test_follows_a_cause_that_the_node_learns_late(self):
+        node = self.fake_node(since_ms=0)
+        self.look_at(node)
+        self.until_shown("ago) after the cluster was created.")
+        causes = {"cause_code": "recovered", "cause": "the goose knows better"}
+        node.history = node.history | {"tenures": [node.history["tenures"][0] | causes]}
+        node.say(**causes)
+        self.until_shown("ago) after the cluster was recovered.", without=["reports:"])
+
     def test_fits_with_two_hundred_nodes(self):
         node = self.fake_node()
         first = node.status["members"][0]

@@ -66,6 +66,8 @@ function accept(answer) {
   isLost = false;
   document.body.classList.remove("stale");
   isPastNew ||= !before || before.token !== next.token || !before.goose !== !next.goose;
+  // A duck learns the full cause from a new goose a moment after the election.
+  isPastNew ||= Boolean(next.goose) && next.since_ms < 10 * second && before.cause !== next.cause;
   if (isPastNew) readHistory();
   followServices();
   if (next.voters + next.observers > next.members.length) {
