@@ -244,7 +244,7 @@ const std::vector<Command> everyday_table{
          "It is 1 if the request was refused or the stop failed, and 75 if the wait timed out. "
          "If the stop fails, the service remains disabled.",
      .options = options_in({std::array{Opt::because}, client_options}),
-     .examples = {{"duckduckgoose disable db --because 'restoring a backup'",
+     .examples = {{"duckduckgoose disable db --because migration",
                    "Stop the service db, and record the reason"}},
      .timeout = change_timeout,
      .run = run_disable},

@@ -101,6 +101,7 @@ class Docs(harness.ClusterTest):
                                                ("name_running", "gauge", ""),
                                                ("name_spare", "gauge", ""),
                                                ("name_expects_spare", "gauge", ""),
+                                               ("name_disabled", "gauge", ""),
                                                ("name_state", "gauge", ""),
                                                ("name_settings", "gauge", ""),
                                                ("name_failures", "counter", "_total"),

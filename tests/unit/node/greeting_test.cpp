@@ -99,6 +99,7 @@ TEST(Greeting, refuses_a_protocol_that_it_does_not_speak) {
   wire::Hello old = hello(1);
   old.version = "0.3.1";
   wire::Hello newer = hello(2);
+  old.protocol = {.min = 1, .max = 1};
   newer.protocol = {.min = 8, .max = 9};
   newer.version = "0.9.0";
   const RefusePeer at_old = refusal(greet(old, newer));

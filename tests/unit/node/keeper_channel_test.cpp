@@ -160,7 +160,9 @@ TEST_F(OneMachine, keeper_learns_of_a_renewal_immediately) {
                                     .on_work = {},
                                     .on_silent = [] {},
                                     .on_dead = {}}};
+  ++liveness->keeper_passes;
   channel.beat();
+  ++liveness->keeper_passes;
   lease_end += 1s;
   channel.keep_alive();
   EXPECT_EQ(os::Liveness::get(liveness->lease_end), lease_end);

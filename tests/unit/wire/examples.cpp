@@ -180,12 +180,20 @@ std::vector<std::string> example_frames() {
   for (const Message& message : example_messages()) frames.push_back(encode(message));
   for (const names::RenewRequest& it : example_questions()) {
     frames.push_back(encode(it));
-    frames.push_back(encode(message_with(HeartbeatReply{Round{3}, std::nullopt}), it));
+    frames.push_back(encode(message_with(HeartbeatReply{Round{3}, std::nullopt}), {it}));
   }
   for (const names::RenewResponse& it : example_answers()) {
     frames.push_back(encode(it));
-    frames.push_back(encode(message_with(Heartbeat{Round{3}, 1s, {}}), it));
+    frames.push_back(encode(message_with(Heartbeat{Round{3}, 1s, {}}), {it}));
   }
+  Message disabling = message_with(Heartbeat{Round{3}, 1s, {}});
+  disabling.config = Configuration{.stamp = disabling.stamp,
+                                   .limits = {},
+                                   .members = {{node_a, "localhost:4001", true}},
+                                   .disabled = {{"db", 1795478400116, "a restore", 20s}}};
+  const names::RenewResponse shortened{.number = 1, .lasts = 1500ms, .promise = 1s};
+  frames.push_back(encode(disabling, {.renewal = shortened, .cautious = true}));
+  frames.push_back(encode(message_with(VoteReply{}), {.grants_left = 1100ms}));
   return frames;
 }
 
