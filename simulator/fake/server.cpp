@@ -92,7 +92,7 @@ std::expected<Server, ListenError> Server::listen(Loop& loop, ServerOptions opti
     return std::unexpected{ListenError{
         ListenError::Kind::in_use, "cannot listen on " +
                                        wire::to_text(wire::Address{options.host, options.port}) +
-                                       ": another process listens there"}};
+                                       ": the port is already in use"}};
   }
   const auto impl = std::make_shared<Impl>(loop, std::move(options));
   World::the().here().listeners[impl->options.port] = impl;

@@ -48,7 +48,7 @@ std::string day_text(const Answers& answers, std::uint64_t unix_ms) {
   }
   if (answers.tenures.empty()) return {};
   if (changes == 0) return "no goose changes in the last 24 h";
-  std::string text = count_text(changes, "goose change") + " in the last 24 h";
+  std::string text = count_text(changes, "goose change") + " in 24 h";
   if (without_ms > 0) {
     text += std::string{", "} + (is_guess ? "up to " : "") +
             wire::format_duration(span_of(without_ms)) + " without a goose";

@@ -33,8 +33,8 @@ std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::
                                       [&](const auto& it) { return is_aside(it) && it.unready; });
   if (machine == name.machines.end()) machine = std::ranges::find_if(name.machines, is_aside);
   if (machine == name.machines.end()) return {};
-  std::string text = " On " + machine->address.value_or("one machine") + ", " +
-                     machine->why.value_or("it is not ready") + ".";
+  std::string text = " The runner on " + machine->address.value_or("one machine") +
+                     " reports: " + machine->why.value_or("it is not ready") + ".";
   if (!std::ranges::binary_search(view.last_resorts, machine->id)) return text;
   // The backoff began no later than the state `aside`, so this is an upper bound.
   const Instant since = facts.name_exchange.sync().services().at(name.name).at(machine->id).since;

@@ -102,7 +102,7 @@ class Probe(harness.ClusterTest):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         node = self.first(DUCK_HEALTH=f"http://127.0.0.1:{silent.getsockname()[1]}/")
         token = node.status()["token"]
-        self.assert_says(node, "it was too slow")
+        self.assert_says(node, "it timed out")
         self.assertEqual(node.status()["token"], token)
 
 
@@ -134,7 +134,7 @@ class Checks(ServiceTest):
         self.until_machines("running", "waiting")
         server.response = b"HTTP/1.1 503 Down\r\n\r\n"
         self.started(2)
-        self.assert_says(runner, "of 40 times")
+        self.assert_says(runner, " of 40")
         self.assert_says(runner, "HTTP status 503")
         harness.until("the history has the cause", lambda: "unhealthy" == json.loads(self.c.command(
             "history", "--name", self.name, "--json")[1])["tenures"][0]["cause_code"])

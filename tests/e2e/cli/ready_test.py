@@ -106,7 +106,7 @@ class Ready(ServiceTest):
         back = "handover", "--name", self.name, "--to", self.a.address
         harness.until("the refusal says for how long",
                       lambda: "a spare again within" in self.a.command(*back)[2])
-        self.assert_refused(self.a.command(*back), 1, "its health command fails")
+        self.assert_refused(self.a.command(*back), 1, "its health check failed")
         self.file_of(self.a).unlink()
         harness.until("it is not ready", lambda: any(
             it.get("unready") for it in self.entry()["machines"]))

@@ -49,7 +49,7 @@ class Survey(SurveyTest):
         self.assertIn("\nbecause ", head)
         self.assertIn("\n3 of 3 voters, survives 1 failure; goose recognised by 3 of 3 nodes\n",
                       head)
-        self.assertIn(" in the last 24 h", head)
+        self.assertIn(" 24 h", head)
         self.assertEqual(verdict, "nothing is wrong")
         self.assertEqual(len(table.splitlines()), 4)
         self.assertLessEqual(max(map(len, out.splitlines())), 80)

@@ -75,7 +75,7 @@ TEST(StatusAllText, tells_what_happened_since_yesterday) {
   using std::chrono::hours;
   answers.tenures = {began(hours{2}, 300), began(hours{23}, 1200), began(hours{25}, 9000)};
   EXPECT_EQ(lines_for(answers)[3],
-            "2 goose changes in the last 24 h, 1.5 s without a goose; see `duckduckgoose history`");
+            "2 goose changes in 24 h, 1.5 s without a goose; see `duckduckgoose history`");
   answers.tenures[1].mark_guess("gap_ms");
   EXPECT_THAT(lines_for(answers)[3], HasSubstr(", up to 1.5 s without a goose"));
   answers.tenures.erase(answers.tenures.begin(), answers.tenures.begin() + 2);
