@@ -7,7 +7,8 @@
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
-                      (name, state, why, state_ms, job, cordoned, unready, unhealthy_token))
+                      (name, state, why, state_ms, job, cordoned, unready, unhealthy_token,
+                       stop_failed))
 
 namespace json {
 
@@ -19,6 +20,8 @@ template <>
 inline constexpr bool mostly_usual<&RunnerStatus::cordoned> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerStatus::unready> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerStatus::stop_failed> = true;
 
 }  // namespace json
 

@@ -26,6 +26,7 @@ struct RunnerStatus {
   bool cordoned = false;           ///< The state is `aside` only because the node is cordoned.
   bool unready = false;            ///< The machine's check of --ready has not succeeded.
   std::optional<Token> unhealthy_token{};  ///< See names::Report::unhealthy_token.
+  bool stop_failed = false;                ///< The last run of the on-duck hook has failed.
   bool operator==(const RunnerStatus&) const = default;
 };
 

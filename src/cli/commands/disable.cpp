@@ -90,15 +90,16 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
     }
     if (!service || !service->disabled) continue;
     if (service->disabled->stopped) return {};
+    if (service->stopping && !service->free_in_ms) {
+      auto clean = check_stops(values, it.name, {place_of(*service->stopping)});
+      if (!clean) return clean;
+    }
     extra = std::max(extra, extra_wait(values, std::span{&*service, 1}));
     const bool is_silent = values.has_flag(Opt::quiet) || values.has_flag(Opt::json);
     if (!std::exchange(was_disabled, true) && !is_silent) {
       print_line("Waiting up to " + time_until(end + extra) + " for " + it.name + " to stop.");
     }
     add_suspects(service, suspects);
-    if (!service->stopping || service->free_in_ms) continue;
-    if (auto clean = check_stops(values, it.name, {place_of(*service->stopping)}); !clean)
-      return clean;
   }
   return refuse(exit_code::try_again,
                 "timed out: {0} {1}; run `duckduckgoose disable {0}` again to keep waiting",

@@ -112,6 +112,10 @@ void NameRequests::await_stop(const std::string& name, Instant until, OnResult o
   const Instant now = net::Loop::now();
   if (facts_.name_exchange.has_stopped(name, now))
     return on_result(in_force(name + " is disabled and has stopped."));
+  if (const auto id = facts_.name_exchange.failed_stop_of(name)) {
+    return on_result(accepted(name + " is disabled, but did not stop cleanly on " +
+                              node_.names.name_of(*id) + "."));
+  }
   // The next goose must not repeat the request, because it could undo a later `enable`.
   if (now >= until || !node_.engine.leads(now))
     return on_result(accepted(name + " is disabled, but might not have stopped yet."));

@@ -115,6 +115,7 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
                       .unready = report.unready,
                       .unhealthy_token = report.unhealthy_token},
                      runners_.state_since(id)};
+  runner.status.stop_failed = report.on_duck_failure.has_value();
   if (report.state == waiting && context_.directory.is_cordoned()) {
     runner.status.state = aside;
     runner.status.why = "its node is cordoned";
@@ -151,7 +152,17 @@ std::optional<names::NameAllocator::Moved> NameExchange::move(const std::string&
 }
 
 bool NameExchange::has_stopped(const std::string& name, Instant now) const {
-  return allocator_ && allocator_->has_stopped(now, names::authority_of(engine_.raft()), name);
+  if (!allocator_ || failed_stop_of(name)) return false;
+  return allocator_->has_stopped(now, names::authority_of(engine_.raft()), name);
+}
+
+std::optional<NodeId> NameExchange::failed_stop_of(const std::string& name) const {
+  const auto service = sync_.services().find(name);
+  if (service == sync_.services().end()) return std::nullopt;
+  for (const auto& [id, runner] : service->second) {
+    if (runner.status.stop_failed) return id;
+  }
+  return std::nullopt;
 }
 
 bool NameExchange::is_ill(const std::string& name, names::ServiceState state) const {

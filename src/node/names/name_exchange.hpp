@@ -68,6 +68,8 @@ class NameExchange {
                                                                 std::optional<NodeId> heir);
   /// True if this node is the goose, and knows that the disabled service `name` has stopped.
   [[nodiscard]] bool has_stopped(const std::string& name, Instant now) const;
+  /// A node that has told this goose that its on-duck hook for `name` is failing, if there is one.
+  [[nodiscard]] std::optional<NodeId> failed_stop_of(const std::string& name) const;
   /// True if the runner of `name` on this machine has a problem that an operator should look at.
   /// While a service is disabled, only a failed stop counts.
   [[nodiscard]] bool is_ill(const std::string& name, names::ServiceState state) const;

@@ -140,6 +140,13 @@ void show_disabled(const StatusInputs& facts, wire::SharedName& shown, Instant n
   shown.disabled->stopped = facts.name_exchange.has_stopped(shown.name, now);
   if (entry->delay > Duration{0} && !shown.delay_ms) shown.delay_ms = ms_of(entry->delay);
   if (shown.goose || shown.stopping) return;
+  // Without a takeover delay, a failed stop does not block the name, but the operator must know.
+  if (const auto id = facts.name_exchange.failed_stop_of(shown.name)) {
+    shown.stopping = {.id = *id, .address = shown_address_of(facts, *id)};
+    shown.cause = "it did not stop cleanly on " + facts.names.name_of(*id);
+    shown.free_in_ms.reset();
+    return;
+  }
   shown.cause = "it is disabled" + (entry->because.empty() ? "" : " (" + entry->because + ")");
   shown.free_in_ms.reset();
 }

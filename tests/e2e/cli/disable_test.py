@@ -111,8 +111,10 @@ class Disable(DisableTest):
         for _ in range(2):
             self.assert_refused(self.a.command("disable", self.name), 1, "did not stop cleanly",
                                 self.b.address)
-        self.assertIn("disabled", self.entry())
-        self.until_findings("name_unhealthy")
+        self.until_findings("name_nowhere", "name_unhealthy")
+        self.assertFalse(self.entry()["disabled"]["stopped"])
+        self.switch.unlink()
+        self.until_stopped()
 
     def test_enable_accepts_a_name_whose_runners_are_gone(self):
         runners = self.start_service()
