@@ -213,10 +213,11 @@ NameExchange::NodeState NameExchange::node_state() const {
 void NameExchange::stepped() {
   // The goose is part of every quorum that it counts, so it witnesses its own heartbeats too.
   if (const Leader* const leader = engine_.raft().leader(); leader != nullptr && allocator_) {
-    const Instant promised_until =
-        std::max(*engine_.raft().lease_end(), leader->round_at + engine_.config().promise);
-    witness_.on_heartbeat(leader->tenure.term, Round{}, allocator_->is_cautious(net::Loop::now()),
-                          promised_until);
+    // This counts from now, not from the last round: if the flag has only just been cleared, an
+    // unlimited grant might be younger than that round.
+    const Instant now = net::Loop::now();
+    witness_.on_heartbeat(leader->tenure.term, Round{}, allocator_->is_cautious(now),
+                          std::max(*engine_.raft().lease_end(), now + engine_.config().promise));
   }
   if (is_active() && node_state() != seen_) update();
 }
