@@ -17,6 +17,16 @@ class OlderNodes(ReleasesTest, RunnersTest):
         older.kill()
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
 
+    def test_an_older_observer_prevents_disable_while_it_has_a_runner(self):
+        first = self.machine(NOW).start()
+        self.run_at(first.port)
+        self.started()
+        older = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
+        self.run_at(older.port)
+        harness.until("the goose knows both runners",
+                      lambda: len(self.ask(first, "/names")["names"][0]["machines"]) == 2)
+        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
+
     def test_an_older_node_neither_joins_nor_gets_the_list_while_a_service_is_disabled(self):
         first, observer = self.machine(NOW), self.machine(PREVIOUS)
         first.start()

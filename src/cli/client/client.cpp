@@ -290,7 +290,7 @@ CliError error_in(const TargetNode& asked, const net::ClientResponse& answer) {
   // Asking again would give the same answer, so the exit code says "no" and not "try again".
   constexpr auto final_types =
       std::to_array<std::string_view>({"last_leader", "no_successor", "other_cluster", "witness",
-                                       "disabled", "enabled", "older_voter", "too_many_disabled"});
+                                       "disabled", "enabled", "older_node", "too_many_disabled"});
   const bool is_final = std::ranges::find(final_types, problem->type) != final_types.end();
   const int exit_code = is_final ? exit_code::no : exit_code_for_status(answer.status);
   return {.exit_code = exit_code, .message = Colorizer{false}(Style::plain, problem->detail)};

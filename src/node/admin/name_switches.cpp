@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "node/admin/name_requests.hpp"
 #include "wire/duration.hpp"
@@ -76,16 +77,24 @@ std::optional<Duration> NameRequests::delay_of_known(const std::string& name) co
 std::optional<Result> NameRequests::why_not_disable(const std::string& name) const {
   const Configuration& config = node_.engine.config();
   if (config.find_disabled(name) != nullptr) return std::nullopt;
+  std::set<NodeId> affected;
+  for (const Member& voter : config.members) affected.insert(voter.id);
+  // An older observer would miss changes to the voters, and lose its services under a goose that it
+  // does not know.
+  for (const auto& [service, runners] : facts_.name_exchange.sync().services()) {
+    for (const auto& [id, runner] : runners) affected.insert(id);
+  }
   std::vector<NodeId> too_old;
-  for (const Member& voter : config.members) {
-    const membership::Profile* const profile = node_.engine.profile_of(voter.id);
+  for (const NodeId id : affected) {
+    const membership::Profile* const profile = node_.engine.profile_of(id);
     const bool is_known = profile != nullptr && profile->protocol != 0;
-    if (is_known && profile->protocol < wire::disabled_since) too_old.push_back(voter.id);
+    if (is_known && profile->protocol < wire::disabled_since) too_old.push_back(id);
   }
   if (too_old.empty()) return std::nullopt;
-  return conflict("older_voter",
-                  fmt::format("Cannot disable {} until all voters support it. Upgrade {} first.",
-                              name, node_.names.names_of(too_old)));
+  return conflict(
+      "older_node",
+      fmt::format("Cannot disable {} while some nodes run an older version. Upgrade {} first.",
+                  name, node_.names.names_of(too_old)));
 }
 
 void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result) {
