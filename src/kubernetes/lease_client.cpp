@@ -78,9 +78,10 @@ std::expected<elector::ReadResult, ApiError> LeaseClient::result_of(
         exit_code::try_again, "the API server returned an invalid Lease: " + lease.error().reason}};
   }
   if (!lease->strategy.empty()) {
-    return std::unexpected{ApiError{
-        exit_code::configuration, "Kubernetes itself chooses the holder of Lease " + lease_.text() +
-                                      "; remove its spec.strategy, or use a different Lease"}};
+    return std::unexpected{
+        ApiError{exit_code::configuration, "Lease " + lease_.text() +
+                                               " is managed by Kubernetes because spec.strategy is "
+                                               "set; remove that field, or use a different Lease"}};
   }
   return elector::ReadResult{.version = lease->version, .record = record_in(*lease)};
 }

@@ -52,7 +52,9 @@ void LibraryChannel::read(net::LocalConnection* from, std::string_view text) {
   if (!std::holds_alternative<names::RunnerHello>(*message)) return;
   names::NodeHello hello{.version = std::string{store::program_version}};
   const bool is_taken = program_ != nullptr || may_work_;
-  if (is_taken) hello.refused = "another process started by this command has already joined";
+  if (is_taken) {
+    hello.refused = "another process started by this command has already called ddg_join()";
+  }
   from->send(wire::encode_line(hello));
   if (is_taken) return;
   program_ = from;

@@ -18,8 +18,8 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
     }
     if (const auto* const kept = supervisor.aside().kept(now)) return kept->why();
   } else if (facts.waits_for_library) {
-    return "the command has not called ddg_join() yet; if it does not use the library, configure "
-           "hooks, even if they do nothing: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true";
+    return "the command has not called ddg_join() yet; if it does not use the library, set "
+           "DUCK_ON_GOOSE and DUCK_ON_DUCK (to /bin/true if you need no hooks)";
   } else if (const auto& hook = supervisor.last_hook().failure()) {
     if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
     const std::string fails = facts.settings.last_hook + " is failing (" + *hook + "), so ";
@@ -70,7 +70,7 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   }
   const supervise::RecentFailure failure = supervisor.aside().distrust();
   if (now >= failure.until) return {waiting};
-  return {waiting, "it failed on this machine in the last 10 min: " + failure.why()};
+  return {waiting, "the service failed on this machine in the last 10 min: " + failure.why()};
 }
 
 /// Why the runner is not healthy. Kubernetes then restarts its container, which people can see. A

@@ -220,7 +220,8 @@ std::string StoreLeaseSource::waits_for() const {
   }
   if (record.wait == Duration{0} || !record.heir.empty()) return "waiting for " + name;
   return "the lease record for " + name + " is new, so this machine is waiting " +
-         wire::format_duration(record.wait) + " in case a previous holder is still running";
+         wire::format_duration(record.wait) +
+         " in case another machine is still running the service";
 }
 
 std::vector<std::string> StoreLeaseSource::variables() const {

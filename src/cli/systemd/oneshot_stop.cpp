@@ -35,14 +35,15 @@ Duration microseconds_in(const std::string& text) {
 /// Why the work of a unit that has ended with its marker still set might be running.
 std::string why_work_remains(const Unit& unit, const UnitProperties& state) {
   const auto advice = [&unit](std::string_view cause, const std::string& fix) {
-    return fmt::format("{} {}, so its work might still be running; stop that work by hand, then {}",
-                       unit.name, cause, fix);
+    return fmt::format(
+        "{} {}, so whatever it started might still be running; clean up manually, then {}",
+        unit.name, cause, fix);
   };
   const std::string word = shell_word(unit.id());
   if (has_stop_command(state)) return advice("failed", "run `systemctl reset-failed " + word + "`");
   if (value_of(state, "LoadState") != "masked") {
     return advice("no longer has an ExecStop=",
-                  "restore its file and run `systemctl daemon-reload`");
+                  "restore the unit file and run `systemctl daemon-reload`");
   }
   const bool is_runtime = value_of(state, "UnitFileState") == "masked-runtime";
   // For an instance, it might be the template that is masked.
@@ -122,7 +123,8 @@ std::string OneshotStop::complete(const Unit& unit, Instant kill_at, Instant giv
   const OneshotMarker marker{name_, unit.id()};
   const auto group = os::Cgroup::at(unit.group);
   std::string pending = fmt::format(
-      "{} has not stopped yet, so its work might still be running; check `systemctl status {}`",
+      "{} has not stopped yet, so whatever it started might still be running; check "
+      "`systemctl status {}`",
       unit.name, shell_word(unit.name));
   for (Duration backoff = unit_backoff_min;; backoff = std::min(2 * backoff, oneshot_backoff_max)) {
     const auto state = ask_systemd(unit.id());  // an alias no longer resolves once it is masked

@@ -48,18 +48,18 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
   }
   if (value_of(unit, "RemainAfterExit") != "yes") {
     return id +
-           " has no long-running process; use CMD= with a program that keeps running, or use "
-           "HOLD=yes and `duckduckgoose only` for a one-off job. If the unit starts work "
-           "elsewhere, such as in a container, give it RemainAfterExit=yes and an ExecStop=";
+           " has no long-running process; if it starts something external, such as a container, "
+           "add RemainAfterExit=yes and an ExecStop=; for a one-off job, use HOLD=yes and "
+           "`duckduckgoose only`; otherwise, use CMD= with a program that keeps running";
   }
   if (!unit.contains("ExecStop")) {
     return id +
-           " has no long-running process and no ExecStop=, so its work cannot be stopped; give it "
-           "an ExecStop=, or use CMD= with a program that keeps running";
+           " has no long-running process and no ExecStop=, so whatever it starts cannot be "
+           "stopped; add an ExecStop=, or use CMD= with a program that keeps running";
   }
   if (has_delay) return {};
   return id +
-         " has no process to kill, so the next machine must wait for its ExecStop= to finish; set "
+         " has no long-running process, so failover must wait for its ExecStop= to finish; set "
          "DUCK_TAKEOVER_DELAY (--takeover-delay) to longer than the unit takes to start and stop, "
          "for example DUCK_TAKEOVER_DELAY=30s";
 }
@@ -82,9 +82,9 @@ bool are_guarded_in_order(std::span<const UnitProperties> units, const std::stri
 std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
   if (std::ranges::count(services_of(unit), name) > 0) return why_shared(unit, name);
   return fmt::format(
-      "systemd could start {} even when {} is not on this machine; create the symlink "
-      "/etc/systemd/system-generators/duckduckgoose, pointing to {}. If it already exists, run "
-      "`journalctl -b -g duckduckgoose` to see why the generator failed",
+      "{} is missing the drop-in that prevents it from starting on spares for service {}; "
+      "create /etc/systemd/system-generators/duckduckgoose as a symlink to {}, or, if the "
+      "symlink exists, look for generator errors with `journalctl -b -g duckduckgoose`",
       value_of(unit, "Id"), name, own_program());
 }
 
@@ -182,8 +182,8 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
   const std::string state = value_of(unit, "LoadState");
   if (state == "not-found") {
     return "systemd unit " + id +
-           " not found; run `systemctl list-units --all` to list the units. A user unit must be "
-           "converted to a system unit: move its file to /etc/systemd/system and add User=";
+           " not found; run `systemctl list-units --all` to check the name; if it is a user "
+           "unit, move its file to /etc/systemd/system and add User=";
   }
   if (state != "loaded") return id + " is " + state + "; see `systemctl status " + id + "`";
   if (is_oneshot(unit)) {
@@ -201,7 +201,7 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
   }
   if (!starter.empty()) {
     return id + " is triggered by " + starter +
-           ", but only its runner should start it; run `systemctl mask --now " + starter +
+           ", but must be started only by duckduckgoose; run `systemctl mask --now " + starter +
            "`, or use CMD= to run the program directly";
   }
   return {};

@@ -227,7 +227,7 @@ class UnitFollower {
     const bool has_passed_all = conditions.substr(conditions.rfind('\n')).contains(guard_mark) &&
                                 TurnLog{name_}.has(TurnLog::permitted, it.unit.id());
     if (it.was_seen_started || has_passed_all || has_sigterm != 0) return {};
-    return "did not start, because a condition was not met or a dependency failed";
+    return "did not start: either a start condition was not met or a dependency failed";
   }
 
   /// All units have ended. Prints which of them have failed, and returns the exit code.

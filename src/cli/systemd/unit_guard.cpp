@@ -110,7 +110,8 @@ bool write_drop_in(const std::filesystem::path& path, const std::string& name,
   file.close();
   if (file) return true;
   print_error(os::last_error("writing " + path.string()) +
-              ", so systemd could start that unit even when " + name + " is not on this machine");
+              "; without this drop-in, systemd might start the unit while service " + name +
+              " is active on another machine");
   unlink(path.c_str());
   return false;
 }

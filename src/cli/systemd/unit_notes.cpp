@@ -95,8 +95,8 @@ std::string note_on_work(const Unit& unit, const UnitProperties& state) {
   const std::string stop = value_of(state, "ExecStop");
   if (!stop.contains("ignore_errors=yes") || stop.contains("ignore_errors=no")) return {};
   return unit.name +
-         " ignores a failure of its ExecStop=, so another machine might start while its work is "
-         "still running; remove the \"-\" before that command";
+         " ignores ExecStop= failures, so another machine might take over while the service is "
+         "still running here; remove the \"-\" prefix from ExecStop=";
 }
 
 /// A warning for each other service file that names the unit, such as a backup copy.
@@ -151,15 +151,16 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
 
   std::vector<std::string> notes;
   if (const std::string how = how_to_disable(unit, starters); !how.empty()) {
-    notes.push_back(id + " " + how +
-                    ". Otherwise, if names.d has a typo or duckduckgoose is removed, the unit will "
-                    "start at boot while it is also running on the active machine");
+    notes.push_back(
+        id + " " + how +
+        "; otherwise, a typo in names.d or uninstalling duckduckgoose would let the unit "
+        "start at boot and run on two machines at once");
   }
   if (!others.empty()) {
     notes.push_back(
         id + " pulls in " + few_of(others, named_units_max) +
-        ". Dependencies keep running when the service moves and might also start on spares, so "
-        "make sure that they can safely run on all machines at the same time");
+        "; dependencies do not move with the service, so make sure that they can safely run on "
+        "all machines at once");
   }
   return notes;
 }

@@ -91,8 +91,8 @@ Expected<void> complete_request(UnitRequest& request, const Values& values, cons
   const bool is_warm = values.is_on(Opt::warm).value_or(false);
   if (is_warm || values.word(Opt::contain) == "pidns") {
     return refuse(exit_code::configuration,
-                  "{} cannot be combined with UNIT=, because {} is started by systemd, and only on "
-                  "the active machine; remove the option, or use CMD= instead",
+                  "{} cannot be combined with UNIT= because systemd manages the processes of {}; "
+                  "remove the option, or use CMD= instead",
                   is_warm ? "--warm" : "--contain pidns", joined(request.units));
   }
   const auto delay = values.duration(Opt::takeover_delay);

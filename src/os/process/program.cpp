@@ -136,8 +136,8 @@ void explain(const std::string& text) {
   }
   if (const std::string path = split_path_in(text); !path.empty()) {
     say(message_of(path,
-                   "contains a space, so the shell splits it into separate words. Quotes around an "
-                   "entire setting are removed, so use: exec \"" +
+                   "contains a space, so the shell splits it into separate words (quotes around an "
+                   "entire setting are stripped); use: exec \"" +
                        path + "\"" + text.substr(path.size())));
   }
   for (const std::string& word : programs_in(text)) {

@@ -199,8 +199,8 @@ std::expected<VirtualAddress, std::string> parse_virtual_address(std::string_vie
   }
   if (inet_pton(address.family, address.text.c_str(), address.bytes.data()) != 1) {
     return std::unexpected(
-        "has an invalid address before the @: expected an IP address such as 10.0.0.5, not a host "
-        "name, and no port");
+        "has an invalid address before the @: expected an IP address such as 10.0.0.5 (host "
+        "names and ports are not allowed)");
   }
   if (means_no_machine(address)) {
     return std::unexpected("needs a unicast address before the @: " + address.text +
@@ -227,7 +227,7 @@ bool has_interface(const VirtualAddress& address) {
 std::expected<void, std::string> check_virtual_address(const VirtualAddress& address) {
   if (!has_capability(CAP_NET_ADMIN) || !has_capability(CAP_NET_RAW)) {
     return std::unexpected(
-        "a virtual IP requires the capabilities CAP_NET_ADMIN and CAP_NET_RAW. Under systemd, "
+        "a virtual IP requires the capabilities CAP_NET_ADMIN and CAP_NET_RAW; under systemd, "
         "follow the instructions in /usr/share/doc/duckduckgoose/examples/vip.conf; in a "
         "container, use --user 0 --cap-add NET_ADMIN --cap-add NET_RAW; otherwise, run as root");
   }
@@ -247,8 +247,8 @@ std::expected<void, std::string> check_that_none_else_has_set(const VirtualAddre
     if (it.bytes != address.bytes || it.is_ours || is_elsewhere) continue;
     return std::unexpected(
         address.text + "/" + std::to_string(it.prefix) +
-        " is already configured on this machine, so it cannot be used as a virtual IP; remove it "
-        "or choose an unused address. If keepalived added it, stop keepalived first");
+        " is already configured on this machine, so it cannot be used as a virtual IP; choose an "
+        "unused address, or remove this one (if keepalived added it, stop keepalived first)");
   }
   return {};
 }

@@ -40,8 +40,8 @@ void KeeperFallback::kill() {
   if (since >= keeper::kill_timeout) on_event_(keeper::WorkUnkillable{});
   if (since >= std::chrono::seconds{1}) {
     log_.repeat(LogLevel::warn, "keeper", "takes over",
-                "processes of " + owner_ +
-                    " are still running after SIGKILL, or its virtual IP cannot be removed",
+                "cannot finish cleaning up after " + owner_ +
+                    ": a process survived SIGKILL or a virtual IP cannot be removed",
                 now);
   }
   timer_ = loop_.timer_at(now + std::clamp<Duration>(since, first_poll_delay, poll_interval_max),

@@ -59,10 +59,8 @@ void SupervisorDriver::start() {
     if (!os::frees_addresses(context_.job->programs)) {
       context_.log.warn(
           "address",
-          "if this machine becomes unreachable, its virtual IP will fail over up to 1.5 s later "
-          "than " +
-              context_.words.owner +
-              ", because the kernel does not accept nftables rules or the address is on lo");
+          "virtual IP failover will take up to 1.5 s longer if this machine becomes unreachable: "
+          "either nftables is unavailable or the virtual IP is on the loopback interface");
     }
     addresses_->poll();
   }

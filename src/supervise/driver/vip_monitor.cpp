@@ -26,7 +26,7 @@ std::string why_unreachable(const os::VirtualAddress& it) {
     case os::Reach::only_here:
       return fmt::format(
           "{0} is a loopback interface, so other machines cannot reach {1}; use a network "
-          "interface, as in --vip {1}@eth0. If a router forwards the address to this machine, use "
+          "interface, as in --vip {1}@eth0; if a router forwards the address to this machine, use "
           "{1}/{2}@{0}",
           it.interface, it.text, whole);
     case os::Reach::no_network:
@@ -144,8 +144,8 @@ void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
   const std::string before = std::exchange(elsewhere_, {});
   if (probe.other && probe.other->index < settings_.programs.addresses.size()) {
     elsewhere_ = fmt::format(
-        "another machine (MAC address {:02x}) is also using {}, so some clients reach it instead; "
-        "remove the address from that machine",
+        "another machine (MAC address {:02x}) is also using {}, so some clients reach the wrong "
+        "machine; remove the address from the other machine",
         fmt::join(probe.other->machine, ":"),
         settings_.programs.addresses[probe.other->index].text);
     log_.repeat(LogLevel::warn, "address", topic, elsewhere_, net::Loop::now());

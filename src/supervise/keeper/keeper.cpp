@@ -22,10 +22,9 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  return "; with an election timeout of " + to_text(last->promise) +
-         ", the goose must respond within " + to_text(leader_hang_timeout(last->promise)) +
-         "; if this machine occasionally stalls, increase the timeout with `duckduckgoose set "
-         "promise`";
+  return "; the goose is killed after a stall of " + to_text(leader_hang_timeout(last->promise)) +
+         "; to tolerate longer stalls, increase the election timeout (currently " +
+         to_text(last->promise) + ") with `duckduckgoose set promise`";
 }
 
 }  // namespace
@@ -291,8 +290,8 @@ void Keeper::report_unkillable() {
   if (now < *clears_since_ + kill_timeout) return;
   if (unkillable_sent_at_ && now < *unkillable_sent_at_ + unkillable_resend_interval) return;
   if (!std::exchange(unkillable_sent_at_, now)) {
-    host_.say("cannot kill a process or remove a virtual IP of " + words_.owner +
-              ", so the lease is not being released");
+    host_.say("cannot release the lease for " + words_.owner +
+              " yet: a process survived SIGKILL or a virtual IP cannot be removed");
   }
   host_.tell(WorkUnkillable{});
 }
@@ -353,8 +352,8 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
 
 void Keeper::log_exit() {
   if (is_killing()) {
-    host_.say("could not kill a process or remove a virtual IP of " + words_.owner +
-              ", so the lease was not released");
+    host_.say("exiting without releasing the lease for " + words_.owner +
+              ": a process survived SIGKILL or a virtual IP could not be removed");
   }
   if (!node_signal_) return;
   std::string text = words_.child;
@@ -371,8 +370,7 @@ void Keeper::log_exit() {
     if (*released_at_ > lease_end) {
       text += "; the cleanup for " + words_.owner + " finished " +
               milliseconds(*released_at_ - lease_end) +
-              " after the lease expired, so its work might have been running on two machines at "
-              "the same time";
+              " after the lease expired, so the workload might have run on two machines at once";
     }
   }
   host_.say(text);

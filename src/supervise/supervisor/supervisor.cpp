@@ -410,9 +410,9 @@ void Supervisor::warn_if_outlived(Step& step, Instant dead) const {
   if (!holds_lease_ || dead <= fallback_.lease_end()) return;
   step.out.log.emplace_back(
       LogLevel::error, "outlived",
-      fmt::format("the command kept running for up to {} after its lease expired, because {} and "
-                  "its keeper were both stalled; it might have been running on another machine at "
-                  "the same time, so check what both copies did",
+      fmt::format("the command kept running for up to {} after its lease expired because {} and "
+                  "its keeper both stalled; check whether the command also ran on another "
+                  "machine during that time",
                   wire::format_duration(dead - fallback_.lease_end()), words_.self));
 }
 
