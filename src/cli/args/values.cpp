@@ -182,7 +182,7 @@ Expected<SettingValue> Values::data_directory() const {
   if (*port_number == 0) {
     return refuse(exit_code::usage,
                   "--port 0 requires --data DIR, because the default data directory is named after "
-                  "the port, which would change on every start");
+                  "the port number");
   }
   const std::filesystem::path mine =
       std::filesystem::path{"duckduckgoose"} / std::to_string(*port_number);

@@ -32,8 +32,8 @@ CliError unfinished(const ParsedCommand& call, const TargetNode& asked, const st
   if (name) check += " --name " + name->text;
   if (call.values.find(Opt::node)) check += " --node " + shell_word(asked.address);
   return {.exit_code = exit_code::try_again,
-          .message = "the change might still be in progress: " + text + " Run `duckduckgoose " +
-                     check + "` to check the result before you retry"};
+          .message = text + " The change might still be in progress; run `duckduckgoose " + check +
+                     "` to check the result before you retry."};
 }
 
 /// The node has not answered in time. If it answers other questions, it works on the change: a
@@ -46,11 +46,11 @@ CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError err
   if (!now) return error;
   const auto& goose = now->status.goose;
   if (call.command.name != "handover" || !goose) {
-    return unfinished(call, asked, asked.address + " has not completed it yet.");
+    return unfinished(call, asked, asked.address + " has not answered the request yet.");
   }
   return unfinished(call, asked,
-                    (name ? name->text + " is on " : "the goose is ") + place_of(*goose) +
-                        ". Any command that is still running there must stop first.");
+                    (name ? name->text + " is on " : "The goose is ") + place_of(*goose) +
+                        ", where any running command must stop first.");
 }
 
 /// Asks for a change as an operator, and prints the result with show_change().

@@ -62,9 +62,9 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
   if (is_cordoned) {
     return "the machine is still stopping its services; run this command again to keep waiting";
   }
-  return "older versions cannot cordon a node that never becomes the goose; run `duckduckgoose "
+  return "older versions cannot cordon a witness or an observer; run `duckduckgoose "
          "handover --name " +
-         leaving(names, node).front().name + "` to move that service";
+         leaving(names, node).front().name + "` to move the service manually";
 }
 
 /// Returns when the machine has no name left that another one waits for. The result is the list of

@@ -93,7 +93,7 @@ Expected<std::unique_ptr<StoreClient>> open_store(const ParsedCommand& call,
   for (const Opt opt : call.command.options) {
     if (!call.values.has_flag(opt) || std::ranges::find(options, opt) != options.end()) continue;
     return refuse(exit_code::usage,
-                  "{} cannot be used with --elector, because no node is contacted",
+                  "{} applies only to a cluster of nodes and cannot be used with --elector",
                   spec_of(opt).flag);
   }
   return StoreClient::open(call);
@@ -133,11 +133,11 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
     // After a failed hook the holder frees the record at the end of its time, or the heir is first.
     const std::string_view why = is_over ? std::string_view{now->record->why} : "";
     if (why == elector::not_undone || (why == elector::was_silent && has_begun_to_stop)) {
-      return refuse(exit_code::no,
-                    "{0} is on {1}, but {2} has not confirmed that it stopped the service; if its "
-                    "on-duck hook failed, the resources that the hook releases might be active on "
-                    "both machines, so check {2} immediately",
-                    name, machine, from);
+      return refuse(
+          exit_code::no,
+          "{0} is on {1}, but {2} has not confirmed that it stopped the service; check {2} "
+          "immediately: if its on-duck hook failed, resources might be active on both machines",
+          name, machine, from);
     }
     has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->heir.empty());
     if (is_over && (to == elector::anybody || machine == to)) {
@@ -150,8 +150,9 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
       is_asked = true;
       std::this_thread::sleep_for(read_interval);
     } else if (is_asked) {  // the holder has found no successor
-      const std::string who = to == elector::anybody ? "no other machine is waiting for it"
-                                                     : fmt::format("{} is not waiting for it", to);
+      const std::string who = to == elector::anybody
+                                  ? "there is no spare"
+                                  : fmt::format("{} is not a spare for this service", to);
       return refuse(exit_code::no, "cannot move {} from {}: {}", name, from, who);
     } else {  // also if another write was earlier than the last question
       const auto swap = handover_write(*now, to);
@@ -212,7 +213,9 @@ Expected<void> race(StoreClient& a, StoreClient& b, std::string version) {
     has_winner = has_winner || now->version != version;
     version = now->version;
   }
-  if (!has_winner) return does_not_write(a, "the record when two machines tried simultaneously");
+  if (!has_winner) {
+    return does_not_write(a, "the record when called twice concurrently (one call must succeed)");
+  }
   return {};
 }
 
@@ -266,8 +269,7 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
   }
   if (record.wait == Duration{0}) return name + " is down" + because;
   return "the lease record for " + name + " is new, so all machines wait " +
-         wire::format_duration(record.wait) +
-         " in case a previous holder is still running the service";
+         wire::format_duration(record.wait) + " in case the service is still running somewhere";
 }
 
 Expected<int> run_status_of_record(const ParsedCommand& call) {

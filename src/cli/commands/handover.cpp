@@ -26,10 +26,10 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
   const std::string where = place_of(*now.goose);
   const std::string is_there = name.empty() ? where + " is the goose" : name + " is on " + where;
   if (before.goose && before.goose->id == now.goose->id) {
-    return refuse(exit_code::no, "no other machine took over: {} again", is_there);
+    return refuse(exit_code::no, "no other machine took over, so {} again", is_there);
   }
   if (name.empty() && request.to && *request.to != wire::to_text(now.goose->id)) {
-    return refuse(exit_code::no, "the requested node did not take over: {}", is_there);
+    return refuse(exit_code::no, "the requested node did not take over; {} instead", is_there);
   }
   return net::ClientResponse{.status = 200,
                              .body = wire::to_json(wire::Done{.detail = is_there + "."})};
@@ -52,9 +52,10 @@ void warn_if_link_is_down(TargetNode asked, const std::string& name, const std::
   const auto target = std::ranges::find_if(
       service->waiting, [&to](const auto& it) { return wire::to_text(it.id) == to; });
   if (target == service->waiting.end() || !target->link_down) return;
-  print_error("warning: the link of a virtual IP of " + name + " is down on " + place_of(*target) +
-              "; unless it comes up within " + wire::format_duration(names::link_settle_time) +
-              ", the service moves on to a spare whose link works");
+  print_error("warning: the network interface for a virtual IP of " + name + " is down on " +
+              place_of(*target) + "; unless the interface comes up within " +
+              wire::format_duration(names::link_settle_time) + ", " + name +
+              " will move to another spare");
 }
 
 /// Sends the request. If the node only accepts it, polls until the token has grown.
@@ -112,9 +113,8 @@ Expected<void> check_on_duck_hook(const Values& values, const std::string& addre
   const auto there = ask_status_at(values, address, goose_query_timeout, name);
   if (!there || !there->status.on_duck_failure) return {};
   return refuse(exit_code::no,
-                "the on-duck hook {0}failed on {1} ({2}), but the next machine took over anyway; "
-                "the resources that the hook releases might now be active on both machines, so "
-                "check {1} immediately",
+                "the on-duck hook {0}failed on {1} ({2}), but another machine took over anyway; "
+                "check {1} immediately, because resources might now be active on both machines",
                 name.empty() ? "" : "for " + name + " ", address, *there->status.on_duck_failure);
 }
 
@@ -138,7 +138,7 @@ Expected<int> run_handover(const ParsedCommand& call) {
   if (!name) return std::unexpected(name.error());
   auto to = call.values.find(Opt::to);
   if (to && to->text.empty()) {
-    return refuse(exit_code::usage, "--to requires a NODE; omit --to to let the goose choose");
+    return refuse(exit_code::usage, "--to requires a NODE; without --to, the goose chooses one");
   }
   if (const std::string& word = call.arguments.front(); !word.empty()) {
     if (to) return refuse(exit_code::usage, "specify either NODE or --to, not both");

@@ -76,11 +76,12 @@ Expected<int> run_init(const ParsedCommand& call) {
   // The service has other data and settings than this shell. So its node would go on waiting.
   const auto data = data_of_node(call);
   if (data && *data != settings->data) {
-    return refuse(exit_code::usage,
-                  "this would create a cluster in {1}, but this machine's systemd unit uses the "
-                  "data directory {0}; set DUCK_EXPECT=3 in /etc/default/duckduckgoose on every "
-                  "machine and restart the unit, or use --data DIR to initialise a different node",
-                  *data, settings->data);
+    return refuse(
+        exit_code::usage,
+        "refusing to create a cluster in {1}: this machine's systemd unit uses a different data "
+        "directory, {0}; set DUCK_EXPECT=3 in /etc/default/duckduckgoose on every "
+        "machine and restart the unit, or use --data DIR to initialise a different node",
+        *data, settings->data);
   }
   const auto done = node::init(*settings);
   if (!done) return refused(done.error());
@@ -103,7 +104,7 @@ Expected<int> run_reset(const ParsedCommand& call) {
   if (*kept) {
     print_line("reset " + directory->path() +
                ": the node will start as a new node. The old state file was saved as " + **kept +
-               "; to undo the reset, rename it to `record` before starting the node");
+               "; to undo the reset, rename that file to `record` before starting the node");
   } else {
     print_line("nothing to reset: there is no state file in " + directory->path() +
                ", so the node will start as a new node");

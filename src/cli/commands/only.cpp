@@ -76,17 +76,15 @@ class Hold {
       return false;
     }
     if (status_.promise_ms.value_or(0) == 0) {
-      return std::unexpected(not_understood(asked_, "its status has no promise_ms"));
+      return std::unexpected(not_understood(asked_, "the status has no promise_ms field"));
     }
     const bool is_held = renew(asked_.timeout);
     if (final_error_) return std::unexpected(*final_error_);
     if (!is_held) {
-      return not_run(
-          status_.address +
-          (name_.empty()
-               ? " is the goose but did not agree to hold the leadership; it might be handing over"
-               : " has " + name_ +
-                     " but did not agree to hold it; the service might be about to move"));
+      return not_run(status_.address + (name_.empty()
+                                            ? " is the goose but might be about to hand over"
+                                            : " is the active machine for " + name_ +
+                                                  ", but the service might be about to move"));
     }
     return true;
   }
@@ -124,10 +122,10 @@ class Hold {
   void warn_of_change() const {
     const auto ago = status_.was_goose_ms;
     if (!ago || std::chrono::milliseconds{*ago} >= cron_skew_max) return;
-    const std::string what = name_.empty() ? "was the goose" : "had " + name_;
+    const std::string what = name_.empty() ? "was the goose" : "was running " + name_;
     print_error(fmt::format(
         "the command might not have run on any machine: {} {} until {} ms ago, and {} might have "
-        "been checked before it took over",
+        "skipped the command just before taking over",
         status_.address, what, *ago, status_.goose->address.value_or("the next goose")));
   }
 
@@ -297,8 +295,8 @@ Expected<TargetNode> trusted_node(const Values& values) {
   if (!*is_insecure && !asked->credentials && !is_on_this_machine(*asked)) {
     const bool is_here = net::is_here(wire::parse_address(asked->address)->host);
     return refuse(exit_code::unauthorised,
-                  "cannot trust {}: it is {}, so its response could be forged without the shared "
-                  "secret; run `only` as a user who can read the secret file, or {} (use "
+                  "cannot verify responses from {} without the shared secret, because it is {}; "
+                  "run `only` as a user who can read the secret file, or {} (use "
                   "--insecure only on an isolated test network)",
                   asked->address, is_here ? "not a loopback address" : "on another machine",
                   is_here ? "make the node listen on all addresses (DUCK_LISTEN=::)"

@@ -183,7 +183,8 @@ Expected<int> run_wait(const ParsedCommand& call) {
   }
   if (!last && error) return std::unexpected(*error);
   if (!last)
-    return refuse(exit_code::try_again, "--timeout 0s leaves no time to query {}", asked->address);
+    return refuse(exit_code::try_again, "cannot query {} with --timeout 0s; use a longer timeout",
+                  asked->address);
   const bool has_cause = !last->cause.empty() && (!last->goose || must_be_goose);
   const std::string why = has_cause ? ": " + last->cause : "";
   return refuse(exit_code::try_again, "{} after {}{}", why_not_yet(*last, must_be_goose, *name),

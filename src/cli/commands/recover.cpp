@@ -101,8 +101,8 @@ Poll ask_others(const Record& record) {
 std::optional<std::string> why_not(const Record& record, const std::string& path) {
   if (record.is_fresh()) return "nothing to recover: the node in " + path + " is not in a cluster";
   const std::string elsewhere =
-      "; run `duckduckgoose recover` on a voter that can become the goose. If none is left, reset "
-      "all nodes and create a new cluster, listing only running machines in --join";
+      "; run `duckduckgoose recover` on a voter that can become the goose. If no such voter is "
+      "left, reset all nodes and create a new cluster, listing only running machines in --join";
   if (!record.node.may_lead) {
     return "the node in " + path + " is a witness, which cannot become the goose" + elsewhere;
   }

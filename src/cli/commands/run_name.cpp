@@ -58,9 +58,9 @@ Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
     if (is_shared || !call.values.has_flag(opt)) continue;
     const std::string flag{spec_of(opt).flag};
     if (has_elector) {
-      return refuse(exit_code::usage,
-                    "{} is a node option and cannot be used with --elector, which runs no node",
-                    flag);
+      return refuse(
+          exit_code::usage,
+          "{} is a node option and cannot be used with --elector, which does not use nodes", flag);
     }
     return refuse(exit_code::usage,
                   "{} is a node option, but `run --name` uses the existing local node; pass the "

@@ -64,7 +64,7 @@ Expected<void> check_no_service_options(const ParsedCommand& call) {
     const bool is_flag = call.values.has_flag(opt);
     return refuse(
         is_flag ? exit_code::usage : exit_code::configuration,
-        "{} applies only to a named service, not to the goose's own workload; {}", given->source,
+        "{} requires a named service (--name); {}", given->source,
         is_flag
             ? "start the node separately, then pass this option to `duckduckgoose run --name NAME`"
             : "move this setting, along with the command or virtual IP, to a service file such as "
@@ -87,7 +87,7 @@ Expected<node::Settings> settings_without_job(const ParsedCommand& call) {
   if (*has_no_keeper && wants_job(call)) {
     return refuse(exit_code::usage,
                   "--no-keeper cannot be used with --vip, a command, a hook or a health check, "
-                  "because only the keeper can stop them in time");
+                  "because these need the keeper (watchdog process) to stop them in time");
   }
   return settings;
 }

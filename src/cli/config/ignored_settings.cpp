@@ -69,7 +69,7 @@ std::string why_line_is_ignored(std::string_view line, const std::string& place,
   }
   if (!is_lost(beginning)) return {};
   return "systemd ignores " + place + " because it starts with " + wire::quoted(beginning) +
-         " instead of a plain assignment such as DUCK_JOIN=";
+         " and is not a plain NAME=VALUE assignment";
 }
 
 std::string without_quoting(std::string_view text) {
@@ -158,7 +158,7 @@ std::optional<std::string> why_join_is_lost(const Environment& environment) {
     if (it.meant == spec_of(Opt::join).variable) return it.warning();
   }
   const std::string why = why_lines_are_ignored(environment, "JOIN");
-  return why.empty() ? std::nullopt : std::optional{why + "."};
+  return why.empty() ? std::nullopt : std::optional{why + ";"};
 }
 
 std::string how_to_name_cluster(const Environment& environment) {
@@ -168,7 +168,8 @@ std::string how_to_name_cluster(const Environment& environment) {
   const std::string alone =
       "set DUCK_ALONE=yes to run a single node; for a container, pass these variables with --env";
   if (!why) return "list" + nodes + alone;
-  return *why + " List" + nodes + "remove that line and " + alone;
+  return *why + (why->ends_with('?') ? " List" : " list") + nodes + "remove the ignored line and " +
+         alone;
 }
 
 std::vector<std::string> ignored_settings(const Values& values) {
@@ -248,7 +249,8 @@ std::optional<std::string> ignored_variables_warning(const ParsedCommand& call, 
                                os::names_folder, name)
                  : "use " + joined(flags);
   return fmt::format(
-      "ignoring {} because the environment of `run --name` might be meant for the node; {} instead",
+      "ignoring {} from the environment, which might be intended for the node rather than this "
+      "service; {} instead",
       joined(variables), instead);
 }
 

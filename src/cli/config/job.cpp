@@ -50,10 +50,11 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const ParsedCommand&
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
   if (words->size() > addresses_max) {
-    return bad_value(*values.find(Opt::vip),
-                     fmt::format("too many virtual IPs ({}, maximum {}); move the rest to a second "
-                                 "service, or route their network through one of these addresses",
-                                 words->size(), addresses_max));
+    return bad_value(
+        *values.find(Opt::vip),
+        fmt::format("too many virtual IPs: {} given, but the maximum is {}; split them across "
+                    "several services, or route a whole subnet to one virtual IP",
+                    words->size(), addresses_max));
   }
   std::vector<os::VirtualAddress> addresses;
   for (const std::string& word : *words) {
@@ -87,9 +88,9 @@ void signal_only_first_process(supervise::JobSettings& settings) {
   settings.programs.kill_mode = os::KillMode::mixed;
   if (!os::stays_in_shell(settings.programs.command)) return;
   settings.warnings.emplace_back(
-      "with DUCK_KILL_MODE=mixed, only the command's shell gets SIGTERM, and the programs it "
-      "started are then killed; put `exec` before the last program, as in CMD=cd /srv && exec "
-      "celery worker");
+      "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell, so the programs it started are "
+      "killed without a clean shutdown; put `exec` before the last program, as in CMD=cd /srv && "
+      "exec celery worker");
 }
 
 /// Sets up the command for --warm, or says why that is not possible.

@@ -244,9 +244,9 @@ std::expected<std::vector<std::string>, std::string> parse_units(std::string_vie
   for (const std::string& word : wire::items_in(value)) {
     if (is_mount(word)) {
       return std::unexpected(
-          "mount units cannot fail over, because duckduckgoose does not reset a hung machine and "
-          "so cannot protect a disk that two machines can mount; keep the data on each machine, or "
-          "on a file server that is always mounted on all machines");
+          "mount units are not supported because duckduckgoose cannot stop a hung machine from "
+          "writing to a shared disk; keep the data on each machine, or on a network share that is "
+          "always mounted on all machines");
     }
     std::string unit = unit_of(word);
     if (unit.empty()) {
@@ -329,9 +329,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
   const int kinds = int{has_command} + int{!file.units.empty()} + int{only_holds};
   if (kinds > 1) {
     return refuse(exit_code::configuration,
-                  "{} sets more than one of CMD, UNIT and HOLD=yes; keep only one, because a "
-                  "service runs a command, systemd units or nothing at all",
-                  path);
+                  "{} sets more than one of CMD, UNIT and HOLD=yes; keep only one of them", path);
   }
   if (kinds == 0) {
     // It may be a misspelt CMD, or the ExecStart= of a unit.
@@ -376,8 +374,8 @@ std::expected<NamedStore, std::string> read_trusted_store(const std::string& nam
   if (!store.place.empty() && !file->is_trusted) {
     return std::unexpected(
         path +
-        " specifies an external store, but its script was not run because another user can modify "
-        "that file; run this command as that user, or add --elector");
+        " can be modified by another user, so the store script that it specifies was not run; run "
+        "this command as that user, or add --elector");
   }
   // The caller may stand in a folder to which everybody can write.
   if (store.place.starts_with("script:") && !store.place.starts_with("script:/")) {

@@ -265,7 +265,7 @@ Expected<int> number_of_nodes(const Values& values) {
   const int min = values.has_flag(Opt::show_once) ? nodes_for_once_min : 1;
   const std::string flaw =
       fmt::format("expected a number from {} to {}{}", min, DemoCluster::nodes_max,
-                  min > 1 ? ", because --once kills one of the nodes" : "");
+                  min > 1 ? " with --once, which kills one node to show a failover" : "");
   return values.number(Opt::nodes, min, DemoCluster::nodes_max, 3, flaw);
 }
 
