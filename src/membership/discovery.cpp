@@ -100,7 +100,7 @@ Choice choose(const std::string& cluster, std::vector<const TargetAnswer*> answe
   if (other == answers.end()) return join(best);
   return AskAgain{"cannot choose a cluster: " + best.target + " and " + (*other)->target +
                   " are in different clusters that are both named " + cluster +
-                  "; it will join neither until one of them is gone"};
+                  "; stop the unwanted cluster or remove its nodes from --join"};
 }
 
 const std::string& target_of(const Heard& heard) {
@@ -221,8 +221,8 @@ std::variant<std::vector<Founder>, std::string> Discovery::roster() const {
   for (std::size_t i = 0; i < founders.size(); ++i) {
     for (std::size_t j = 0; j < i; ++j) {
       if (founders[i].node.id == founders[j].node.id)
-        return "a separate node at " + founders[i].slot +
-               ", which currently reaches the same node as " + founders[j].slot;
+        return "one node, because " + founders[j].slot + " and " + founders[i].slot +
+               " in --join point to the same node; list each node once";
     }
   }
   if (std::ranges::find(founders, me_.id, [](const Founder& it) { return it.node.id; }) ==
