@@ -352,7 +352,7 @@ std::expected<std::string, ProcessExit> init(const Settings& settings) {
     return std::unexpected{failure_of(saved.error())};
   }
   return "created cluster " + name + " (" + wire::to_text(raft.record().cluster.id) + ") in " +
-         directory->path() + "; start this node without --join, and the other nodes" +
+         directory->path() + "; now start this node without --join, then start the other nodes" +
          (is_loopback_address(address) ? " on this machine" : "") + " with --join " + address;
 }
 

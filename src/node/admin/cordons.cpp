@@ -29,8 +29,9 @@ bool call_cordon(Peers& peers, NodeId to, NodeId node, bool is_cordoned, Peers::
 void Cordons::set(const AdminRequest& request, OnResult on_result) {
   const bool is_cordoned = request.target == wire::cordon_path;
   const auto wanted = wire::parse_request<wire::CordonRequest>(request.body);
-  if (!wanted) return on_result(bad_request(wanted.error().reason));
-  if (!wanted->node) return on_result(bad_request("node: missing required key"));
+  if (!wanted) return on_result(invalid_request(wanted.error().reason));
+  if (!wanted->node)
+    return on_result(bad_request("The request body must include the key \"node\"."));
   const auto id = node_.find_node(*wanted->node);
   if (!id) return on_result(id.error());
   const std::string name = node_.names.name_of(*id);
@@ -96,7 +97,7 @@ void Cordons::cordon_myself(OnResult on_result) {
   };
   const auto on_timeout = [this] {
     return accepted(context_.address +
-                    " will hand over and be cordoned as soon as its work has stopped.");
+                    " is stopping its workload, and will then hand over and be cordoned.");
   };
   node_.pending.wait({.outcome = outcome,
                       .on_timeout = on_timeout,
@@ -211,7 +212,7 @@ std::string Cordons::cordoned_text(NodeId id) const {
   const std::vector<NodeId> others = node_.able_voters();
   const bool has_work = !membership::work_of_all(engine_.profiles()).empty();
   if (others.empty() && has_work)
-    text += " The workload is not running anywhere, because no other voter can run it.";
+    text += " No other voter can run the goose's workload, so the workload is now down.";
   if (others.size() == 1) {
     text += " Only " + node_.names.name_of(others.front()) + " can " +
             (has_work ? "run the workload" : "be the goose") + " now.";

@@ -9,7 +9,7 @@ namespace duckduckgoose::node {
 
 void Handover::hand_over(const AdminRequest& request, OnResult on_result) {
   const auto wanted = wire::parse_request<wire::HandoverRequest>(request.body);
-  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!wanted) return on_result(invalid_request(wanted.error().reason));
   if (!wanted->to) return begin(std::nullopt, wanted->because, std::move(on_result));
   const auto to = node_.find_node(*wanted->to);
   if (!to) return on_result(to.error());

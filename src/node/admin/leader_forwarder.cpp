@@ -63,8 +63,10 @@ void LeaderForwarder::on_answer(Id id, std::uint64_t attempt, Result result) {
   }
   pending.may_be_done = pending.may_be_done || may_be_done(result);
   if (pending.request.is_once && pending.may_be_done) {
-    return finish(id, accepted("The goose was lost after the request was sent, so the change might "
-                               "or might not have been applied."));
+    return finish(
+        id,
+        accepted("Contact with the goose was lost after the request was sent, so the change might "
+                 "or might not have been applied."));
   }
   if (net::Loop::now() >= pending.until) return on_timeout(id);
   pending.retry =
@@ -78,8 +80,8 @@ Result LeaderForwarder::in_doubt(const Pending& pending, Result result) {
   if (!pending.may_be_done || !is_refused || pending.request.method == "GET") return result;
   const auto problem = problem_in(result);
   return accepted(
-      "The goose was lost after the request was sent, so the change might or might not have been "
-      "applied. The new goose rejected the request: " +
+      "Contact with the goose was lost after the request was sent, so the change might or might "
+      "not have been applied. The new goose rejected the request: " +
       (problem ? problem->detail : std::string{"no reason was given."}));
 }
 
@@ -103,14 +105,16 @@ void LeaderForwarder::on_timeout(Id id) {
     finish(id,
            accepted(hands_over
                         ? "The request was sent to the goose, which will hand over as soon as its "
-                          "work has stopped."
+                          "workload has stopped."
                         : "The request was sent to the goose, which did not respond within 5 s."));
   } else if (!changes && !pending.request.target.starts_with(wire::names_path)) {
     finish(id, unavailable("no_quorum", "No goose was confirmed by a quorum within 5 s."));
   } else if (changes && pending.may_be_done) {
-    finish(id, accepted("The goose was lost after the request was sent, so the change might or "
-                        "might not have been applied. " +
-                        why_no_goose()));
+    finish(id,
+           accepted(
+               "Contact with the goose was lost after the request was sent, so the change might or "
+               "might not have been applied. " +
+               why_no_goose()));
   } else {
     finish(id, unavailable("no_goose", why_no_goose()));
   }

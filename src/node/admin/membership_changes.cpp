@@ -73,7 +73,7 @@ Result MembershipChanges::why_not_removed(NodeId id, const std::string& name) {
 
 void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) {
   const auto wanted = wire::parse_request<wire::InviteRequest>(request.body);
-  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!wanted) return on_result(invalid_request(wanted.error().reason));
   const std::string& address = wanted->address;
   // The first callback that runs gives the answer. The link stays until the next request comes,
   // because its callbacks may not destroy it.

@@ -40,7 +40,7 @@ std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::
   const Instant since = facts.name_exchange.sync().services().at(name.name).at(machine->id).since;
   const Duration left =
       std::max<Duration>(since + supervise::StandAside::aside_time - now, std::chrono::seconds{1});
-  return text + " It becomes a spare again within " +
+  return text + " That machine becomes a spare again within " +
          wire::format_duration(std::chrono::ceil<std::chrono::seconds>(left)) +
          ", or immediately if you restart its runner (`systemctl restart duckduckgoose@" +
          name.name + "`).";
@@ -104,7 +104,7 @@ Result NameRequests::page_after(std::string_view name) const {
 void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   const std::string name{wire::parse_name_path(net::path_of(request.target))->name};
   const auto wanted = wire::parse_request<wire::HandoverRequest>(request.body);
-  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!wanted) return on_result(invalid_request(wanted.error().reason));
   const auto views = facts_.name_exchange.view(net::Loop::now());
   if (!views) return on_result(not_goose());
   if (node_.engine.config().find_disabled(name) != nullptr) {
@@ -149,10 +149,11 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
                                        " has stopped there, so no machine can take it over yet. "
                                        "For details, run `duckduckgoose status --all`."));
     case Moved::links_down:
-      return on_result(conflict(
-          "no_successor", "The link of a virtual IP of " + name +
-                              " is down on every spare, so it stays on " + from +
-                              ". Repair the link, or name a machine with --to to move it anyway."));
+      return on_result(
+          conflict("no_successor",
+                   name + " stays on " + from +
+                       " because the network interface for its virtual IP is down on every spare. "
+                       "Bring the interface up, or use --to MACHINE to move the service anyway."));
     case Moved::heir_does_not_wait:
       return on_result(conflict("no_successor", node_.names.name_of(*to) + " is not a spare for " +
                                                     name + "." + unready));

@@ -101,7 +101,7 @@ void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result
   const std::string name = name_in_path(request);
   if (name.empty()) return on_result(name_is_missing());
   const auto wanted = wire::parse_request<wire::DisableRequest>(request.body);
-  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!wanted) return on_result(invalid_request(wanted.error().reason));
   if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
   const auto delay = delay_of_known(name);
   if (!delay) return on_result(unknown_name(name));

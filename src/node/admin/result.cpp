@@ -54,6 +54,9 @@ bool is_problem(const Result& result, std::string_view type) {
 Result in_force(std::string detail) { return {200, wire::Done{true, std::move(detail)}}; }
 Result accepted(std::string detail) { return {202, wire::Done{false, std::move(detail)}}; }
 Result bad_request(std::string detail) { return problem(400, "bad_request", std::move(detail)); }
+Result invalid_request(const std::string& reason) {
+  return bad_request("Invalid request: " + reason + ".");
+}
 Result unknown_node(std::string detail) { return problem(404, "unknown_node", std::move(detail)); }
 Result unknown_request(std::string_view method) {
   return problem(

@@ -43,9 +43,11 @@ struct Result {
 };
 using OnResult = std::move_only_function<void(Result)>;
 
-[[nodiscard]] Result in_force(std::string detail);      ///< 200: the change is in force.
-[[nodiscard]] Result accepted(std::string detail);      ///< 202: not in force yet.
-[[nodiscard]] Result bad_request(std::string detail);   ///< 400: the request is malformed.
+[[nodiscard]] Result in_force(std::string detail);     ///< 200: the change is in force.
+[[nodiscard]] Result accepted(std::string detail);     ///< 202: not in force yet.
+[[nodiscard]] Result bad_request(std::string detail);  ///< 400: the request is malformed.
+/// A bad_request for a parser's `reason`, which is a lowercase phrase rather than a sentence.
+[[nodiscard]] Result invalid_request(const std::string& reason);
 [[nodiscard]] Result unknown_node(std::string detail);  ///< 404: no such node is known.
 /// 404: the goose does not know this kind of request, for example because it runs an older version.
 [[nodiscard]] Result unknown_request(std::string_view method);

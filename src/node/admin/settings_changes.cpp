@@ -47,7 +47,7 @@ struct SettingsChanges::NewSettings {
 
 void SettingsChanges::set(const AdminRequest& request, OnResult on_result) {
   const auto wanted = wire::parse_request<wire::SettingsRequest>(request.body);
-  if (!wanted) return on_result(bad_request(wanted.error().reason));
+  if (!wanted) return on_result(invalid_request(wanted.error().reason));
   const auto promise =
       wanted->promise_ms ? std::optional{duration_of(*wanted->promise_ms)} : std::nullopt;
   if (promise) ++promises_set_;
@@ -98,7 +98,7 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
     if (now >= wanted->until) {
       answer(accepted("The election timeout (promise) is now " + wire::to_text(config.promise) +
                       ". It will be reduced to " + wire::to_text(*wanted->promise) +
-                      " as soon as the longer service leases have expired."));
+                      " as soon as the current service leases have expired."));
     }
     node_.pending.run_at(now + next_step_after, [this, wanted] { set_in_steps(wanted); });
   });

@@ -52,15 +52,15 @@ std::expected<void, ProcessExit> check(const Settings& settings) {
           ? *settings.listens_for + " is not localhost, so this node must listen on all addresses"
           : "--listen " + settings.listen + " makes this node reachable from other machines";
   const std::string or_else =
-      settings.listens_for ? ", or --listen localhost if all nodes are on this machine" : "";
-  return std::unexpected{ProcessExit{
-      exit_code::configuration,
-      why +
-          ", but without a shared secret anyone on the network could join the cluster; copy "
-          "/etc/duckduckgoose/secret from another machine in the cluster. If there is no secret "
-          "yet, run `duckduckgoose secret /etc/duckduckgoose/secret` on one machine. "
-          "Alternatively, add --insecure on an isolated test network" +
-          or_else}};
+      settings.listens_for ? "; if all nodes are on this machine, add --listen localhost" : "";
+  return std::unexpected{
+      ProcessExit{exit_code::configuration,
+                  why +
+                      ", which requires a shared secret; copy /etc/duckduckgoose/secret from "
+                      "another machine in the cluster, or generate the first one with "
+                      "`duckduckgoose secret /etc/duckduckgoose/secret`; on an isolated test "
+                      "network, you can add --insecure instead" +
+                      or_else}};
 }
 
 std::expected<std::optional<trust::SecretFile>, ProcessExit> read_secret(const Settings& settings) {
@@ -183,8 +183,8 @@ std::optional<std::string> why_alone(const Settings& settings, const Record& rec
            *settings.needs_cluster;
   }
   if (!is_loopback_address(config.members.front().address)) return std::nullopt;
-  return "this node is in a single-node cluster that other machines cannot join, and no other "
-         "cluster is configured; " +
+  return "--join is not set, and other machines cannot join this node's single-node cluster "
+         "because it has a loopback address; " +
          *settings.needs_cluster;
 }
 

@@ -193,7 +193,8 @@ void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& t
     return;
   }
   last.why = {"silent", machine + " stopped responding"};
-  if (is_back) last.why = {"ended", "the service stopped on " + machine + " for lack of a goose"};
+  if (is_back)
+    last.why = {"ended", "the service stopped on " + machine + " while there was no goose"};
   if (turn.until || !last_goose_) return;
   const bool was_goose = last_goose_->id == id;
   last.is_guess = last_goose_->is_guess || !was_goose;
@@ -204,7 +205,8 @@ void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& t
 void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
   count_change(name, last);
   last.why = {"ended", "the service stopped on " + last.machine};
-  if (last.is_link_down) last.why.second = "the link of its virtual IP was down on " + last.machine;
+  if (last.is_link_down)
+    last.why.second = "the network interface for its virtual IP was down on " + last.machine;
   if (last.is_silent) last.why = {"silent", last.machine + " stopped responding"};
   if (last.is_moving) last.why = {"moved", "an operator moved the service from " + last.machine};
   // A machine that fell silent is dead since then, or has ended the command soon.

@@ -16,7 +16,7 @@ void AdminEndpoints::forward(const AdminHandler::Operation& operation, const net
                              net::Responder responder) {
   AdminRequest forwarded{std::string{operation.method}, std::string{request.path()}, request.body};
   const auto flaw = operation.prepare(forwarded, me_);
-  if (flaw) return responder.answer(response_of(bad_request(flaw->reason)));
+  if (flaw) return responder.answer(response_of(invalid_request(flaw->reason)));
   ask_goose(std::move(forwarded), std::move(responder));
 }
 
@@ -32,7 +32,7 @@ void AdminEndpoints::joincluster(const net::Request& request, net::Responder res
   }
   const std::string address = net::decoded(request.path().substr(join_path.size()));
   if (const auto read = wire::parse_address(address); !read) {
-    return responder.answer(response_of(bad_request(read.error().reason)));
+    return responder.answer(response_of(invalid_request(read.error().reason)));
   }
   ask_goose({"POST", "/members", wire::to_json(wire::InviteRequest{address})},
             std::move(responder));

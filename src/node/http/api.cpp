@@ -45,7 +45,7 @@ net::Response get_members(const StatusInputs& facts, const net::Request& request
   NodeId after{};
   if (const auto text = value_of(request.target, "after")) {
     const auto id = wire::parse_node_id(*text);
-    if (!id) return response_of(bad_request("after: " + id.error().reason));
+    if (!id) return response_of(invalid_request("after: " + id.error().reason));
     after = *id;
   }
   const auto limit = limit_in(request.target, members_page_max);
@@ -129,7 +129,7 @@ void get_events(EventStream& events, const net::Request& request, net::Responder
 /// proof, and no other caller has to know.
 net::Response post_death(const Api::OnDeath& on_death, const net::Request& request) {
   const auto read = wire::parse_request<wire::DeathRequest>(request.body);
-  if (!read) return response_of(bad_request(read.error().reason));
+  if (!read) return response_of(invalid_request(read.error().reason));
   on_death(*read);
   return {.status = 204};
 }

@@ -25,7 +25,8 @@ std::expected<std::optional<std::uint64_t>, Result> hold_in(const net::Request& 
 
 /// Why the request cannot have `confirm` with this value. None: it can.
 std::optional<std::string> why_no_confirm(const net::Request& request, std::string_view value) {
-  if (!name_in(request).empty()) return "Services do not support confirm; use hold instead.";
+  if (!name_in(request).empty())
+    return "Services do not support the confirm parameter; use hold instead.";
   if (net::value_of(request.target, "hold")) return "Use either confirm or hold, not both.";
   if (value == "quorum") return std::nullopt;
   return "Invalid confirm \"" + std::string{value} + "\": expected quorum.";
@@ -105,7 +106,7 @@ void StatusEndpoints::status(const net::Request& request, net::Responder respond
 
 void StatusEndpoints::hold(const net::Request& request, net::Responder responder) {
   const auto read = wire::parse_request<wire::HoldRequest>(request.body);
-  if (!read) return responder.answer(response_of(bad_request(read.error().reason)));
+  if (!read) return responder.answer(response_of(invalid_request(read.error().reason)));
   const std::string name = name_in(request);
   const std::uint64_t held_for_ms = grant_hold(name, read->ms);
   if (name.empty()) return responder.answer(uncached_status(held_for_ms));
@@ -139,7 +140,8 @@ net::Response StatusEndpoints::answer_as_holder(const wire::NameStatus& status) 
   const auto* const turn = turn_here(facts_.name_exchange.agent(), status.name, now);
   answer.valid_until = turn == nullptr ? now : turn->until;
   answer.refresh = [name = status.name] {
-    return response_of(unavailable("not_goose", "This machine has just lost " + name + "."));
+    return response_of(
+        unavailable("not_goose", "This machine has just lost its lease on " + name + "."));
   };
   return answer;
 }
@@ -266,7 +268,8 @@ net::Response StatusEndpoints::confirmed_status(const Result& result) const {
   const bool agrees = theirs && theirs->mode == wire::Mode::goose && mine.goose &&
                       theirs->id == mine.goose->id && theirs->term == mine.term;
   if (!agrees) {
-    return response_of(unavailable("no_quorum", "The goose changed while it was being confirmed."));
+    return response_of(unavailable(
+        "no_quorum", "The goose changed before a quorum could confirm its leadership."));
   }
   mine.confirmed = true;
   net::Response answer{.body = wire::to_json(mine)};

@@ -38,7 +38,7 @@ void NameLog::log_arrival(const std::string& name, const names::NameAgent::Entry
                           Instant now) {
   const bool went_on = entry.offered == Instant{};  // no goose has given it to this start
   std::string what = " is on this machine now";
-  if (entry.late) what += " because no other machine has claimed it";
+  if (entry.late) what += " because its lease on the previous machine expired";
   if (went_on) what = " is still on this machine: it kept running while the node was down";
   log_.repeat(LogLevel::info, "name_came", "name " + name, name + what, now);
 }

@@ -35,24 +35,24 @@ RefusePeer no_common_version(const wire::Hello& mine, const wire::Hello& theirs)
   const std::string bridge = fmt::format("both {} and {}", last, last + 1);
   const std::string my_range = range_of(mine);
   const std::string their_range = range_of(theirs);
-  return {
-      .code = Close::protocol_error,
-      .to_peer =
-          fmt::format("{}it speaks {}, this node speaks {}; upgrade {} to support {}", no_common,
-                      my_range, their_range, mine_is_older ? "it" : "this node", bridge),
-      .here = fmt::format(
-          "{}it{} speaks {}, this node{} speaks {}; first upgrade {} to a release that supports {}",
-          no_common, program_of(theirs), their_range, program_of(mine), my_range,
-          mine_is_older ? "this node" : "it", bridge),
-      .is_foreign = false,
-      .is_other_protocol = true};
+  return {.code = Close::protocol_error,
+          .to_peer = fmt::format(
+              "{}the peer speaks {}, this node speaks {}; upgrade {} to support {}", no_common,
+              my_range, their_range, mine_is_older ? "the peer" : "this node", bridge),
+          .here = fmt::format("{}the peer{} speaks {}, this node{} speaks {}; first upgrade {} to "
+                              "a release that supports {}",
+                              no_common, program_of(theirs), their_range, program_of(mine),
+                              my_range, mine_is_older ? "this node" : "the peer", bridge),
+          .is_foreign = false,
+          .is_other_protocol = true};
 }
 
 RefusePeer other_cluster(const wire::Hello& mine, const wire::Hello& theirs) {
-  return {.code = Close::refused,
-          .to_peer = "it is in cluster " + named(mine) + ", but this node is in " + named(theirs),
-          .here = "it is in cluster " + named(theirs) + ", but this node is in " + named(mine),
-          .is_foreign = mine.cluster == theirs.cluster};
+  return {
+      .code = Close::refused,
+      .to_peer = "the peer is in cluster " + named(mine) + ", but this node is in " + named(theirs),
+      .here = "the peer is in cluster " + named(theirs) + ", but this node is in " + named(mine),
+      .is_foreign = mine.cluster == theirs.cluster};
 }
 
 /// n2 wants to join n1 from another machine, and one of the two has the address localhost:4001.
@@ -61,11 +61,11 @@ RefusePeer leads_nowhere(const std::string& mine, const std::string& theirs) {
   constexpr std::string_view message =
       "{} address is {}, which other machines cannot reach; add --advertise HOST:PORT {}";
   if (is_loopback_address(mine)) {
-    return {.to_peer = fmt::format(message, "its", mine, "there"),
+    return {.to_peer = fmt::format(message, "the peer's", mine, "there"),
             .here = fmt::format(message, "this node's", mine, "here")};
   }
   return {.to_peer = fmt::format(message, "this node's", theirs, "here"),
-          .here = fmt::format(message, "its", theirs, "there")};
+          .here = fmt::format(message, "the peer's", theirs, "there")};
 }
 
 }  // namespace
@@ -74,12 +74,16 @@ RefusePeer old_copy() {
   return {.to_peer =
               "this node's data directory is an old copy; run `duckduckgoose reset` to join as a "
               "new node",
-          .here = "its data directory is an old copy"};
+          .here = "the peer's data directory is an old copy"};
 }
 
 RefusePeer too_old_to_join() {
-  return {.to_peer = "this node is too old to join while a service is disabled; upgrade it",
-          .here = "it is too old to join while a service is disabled; upgrade it"};
+  return {
+      .to_peer =
+          "this node runs a version that cannot join while a service is disabled; upgrade this "
+          "node",
+      .here =
+          "the peer runs a version that cannot join while a service is disabled; upgrade the peer"};
 }
 
 std::optional<Message> reduced_for(const wire::Hello& theirs, const Message& message) {
@@ -95,7 +99,8 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart
   if (theirs.incarnation.id == id) {
     if (theirs.incarnation == mine.incarnation) return SelfDial{};
     constexpr const char* clone =
-        "it has the same ID as this node: two processes are using copies of one data directory";
+        "the peer has the same ID as this node: two processes are using copies of one data "
+        "directory";
     return RefusePeer{.code = Close::refused, .to_peer = clone, .here = clone};
   }
   if (theirs.to && *theirs.to != id) {
@@ -103,8 +108,8 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart
         .code = Close::refused,
         .to_peer = "this address now belongs to a different node, with ID " + wire::to_text(id),
         .here =
-            "it still expects the previous node at this address, until the goose replaces that "
-            "node",
+            "the peer expects the node that previously had this address; waiting for the goose to "
+            "replace that node",
         .is_passing = true};
   }
   const bool joins = mine.cluster_id.has_value() != theirs.cluster_id.has_value();

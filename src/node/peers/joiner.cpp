@@ -107,13 +107,13 @@ void Joiner::ask(const std::string& target) {
     if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
       return on_answer(TargetSilent{target, refused->here, refused->is_other_protocol});
     }
-    if (is_cut_off) return on_answer(TargetSilent{target, "it cannot reach this node"});
+    if (is_cut_off) return on_answer(TargetSilent{target, "the peer cannot reach this node"});
     on_answer(*answer);
   };
   const auto on_frame = [this, answer](TemporaryLink& link, wire::Frame frame) {
     const auto* welcome = std::get_if<wire::Welcome>(&frame);
     if (welcome == nullptr) return;
-    if (!welcome->enrolment) return link.fail("it is in a cluster but did not say which one");
+    if (!welcome->enrolment) return link.fail("the peer is in a cluster but did not say which one");
     answer->cluster = {.name = welcome->cluster, .id = welcome->enrolment->cluster_id};
     answer->config = welcome->enrolment->config;
     answer->knows_leader = welcome->goose.has_value();

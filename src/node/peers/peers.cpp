@@ -67,7 +67,7 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
     warn(goal ? goal->address : "unknown peer",
          "rejected the connection because this node has too many connections");
     if (goal) routes_.failed(*goal, "too many local connections");
-    return link.close(std::to_underlying(Close::try_later), "it has too many connections");
+    return link.close(std::to_underlying(Close::try_later), "the peer has too many connections");
   }
   me_.reached_at(link.local());
   const Serial serial = ++last_serial_;
@@ -88,7 +88,7 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
   connection.link = std::make_unique<FrameLink>(loop_, std::move(link), mine, counts_, listener);
   end_after(connection, unbound_timeout, Close::normal,
             connection.goal
-                ? "it has not joined this cluster yet"
+                ? "the peer has not joined this cluster yet"
                 : "the connection timed out before both nodes were in the same cluster");
 }
 
@@ -96,7 +96,7 @@ void Peers::joined() {
   for (const auto& [serial, connection] : connections_) {
     if (connection->was_fresh)
       connection->link->close(Close::normal,
-                              "it has joined a cluster since this connection was opened");
+                              "the peer has joined a cluster since this connection was opened");
   }
 }
 
@@ -131,7 +131,7 @@ void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
     const NodeId there = theirs.incarnation.id;
     const bool is_goal = !connection.goal || !connection.goal->id || *connection.goal->id == there;
     if (is_goal) return bind(connection, is_apart ? without_loopback(theirs) : theirs);
-    return refuse(connection, {.to_peer = "it expected a different node at this address",
+    return refuse(connection, {.to_peer = "the peer expected a different node at this address",
                                .here = "this address now belongs to a different node, with ID " +
                                        wire::to_text(there),
                                .is_passing = true});
@@ -183,7 +183,7 @@ void Peers::reject(Connection& connection, Refusal why) {
   const Message rejection = me_.rejection(theirs.incarnation.id, why);
   connection.link->send(wire::encode(reduced_for(theirs, rejection).value_or(rejection)));
   const std::string text{to_text(why)};
-  if (connection.goal) routes_.failed(*connection.goal, "this node rejected it: " + text);
+  if (connection.goal) routes_.failed(*connection.goal, "this node rejected the peer: " + text);
   connection.link->close(Close::refused, "rejected: " + text);
 }
 
@@ -205,7 +205,7 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
   if (!has_room_for(id)) {
     return refuse(connection,
                   {.code = Close::try_later,
-                   .to_peer = "it has too many connections",
+                   .to_peer = "the peer has too many connections",
                    .here = "rejected the connection because this node has too many connections"});
   }
   // This comes before linked(), because a goose sends the new node a message at once.

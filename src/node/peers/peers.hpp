@@ -224,7 +224,7 @@ class Peers {
 
  private:
   static constexpr std::string_view certificate_is_void =
-      "its certificate was generated from a secret that is no longer trusted";
+      "the peer's certificate was generated from a secret that is no longer trusted";
 
   using Serial = std::uint64_t;  ///< Numbers the connections of this node, from 1.
   /// One WebSocket connection to another node. The connection is bound as soon as this node knows
@@ -255,7 +255,7 @@ class Peers {
     /// The reason why the newer of two links to the node has ended, if it ended first. The other
     /// node may not have noticed that yet, and close the older link as a duplicate. The node is
     /// then lost, and this reason is reported instead of "duplicate".
-    LinkLoss newer_lost{.why = "a newer connection to it failed"};
+    LinkLoss newer_lost{.why = "a newer connection to the peer failed"};
     [[nodiscard]] Connection& current() const { return *links.back(); }
     /// When the last bytes came on any of the links.
     [[nodiscard]] Instant heard() const;

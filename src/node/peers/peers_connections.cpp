@@ -104,10 +104,9 @@ void Peers::secrets_changed(const Names& names) {
     }
   }
   if (!cut.empty()) {
-    log_.warn("secret", "a secret that was removed from the secret file is still used by " +
-                            duckduckgoose::joined(cut) +
-                            ", so this node now rejects their connections; restore that line until "
-                            "every machine has the new secret");
+    log_.warn("secret", "rejecting connections from " + duckduckgoose::joined(cut) +
+                            ": the secret in use there was removed from this node's secret file; "
+                            "put the old secret back until every machine has the new one");
   }
   for (const auto& [serial, connection] : connections_) {
     if (is_trusted(connection->link->caller())) continue;

@@ -136,11 +136,11 @@ std::optional<std::string> why_too_short(Duration promise, const wire::Histogram
     std::size_t enough = i;
     while (enough + 1 < bounds.size() && count_above(delays, enough) >= delays_min) ++enough;
     return fmt::format(
-        "this node has stalled {} times for more than {} since it started, waiting for a CPU or "
-        "its disk; with an election timeout of {}, a stalled goose might lose its lease or be "
-        "killed by its keeper after {}; set promise to at least {}",
+        "this node has stalled {} times for more than {} while waiting for the CPU or disk, which "
+        "can cause unnecessary failovers; raise the election timeout (promise) from {} to at least "
+        "{}",
         count, wire::format_duration(bounds.at(i)), wire::to_text(promise),
-        wire::format_duration(timeout), wire::to_text(4 * stall_of_delay * bounds.at(enough)));
+        wire::to_text(4 * stall_of_delay * bounds.at(enough)));
   }
   return std::nullopt;
 }

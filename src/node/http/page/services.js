@@ -59,12 +59,12 @@ const machinesIn = (others, role) =>
 function waitOf({ goose, stopping, free_in_ms: left, delay_ms: delay }) {
   if (left === undefined) return undefined;
   const holder = stopping ?? goose;
-  const problem = holder
-    ? `${nameOf(holder)} ${stopping ? "has not confirmed the stop" : "is not responding"}; ` : "";
+  const trouble = stopping ? "has not confirmed that the service has stopped" : "is not responding";
+  const problem = holder ? `${nameOf(holder)} ${trouble}; ` : "";
   const time = left < minute ? `${Math.max(1, Math.ceil(left / second))} s` : rough(left);
-  const what = delay ? "for the takeover delay"
+  const what = delay ? "for the takeover delay to end"
     : holder ? "for its lease to expire" : "for any previous lease to expire";
-  return `${problem}waiting ${time} more ${what}`;
+  return `${problem}waiting ${what} (${time} left)`;
 }
 
 /// A disabled service is a problem only until its stop is confirmed. `phase` is "disabled" after
@@ -82,7 +82,7 @@ function judgedDisabled(service) {
   const isRecent = Date.now() - timeOf(disabled.since) < startMost;
   const look = cause ? "bad" : isRecent ? "" : "warn";
   const why = isStopping ? service.why
-    : cause ?? waitOf(service) ?? "the stop has not been confirmed yet";
+    : cause ?? waitOf(service) ?? "waiting for confirmation that the service has stopped";
   return { ...base, phase: isStopping ? "stopping" : "unconfirmed", look, status,
            findings: look ? [[look, "is", status, why]] : [] };
 }

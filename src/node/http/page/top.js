@@ -33,8 +33,8 @@ function survival(state) {
                         "fails, the cluster loses its quorum."]);
   }
   if (state.undone && state.goose) {
-    lines.push(["bad", "Some work is not being done: unlike other nodes, the goose was started " +
-                       `without ${listed(state.undone.map(optionOf))}.`]);
+    lines.push(["bad", "The workload is not fully running: the goose was started " +
+                       `without ${listed(state.undone.map(optionOf))}, unlike other nodes.`]);
   }
   if (state.vip_trouble) lines.push(["bad", `Virtual IP problem: ${state.vip_trouble}.`]);
   if (!state.healthy) lines.push(["bad", `${state.address} is unhealthy.`]);
