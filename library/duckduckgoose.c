@@ -373,7 +373,7 @@ static void hear(ddg_election* e, int64_t now, const char* line) {
   e->place = 0;
   const char* const versions = value_of(line, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
-  if (!is_known) strcpy(e->rules.why, "the local node is too new for this program's library");
+  if (!is_known) strcpy(e->rules.why, "this program's library is too old for the local node");
   e->is_refused = !is_known || copy_text(line, "refused", e->rules.why);
   if (e->is_refused) {
     e->rules.has_news = 1;
@@ -445,7 +445,7 @@ static void in_child(void) {
   for (ddg_election* e = elections; e != NULL; e = e->next) {
     hang_up(e, NEVER);
     end_turn(&e->rules);
-    strcpy(e->rules.why, "the parent process joined this election; join after forking instead");
+    strcpy(e->rules.why, "this election belongs to the parent process; join after fork()");
     e->good_until = e->kills = 0;
     e->is_inherited = 1;
     // ddg_fd() keeps its number, but gets a new file: the child must not read the parent's news.
@@ -661,7 +661,7 @@ void ddg_wake(ddg_election* e) {
 
 size_t ddg_why(ddg_election* e, char* text, size_t size) {
   if (e == NULL) return (size_t)snprintf(text, size, "%s", join_error != NULL ? join_error : "");
-  const char* why = "service not acquired yet; even a free one takes a moment, so use a timeout";
+  const char* why = "still acquiring the service, which takes a moment; wait with a timeout";
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
   const int length = snprintf(text, size, "%s", why);

@@ -211,7 +211,7 @@ class Election:
                     self._is_woken = False
                     return None
                 if timeout is None and self._process != os.getpid():
-                    raise RuntimeError(f"this process can never get a turn: {self.why()}")
+                    raise RuntimeError(f"cannot wait for the service: {self.why()}")
                 if fd < 0:
                     fd = self._duplicate_fd()
                 else:
@@ -247,7 +247,7 @@ class Election:
         if ctypes.get_errno() == errno.EACCES:
             self._has_logged_refusal = True
             logging.getLogger("duckduckgoose").warning(
-                "the local node refused to give %s to this program, which keeps waiting: %s",
+                "the local node rejected the request for service %s: %s; retrying",
                 self._name, why)
 
     def wake(self) -> None:

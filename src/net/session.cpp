@@ -36,7 +36,8 @@ Rejection rejection_of(BrowserVerdict verdict, const RequestHead& head) {
     case BrowserVerdict::foreign_origin:
       return {403, "browser_refused", "Cross-site request rejected",
               "The Origin header '" + head.origin.value_or("") +
-                  "' does not match this node. Other sites cannot change the cluster."};
+                  "' does not match this node. Pages from other sites are not allowed to change "
+                  "the cluster."};
     case BrowserVerdict::cross_site:
       return {403, "browser_refused", "Cross-site request rejected",
               "Sec-Fetch-Site is '" + head.sec_fetch_site.value_or("") +

@@ -90,7 +90,7 @@ Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& 
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::in_use,
         .message = "the data directory " + path + " is in use by " + holder(files, directory) +
-                   ": nodes cannot share a data directory; stop the other node, or choose a "
+                   "; stop the other node, or choose a "
                    "different directory with --data (removing the lock file does not help)"});
   };
   // Two locks. The one on the directory stays when somebody removes the lock file. The one on the

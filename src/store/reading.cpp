@@ -26,7 +26,8 @@ StoreError unreadable(const Unreadable& why, const std::string& path) {
     return {.kind = StoreErrorKind::damaged,
             .message = "the state file " + file + " is corrupt: " + why.detail +
                        "; the node cannot start safely, so check the disk, then " +
-                       over_again(path) + " (an older copy of the state file would be rejected)"};
+                       over_again(path) +
+                       " (do not restore the state file from a backup: an older copy is rejected)"};
   }
   return {.kind = StoreErrorKind::unknown_format,
           .message = "cannot read the state file " + file + ": " + why.detail +
@@ -66,9 +67,10 @@ Expected<Loaded> load_from(Files& files, Handle directory, const std::string& pa
     if (!*marked) return Loaded{};
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::vanished,
-        .message = "the state file " + file_path + " is missing, but " + held_name +
-                   " shows that it existed; the node cannot start safely without knowing how it "
-                   "voted. If the file was moved, put that exact file back; otherwise, " +
+        .message = "the state file " + file_path +
+                   " is missing, and the node cannot start safely without it (" + held_name +
+                   " shows that the file existed); if you moved the state file, move it back; "
+                   "otherwise, " +
                    over_again(path)});
   }
   if (!opened) return call_failed(to_load, file_path, "open", opened.error());

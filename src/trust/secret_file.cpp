@@ -20,8 +20,8 @@ constexpr std::string_view missing = "missing ";
 std::string advice(int error, const std::string& path) {
   switch (error) {
     case ENOENT:
-      return "; copy it from another machine in the cluster, or, if no machine has it yet, "
-             "generate it on one of them with `duckduckgoose secret " +
+      return "; copy the file from another machine in the cluster, or generate the cluster's first "
+             "secret with `duckduckgoose secret " +
              path + "`";
     case EACCES:
       return "; run the command as root or as the file's owner";

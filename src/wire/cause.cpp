@@ -145,7 +145,7 @@ std::string text_of(const Promised& it) {
 
 std::string text_of(const ForeignCluster& it) {
   return it.address + " belongs to a different cluster that is also named " + it.cluster + " (ID " +
-         to_text(it.theirs) + "), while this node belongs to " + to_text(it.mine) +
+         to_text(it.theirs) + "), while this node's cluster has ID " + to_text(it.mine) +
          "; stop the nodes of the unwanted cluster, reset them, and start them again";
 }
 

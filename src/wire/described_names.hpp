@@ -39,7 +39,7 @@ static_assert(json::arity<names::RenewRequest>() == 4);
 
 [[nodiscard]] inline std::optional<std::string> flaw_in(const RenewRequestText& text) {
   if (text.as.has_value() != text.list.has_value()) return {};
-  return "exactly one of the keys as and list must be present";
+  return R"(exactly one of the keys "as" and "list" must be present)";
 }
 
 /// A last resort is sent as `over`, because an older node ignores the key `last_resort`, and would

@@ -34,7 +34,8 @@ static_assert(json::arity<Welcome>() == 3);
 
 std::optional<std::string> flaw_in(const WelcomeText& text) {
   if (text.fresh == !text.cluster_id && text.fresh == !text.config) return {};
-  return "cluster_id and config must be present if and only if fresh is false";
+  return "a welcome message must have both cluster_id and config if the node is in a cluster "
+         "(fresh=false), and neither otherwise";
 }
 
 /// The part of the frame that all messages of the core have in common.

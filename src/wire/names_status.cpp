@@ -97,17 +97,18 @@ std::string trouble_with(const SharedName& name) {
     return format_duration(std::chrono::milliseconds{std::min(ms, shown_max)});
   };
   const std::string left = text_of(*name.free_in_ms);
-  const std::string delay = name.delay_ms ? "the takeover delay of " + text_of(*name.delay_ms) : "";
-  const std::string takeover =
-      "; another machine can take over in " + left + (delay.empty() ? "" : ", after " + delay);
+  const std::string delay =
+      name.delay_ms ? "the " + text_of(*name.delay_ms) + " takeover delay" : "";
+  const std::string takeover = "; another machine can take over in " + left +
+                               (delay.empty() ? "" : ", when " + delay + " ends");
   if (name.stopping) {
     return name.stopping->address.value_or(short_text(name.stopping->id)) +
            " has not confirmed that the service has stopped" + takeover;
   }
   if (!name.goose) {
     return "waiting another " + left +
-           (delay.empty() ? " in case a machine is still running it"
-                          : " for " + delay + " to expire");
+           (delay.empty() ? " in case the service is still running somewhere"
+                          : " for " + delay + " to end");
   }
   return name.goose->address.value_or(short_text(name.goose->id)) + " is not responding" + takeover;
 }

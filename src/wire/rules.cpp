@@ -70,9 +70,10 @@ bool has_control_characters(std::string_view text) {
 Flaw flaw_in_because(std::string_view text) {
   return first_of(
       {unless(!text.empty() && text.size() <= because_bytes_max,
-              "because: must be 1 to {} bytes long (got {})", because_bytes_max, text.size()),
+              "because: the reason must be 1 to {} bytes long (got {})", because_bytes_max,
+              text.size()),
        unless(!has_control_characters(text),
-              "because: must not contain control characters such as newlines (got {})",
+              "because: the reason must not contain control characters such as newlines (got {})",
               wire::quoted(text))});
 }
 
@@ -162,20 +163,22 @@ Flaw flaw_in(const Hello& hello) {
   const auto flaw_in_feature = [](const std::string& name) {
     return flaw_in_word("features", name, feature_bytes_max);
   };
-  return first_of({flaw_in(hello.protocol), first_flaw(hello.features, flaw_in_feature),
-                   unless(hello.features.size() <= features_max,
-                          "features: must have at most {} entries", features_max),
-                   flaw_in_word("version", hello.version, version_bytes_max),
-                   flaw_of(parse_cluster_name(hello.cluster)), flaw_in_address(hello.address),
-                   unless(!hello.founding || !hello.cluster_id,
-                          "founding: only allowed if the node is not in a cluster yet")});
+  return first_of(
+      {flaw_in(hello.protocol), first_flaw(hello.features, flaw_in_feature),
+       unless(hello.features.size() <= features_max, "features: must have at most {} entries",
+              features_max),
+       flaw_in_word("version", hello.version, version_bytes_max),
+       flaw_of(parse_cluster_name(hello.cluster)), flaw_in_address(hello.address),
+       unless(!hello.founding || !hello.cluster_id,
+              "founding: this key is only allowed if the node is not in a cluster yet")});
 }
 
 Flaw flaw_in(const Welcome& welcome) {
-  return first_of(
-      {flaw_of(parse_cluster_name(welcome.cluster)),
-       welcome.goose ? flaw_in_address(welcome.goose->address) : Flaw{},
-       unless(welcome.enrolment || !welcome.goose, "goose: not allowed if fresh is true")});
+  return first_of({flaw_of(parse_cluster_name(welcome.cluster)),
+                   welcome.goose ? flaw_in_address(welcome.goose->address) : Flaw{},
+                   unless(welcome.enrolment || !welcome.goose,
+                          "goose: this key is not allowed in the welcome message of a node that is "
+                          "not in a cluster yet")});
 }
 
 Flaw flaw_in(const Invite& invite) { return flaw_in_address(invite.address); }

@@ -260,8 +260,8 @@ Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view meth
   }
   if (kind == Kind::not_a_peer && asked.credentials) {
     message +=
-        "; the request used TLS with the shared secret from this machine or --secret-file. To "
-        "connect without TLS, use --insecure (on isolated test networks only)";
+        "; this command used TLS because a shared secret is configured; to connect without TLS, "
+        "use --insecure (on isolated test networks only)";
   }
   return std::unexpected(CliError{.exit_code = exit_code_for(kind),
                                   .message = std::move(message),

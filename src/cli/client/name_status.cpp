@@ -45,7 +45,7 @@ constexpr const char* differs_text =
     "settings differ between machines; see `duckduckgoose status --all`";
 
 std::string leaves_text(const wire::SharedName& name) {
-  return "will move from " + place_of(*name.goose) + " as soon as it has stopped there";
+  return "will move to another machine as soon as it has stopped on " + place_of(*name.goose);
 }
 
 /// The worst trouble of the service, for an operator. Empty: there is none.
@@ -185,8 +185,8 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
   if (known == nullptr) return lines;
   if (known->disabled) {
     const std::string since = is_switched_off(*known) ? "" : disabled_text(*known->disabled) + "; ";
-    lines.push_back(
-        paint(Style::plain, since + "run `duckduckgoose enable " + status.name + "` to start it"));
+    lines.push_back(paint(Style::plain, since + "run `duckduckgoose enable " + status.name +
+                                            "` to start the service"));
   }
   if (known->goose && known->leaves.value_or(false)) {
     lines.push_back(paint(Style::plain, "it " + leaves_text(*known)));

@@ -64,8 +64,8 @@ std::vector<std::string> warnings(const wire::Status& status) {
   if (status.vip_trouble) lines.push_back(*status.vip_trouble);
   if (!status.frees_vip.value_or(true)) {
     lines.push_back("if " + status.address +
-                    " stops responding, its virtual IP will move up to 1.5 s after the failover, "
-                    "because its kernel cannot release the IP when the lease expires");
+                    " stops responding, virtual IP failover will take up to 1.5 s longer because "
+                    "that machine's kernel cannot release the IP when the lease expires");
   }
   if (status.undone && status.goose) {
     lines.push_back("the workload is not running: the goose, " + place_of(*status.goose) +

@@ -107,13 +107,13 @@ void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
         "systemctl stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
     const std::string cluster =
         "(" + status.cluster + ", ID " + wire::to_text(*status.cluster_id) + ")";
-    const std::string what =
-        is_goose
-            ? fmt::format(
-                  "is the goose of another cluster {}, so both it and {} are running the workload; "
-                  "stop it, run `duckduckgoose reset` on its machine, and start it again",
-                  cluster, it.goose->name)
-            : "belongs to a different cluster " + cluster;
+    const std::string what = is_goose
+                                 ? fmt::format(
+                                       "is the goose of another cluster {}, so it is running the "
+                                       "workload at the same time as {}; stop that node, run "
+                                       "`duckduckgoose reset` on its machine, and start it again",
+                                       cluster, it.goose->name)
+                                 : "belongs to a different cluster " + cluster;
     found.blame(*node, "other_cluster", what, remedy);
   }
 }
@@ -256,11 +256,12 @@ Trouble inbound_trouble(const Evidence& it, const NodeAnswer& node, const wire::
                         place.port),
             {"nft list ruleset; ss -ltn", true}};
   }
-  return {fmt::format(
-              "is connected to the local node, but new connections to its TCP port {} fail, as "
-              "they do to every other machine; check this machine's firewall first, then theirs",
-              place.port),
-          {"nft list ruleset"}};
+  return {
+      fmt::format(
+          "is connected to the local node, but this machine cannot open new connections to it (TCP "
+          "port {}) or to any other node; check the local firewall first, then the remote ones",
+          place.port),
+      {"nft list ruleset"}};
 }
 
 /// The node was silent for a promise, and so another one is the goose. A process that hangs ends no
@@ -291,8 +292,10 @@ Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_al
             on_its_machine(it, node.address, kill_by_hand, "systemctl restart duckduckgoose")};
   }
   if (is_alone) {
-    return {"is unreachable; this machine cannot reach any other, so check its own network first",
-            {"ip -br address; ip route"}};
+    return {
+        "is unreachable; this machine cannot reach any other node either, so check the local "
+        "network first",
+        {"ip -br address; ip route"}};
   }
   const auto hears_it = [&](const NodeAnswer* member) { return hears(member, node.id); };
   const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
@@ -376,9 +379,9 @@ void find_no_successor(const Evidence& it, Findings& found) {
     if (!is_cordoned(*member->status)) return;
     cordoned.push_back(member);
   }
-  const char* const clause =
-      it.goose ? "is cordoned, so no node can take over if the goose fails"
-               : "is cordoned, and only a goose can uncordon it; start the missing voters";
+  const char* const clause = it.goose ? "is cordoned, so no node can take over if the goose fails"
+                                      : "is cordoned and cannot be uncordoned while there is no "
+                                        "goose; start the missing voters";
   for (const NodeAnswer* const member : cordoned) {
     const Remedy uncordon{"duckduckgoose uncordon " + member->address};
     found.add("no_successor", member->address, clause, it.goose ? uncordon : Remedy{});

@@ -67,8 +67,8 @@ bool find_unready_spares(const Evidence& it, const std::string& name, Findings& 
     const auto* const runner = runner_on(*member, name);
     if (runner == nullptr || !runner->unready) continue;
     found.add("name_unready", member->address,
-              fmt::format("is not ready to take over {}, and neither is any other spare: {}", name,
-                          runner->why),
+              fmt::format("is not ready to take over {}, so the service has no ready spare: {}",
+                          name, runner->why),
               {"duckduckgoose status --name " + name});
     has_found = true;
   }

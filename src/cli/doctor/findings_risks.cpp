@@ -13,11 +13,12 @@ namespace {
 /// Clocks that are set by NTP differ by less.
 constexpr Duration clock_difference_min = std::chrono::seconds{2};
 
-/// "3 of 9 writes since it started took more than 100 ms"
+/// "since the node started, 3 of 9 writes took more than 100 ms"
 std::string share_text(const wire::Slowness& slowness, const std::string& noun,
                        const std::string& verb, Duration promise) {
-  return std::to_string(slowness.slow) + " of " + std::to_string(slowness.all) + " " + noun +
-         " since it started " + verb + " more than " + wire::format_duration(promise / 10);
+  return "since the node started, " + std::to_string(slowness.slow) + " of " +
+         std::to_string(slowness.all) + " " + noun + " " + verb + " more than " +
+         wire::format_duration(promise / 10);
 }
 
 /// A tenth of the promise is the limit in the table of docs/monitoring.md. A node counts since its
@@ -39,7 +40,8 @@ void find_slow(const Evidence& it, Findings& found) {
     }
     if (timers.slow > 1 && timers.slow * timers_part >= timers.all) {
       found.add("busy", member->address,
-                "is on a busy machine: " + share_text(timers, "timers", "were late by", promise),
+                "is on an overloaded machine: " +
+                    share_text(timers, "internal timers", "were delayed by", promise),
                 cordon);
     }
     for (const auto& [voter, took] : member->figures.round_trips) {
@@ -73,8 +75,9 @@ void find_short_lease(const Evidence& it, Findings& found) {
   if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return;
   if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return;
   found.add("short_lease", it.goose->name,
-            "nearly lost its lease in the last hour: only " + time_text(*status.lease_slack_ms) +
-                " of " + time_text(*status.promise_ms) + " remained",
+            "nearly lost its lease in the last hour: it had only " +
+                time_text(*status.lease_slack_ms) + " left, with an election timeout of " +
+                time_text(*status.promise_ms),
             {"duckduckgoose set promise " + std::to_string(2 * *status.promise_ms) + "ms"});
 }
 

@@ -52,8 +52,8 @@ void find_other_secrets(const Evidence& it, Findings& found) {
     const auto place = wire::parse_address(mismatched.front()->address);
     if (is_mine_wrong && place) {
       found.blame(*node, "other_secret",
-                  "has a different shared secret from this machine; copy its secret to this "
-                  "machine and restart the local node",
+                  "has a different shared secret from this machine; copy that node's secret to "
+                  "this machine and restart the local node",
                   {"scp -p " + place->host + ":/etc/duckduckgoose/secret /etc/duckduckgoose/"});
     } else {
       found.blame(*node, "other_secret",

@@ -45,10 +45,10 @@ Reported usual_of(const std::vector<Reported>& runners, auto part) {
   });
 }
 
-/// "UNIT= and 10.0.0.7", perhaps followed by " and DUCK_TAKEOVER_DELAY=20s"
+/// "UNIT, virtual IP 10.0.0.7", perhaps followed by ", DUCK_TAKEOVER_DELAY=20s"
 std::string identity_text(const Marks& job) {
-  const std::map<std::string, std::string> kinds{{"unit", "UNIT="},
-                                                 {"command", "CMD="},
+  const std::map<std::string, std::string> kinds{{"unit", "UNIT"},
+                                                 {"command", "CMD"},
                                                  {"warm", "DUCK_WARM=yes"},
                                                  {"hold", "HOLD=yes"},
                                                  {"library", "the library"}};
@@ -56,8 +56,8 @@ std::string identity_text(const Marks& job) {
   const Marks addresses = wire::values_in(job, "vip");
   const Marks delay = wire::values_in(job, "delay");
   return (kinds.contains(kind) ? kinds.at(kind) : kind) +
-         (addresses.empty() ? " and no virtual IP" : " and " + few_of(addresses)) +
-         (delay.empty() ? "" : " and DUCK_TAKEOVER_DELAY=" + delay.front());
+         (addresses.empty() ? ", no virtual IP" : ", virtual IP " + few_of(addresses)) +
+         (delay.empty() ? "" : ", DUCK_TAKEOVER_DELAY=" + delay.front());
 }
 
 /// The lines of a file in names.d that have made different marks: "CMD, DUCK_HEALTH".
@@ -111,8 +111,8 @@ void find_shared_units(const Evidence& it, Findings& found) {
       for (const std::string& other : wire::values_in(runner->job, "shares")) {
         if (!services.contains(other)) continue;
         found.add("name_differs", node->address,
-                  fmt::format("uses the same systemd unit for {} and {}, and both services have "
-                              "runners, so the unit might run on two machines at the same time",
+                  fmt::format("uses the same systemd unit for services {} and {}, so the unit "
+                              "might run on two machines at the same time",
                               name, other),
                   file_of(it, *node, name));
       }
@@ -191,8 +191,8 @@ void find_other_services(const Evidence& it, Findings& found) {
       if (wire::identity_in(runner->job) == wire::identity_in(usual->job)) continue;
       found.add(
           "name_differs", node->address,
-          fmt::format("configures {} with {}, but {} uses {}", name, identity_text(runner->job),
-                      usual_node->address, identity_text(usual->job)),
+          fmt::format("has settings for service {} ({}) that differ from those on {} ({})", name,
+                      identity_text(runner->job), usual_node->address, identity_text(usual->job)),
           file_of(it, *node, name));
     }
   }
@@ -219,8 +219,8 @@ void note_services(const Members& members, Findings& found) {
       const std::string differences = differences_of(runner->job, usual->job);
       if (is_fault || !is_told || differences.empty()) continue;
       found.add("settings", node->address,
-                fmt::format("configures {} differently from {}; compare {}", name,
-                            usual_node->address, differences),
+                fmt::format("has settings for service {} that differ from those on {}; compare {}",
+                            name, usual_node->address, differences),
                 {});
     }
   }
