@@ -36,7 +36,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
         harness.until("the observer has joined", lambda: (observer.status() or {}).get("goose"))
         self.assertEqual(first.command("disable", self.name)[0], 0)
         newcomer = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
-        self.assert_says(newcomer, "too old to join")
+        self.assert_says(newcomer, "cannot join while a service is disabled; upgrade this node")
         self.assertLess(observer.status()["config"]["version"], first.status()["config"]["version"])
         self.assertEqual(first.command("enable", self.name)[0], 0)
         self.until_voters([first, observer, newcomer], 3)

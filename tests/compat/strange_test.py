@@ -7,11 +7,11 @@ from tests.support.release_fixture import AFTER_NEXT, NEXT, NOW, ReleasesTest
 
 BRIDGE = "to a release that supports both 2 and 3"
 VERSION = harness.call("version")[1].split()[1]
-NEWER = (f"it (next) speaks 3 to 4, this node ({VERSION}) speaks 1 to 2; "
+NEWER = (f"the peer (next) speaks 3 to 4, this node ({VERSION}) speaks 1 to 2; "
          f"first upgrade this node {BRIDGE}")
 # Only the other nodes are told that this version is the next one.
-OLDER = (f"it ({VERSION}) speaks 1 to 2, this node ({VERSION}) speaks 3 to 4; "
-         f"first upgrade it {BRIDGE}")
+OLDER = (f"the peer ({VERSION}) speaks 1 to 2, this node ({VERSION}) speaks 3 to 4; "
+         f"first upgrade the peer {BRIDGE}")
 
 
 def says(sentence, node):

@@ -104,7 +104,7 @@ class Guard(AddressTest):
         self.own_table("trial")
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
         self.assertFalse(host.status()["frees_vip"])
-        self.assert_says(host, "the kernel does not accept nftables rules")
+        self.assert_says(host, "nftables is unavailable")
 
     def test_that_the_kernel_refuses_only_later_keeps_the_address_away(self):
         self.own_table(SHARED[0])

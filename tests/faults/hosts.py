@@ -144,7 +144,7 @@ class Joining(HostsTest):
     def test_of_a_goose_with_a_loopback_address_is_refused(self):
         first = self.first_alone(DUCK_ADVERTISE="localhost:4001")
         second = self.nodes[1].start(DUCK_JOIN=first.address)
-        self.until_waits(second, "its address is localhost:4001", "add --advertise")
+        self.until_waits(second, "the peer's address is localhost:4001", "add --advertise")
         self.assertEqual(first.status()["members"][1:], [])
 
     def test_if_all_listen_on_loopback_says_why_there_is_no_cluster(self):
@@ -170,7 +170,7 @@ class Asking(HostsTest):
         odd.start()
         differs = "has a different shared secret from this machine"
         for asked, words in ((first, f"{odd.address} {differs}; copy the local secret"),
-                             (odd, f"{differs}; copy its secret")):
+                             (odd, f"{differs}; copy that node's secret")):
             harness.until(words, lambda: words in " ".join(  # noqa: B023
                    asked.command("status", "--all")[1].split()))  # noqa: B023
 

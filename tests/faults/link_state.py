@@ -54,7 +54,8 @@ class LinkState(harness.ClusterTest):
 
     def test_planned_moves_avoid_a_dead_link(self) -> None:
         tokens = [it["token"] for it in self.services().values()]
-        self.assert_refused(self.c.command("handover", "--name", "web"), 1, "link")
+        self.assert_refused(self.c.command("handover", "--name", "web"), 1,
+                            "virtual IP is down on every spare")
         self.assertEqual(self.c.command("spread")[0], 0)
         code, _, error = self.c.command("cordon", self.a.address, "--timeout", "10m")
         self.assertEqual(code, 1, error)
@@ -71,7 +72,8 @@ class LinkState(harness.ClusterTest):
         self.assertIn("warning", error)
         self.until_all("are on a again",
                        lambda it: (it.get("goose") or {}).get("address") == self.a.address)
-        harness.until("the history names the link", lambda: "link" in json.dumps(
+        cause = "the network interface for its virtual IP was down"
+        harness.until("the history names the link", lambda: cause in json.dumps(
             self.ask(self.c, "/names/web/history")))
 
 

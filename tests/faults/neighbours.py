@@ -108,7 +108,7 @@ class Neighbours(AddressTest):
         namespaces.do("ip -n duck1 route add default via 10.0.0.254")  # It reaches 10.9.0.5, too.
         self.addCleanup(namespaces.do, "ip -n duck1 route del default")
         host = self.first_alone(DUCK_VIP="10.0.0.100@lo,10.9.0.5@net0,10.0.0.101/32@lo")
-        self.assert_says(host, "as in --vip 10.0.0.100@eth0. If a router forwards the address "
+        self.assert_says(host, "as in --vip 10.0.0.100@eth0; if a router forwards the address "
                                "to this machine, use 10.0.0.100/32@lo", times=1)
         self.assert_says(host, "outside the subnet of net0, so other machines probably cannot "
                                "reach it; choose an address in that subnet, or add a prefix "

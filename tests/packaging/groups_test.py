@@ -110,8 +110,9 @@ class Groups(machines.MachinesTest):
         file = "/etc/duckduckgoose/names.d/shop"
         self.on_each(f"echo UNIT=db, stack app >{file}")
         self.a.run("! systemctl start duckduckgoose@shop")
-        self.a.until_printed(["...stack.service has no process...set DUCK_TAKEOVER_DELAY ..."],
-                             "journalctl --unit=duckduckgoose@shop --output=cat")
+        self.a.until_printed(
+            ["...stack.service has no long-running process...set DUCK_TAKEOVER_DELAY ..."],
+            "journalctl --unit=duckduckgoose@shop --output=cat")
         # A unit that has failed before it belonged to the service blocks nothing.
         (self.shared / "fail-stack-start").touch()
         self.c.run("! systemctl start stack")
@@ -144,7 +145,7 @@ class Groups(machines.MachinesTest):
     def stay_after_a_failed_stop(self, holder: machines.Machine) -> machines.Machine:
         def failures() -> int:
             return holder.run("journalctl --unit=duckduckgoose@shop --output=cat").count(
-                "stack.service failed, so its work might still be running")
+                "stack.service failed, so whatever it started might still be running")
         (self.shared / "fail-stack-stop").touch()
         self.begin_move(holder, lambda: f"{holder.name} app stop begins" in self.steps())
         harness.until("status says what to type", lambda: "systemctl reset-failed stack.service"

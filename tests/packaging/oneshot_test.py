@@ -142,7 +142,7 @@ class Case:
         self.until_finding("`systemctl reset-failed failed.service`")
         self.a.run("systemctl stop duckduckgoose@failed")
         self.until_lines(["a begin", "b begin"])
-        self.until_finding("failed.service failed, so its work might still be running")
+        self.until_finding("failed.service failed, so whatever it started might still be running")
 
     def interrupted(self) -> None:
         self.switch("hold", "begin", True)

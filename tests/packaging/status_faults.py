@@ -197,14 +197,14 @@ class Faults:
         spare.call(f"sed -i s/{ADDRESS}/{ADDRESS}0/ {WEB}; {RESTART}; sleep 1; "
                    f"duckduckgoose handover --name web --to {spare.name}")
         self._last()
-        yield f"{spare.name}:4001 configures web with UNIT= and {ADDRESS}0"
+        yield f"{spare.name}:4001 has settings for service web (UNIT, virtual IP {ADDRESS}0"
         spare.call(f"{WRITE_WEB}; {RESTART}")
 
     def other_kind(self):
         spare = self._spare()
         spare.call(f"sed -i s/UNIT=.*/HOLD=yes/ {WEB}; {RESTART}")
         self._last(2)
-        yield f"{spare.name}:4001 configures web with HOLD=yes"
+        yield f"{spare.name}:4001 has settings for service web (HOLD=yes"
         spare.call(f"{WRITE_WEB}; {RESTART}")
 
     def other_port(self):

@@ -58,7 +58,7 @@ class Units(machines.MachinesTest):
                    f"network-online.target\n[Service]\nPrivateTmp=yes\n{SLEEP}\n{ENABLED}")
         self.on_each("systemctl enable shop")
         self.share("shop")
-        self.until_note("shop.service pulls in srv.mount. ")
+        self.until_note("shop.service pulls in srv.mount; ")
         self.until_note("systemctl disable --now shop.service")
         self.on_each("systemctl disable --now shop")
         self.until_note("systemctl disable --now shop.service", False)
