@@ -317,7 +317,8 @@ class Misled(AccessTest):
     def test_a_job_does_not_trust_an_insecure_node(self):
         to_lab = ["--node", f"{ELSEWHERE}:{self.reachable('--insecure').port}"]
         job = ["--", "echo", "ran"]
-        self.assert_refused(harness.call("only", *to_lab, *job), UNAUTHORISED, "could be forged")
+        self.assert_refused(harness.call("only", *to_lab, *job), UNAUTHORISED,
+                            "cannot verify responses", "without the shared secret")
         self.assertEqual(harness.call("only", *to_lab, "--insecure", *job), (0, "ran\n", ""))
 
     def test_a_hold_that_names_no_node_is_refused(self):

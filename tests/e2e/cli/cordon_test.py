@@ -208,7 +208,7 @@ class Goose(run_fixture.RunTest):
         goose = self.cluster_of_three(cmd=self.stays("trap '' TERM"), DUCK_STOP_TIMEOUT="60s")[0]
         self.started()
         self.assert_refused(goose.command("handover"), harness.TRY_AGAIN,
-                            "will hand over as soon as its work has stopped")
+                            "will hand over as soon as its workload has stopped")
         self.assertEqual(goose.command("cordon")[0], harness.TRY_AGAIN)
         self.assertTrue(goose.is_goose())
 

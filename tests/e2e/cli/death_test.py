@@ -163,7 +163,7 @@ class Death(RunTest):
         self.started(2)
         for pid in pids[2:]:
             os.kill(pid, signal.SIGCONT)
-        self.assert_says(first, "after its lease expired, because this node and its keeper", 1)
+        self.assert_says(first, "after its lease expired because this node and its keeper", 1)
         self.assert_dead(*pids[:2])
 
     def test_of_the_lease(self):

@@ -48,7 +48,7 @@ class ElectorTest(RunTest):
         runner = self.run_one(SHORT)
         self.started()
         self.assertGreater(time.monotonic() - began, SHORT * 0.9)
-        self.assertIn("in case a previous holder is still running", runner.words())
+        self.assertIn("in case another machine is still running the service", runner.words())
 
     def test_moves_at_once_when_its_runner_stops_or_dies(self):
         first, second, pids = self.two()
@@ -151,9 +151,9 @@ class ElectorTest(RunTest):
                 (harness.USAGE, ["--elector", "kubernetes:a/mail", "--name", "web"],
                  "named after the Lease"),
                 (harness.USAGE, ["--elector", script, "--name", "mail", "--join", "b:4001"],
-                 "runs no node"),
+                 "does not use nodes"),
                 (harness.USAGE, ["--elector", script, "--name", "mail", "--priority", "7"],
-                 "runs no node"),
+                 "does not use nodes"),
                 (harness.USAGE, ["--elector", script, "--name", "mail", "--lease", "1s"],
                  "between 5s and 10m"),
                 (harness.USAGE, ["--name", "mail", "--lease", "9s"], "--elector"),

@@ -66,7 +66,7 @@ class Hooks(RunTest):
         script.write_text("#!/bin/sh\n")
         script.chmod(0o755)
         node = self.node().start("--on-goose", f"{script} --now")
-        self.assert_says(node, f'are removed, so use: exec "{script}" --now')
+        self.assert_says(node, f'are stripped); use: exec "{script}" --now')
 
     def test_on_duck_runs_after_a_hold_and_before_a_handover(self):
         """No node becomes the goose before the hold is over."""
@@ -287,7 +287,7 @@ class OnDuck(RunTest):
     def test_says_that_it_took_longer_than_the_lease_of_a_dead_node(self):
         first, *_ = self.cluster_with(*self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 4; ' + self.DOWN))
         os.kill(first.pid(), signal.SIGKILL)
-        self.assert_says(first, "might have been running on two machines at the same time")
+        self.assert_says(first, "might have run on two machines at once")
 
     def test_may_take_longer_than_the_lease_without_the_keeper(self):
         first, *rest = self.cluster_with(

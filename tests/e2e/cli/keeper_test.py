@@ -107,7 +107,7 @@ class Keeper(harness.ClusterTest):
         old = self.goose_of(nodes)
         kill_node(old, signal.SIGSTOP)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
-        self.assert_says(old, "the goose must respond within 225ms")
+        self.assert_says(old, "the goose is killed after a stall of 225ms")
         self.assert_says(old, "`duckduckgoose set promise`")
 
     def test_does_not_kill_a_duck_that_is_stopped_for_a_while(self):

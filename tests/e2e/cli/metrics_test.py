@@ -64,9 +64,9 @@ class Stalls(harness.ClusterTest):
         code, out, err = node.command("set", "promise", "300ms")
         self.assertEqual((code, err), (0, ""))
         self.assertRegex(out, r"Warning: this node has stalled \d+ times for more than 50 ms .* "
-                              "set promise to at least")
+                              r"raise the election timeout \(promise\) from \S+ to at least")
         self.assert_says(node, "level=warn")
-        self.assert_says(node, "set promise to at least")
+        self.assert_says(node, "raise the election timeout (promise)")
 
 
 class Format(harness.ClusterTest):

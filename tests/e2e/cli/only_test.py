@@ -54,7 +54,7 @@ class Only(OnlyTest):
         code, out, err = harness.until("it is asked within a second", warned)
         self.assertEqual((code, out), (3, ""))
         self.assertRegex(err, r"might not have run on any machine: .* was the goose until \d+ ms "
-                              r"ago, .* before it took over\n$")
+                              r"ago, .* before taking over\n$")
         self.assertEqual(self.book.read_text(), "")
 
     def test_exits_with_75_if_no_goose_is_known(self):
@@ -178,7 +178,7 @@ class Only(OnlyTest):
             self.assertTrue(goose.is_goose())
             cmd = self.script("echo ran >>$BOOK")
             self.assert_refused(self.only(goose, cmd=cmd), harness.TRY_AGAIN,
-                                "did not agree to hold")
+                                "might be about to hand over")
             handover.kill()
         self.assertEqual(self.book.read_text(), "")
 

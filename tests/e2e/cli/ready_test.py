@@ -40,7 +40,7 @@ class Ready(ServiceTest):
                       in self.until_findings("name_nowhere"))
         self.file_of(self.a).touch()
         self.started()
-        self.assertIn("neither is any other spare", self.until_findings("name_unready"))
+        self.assertIn("has no ready spare", self.until_findings("name_unready"))
         self.assert_refused(self.a.command("handover", "--name", self.name), 1,
                             "(DUCK_READY) is failing")
         self.file_of(self.c).touch()

@@ -62,7 +62,7 @@ class RecordCommandsTest(RunTest):
         self.started()
         check(0, ") because b was stopped", "status")
         check(0, "", "status", "--quiet")
-        check(1, "b is not waiting for it", "handover", "b")
+        check(1, "b is not a spare", "handover", "b")
         second = self.run_one()
         harness.until("it waits", lambda: "waiting for mail, which is on" in second.words())
         check(0, "mail is on", "handover")

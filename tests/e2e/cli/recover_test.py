@@ -182,7 +182,7 @@ class Recover(harness.ClusterTest):
         observer = next(it for it in nodes if it.status()["role"] == "observer")
         self.end_all()
         self.assert_refused(self.recover(observer, "--confirm", "default"), harness.CONFIGURATION,
-                            "was not a voter", "If none is left, reset all nodes")
+                            "was not a voter", "If no such voter is left, reset all nodes")
 
     def test_of_a_missing_directory_does_not_create_it(self):
         missing = f"{self.folder}/no/such"

@@ -332,7 +332,7 @@ class Warm(RunnerTest):
     def test_command_without_hooks_and_library_is_told_what_to_write(self):
         runner = self.run_at(self.first().port, "--warm", cmd=["sleep", "1000"])
         self.assert_says(runner,
-                         "even if they do nothing: DUCK_ON_GOOSE=true and DUCK_ON_DUCK=true")
+                         "set DUCK_ON_GOOSE and DUCK_ON_DUCK (to /bin/true if you need no hooks)")
         self.assertNotIn("on-duck hook", runner.words())
 
     def test_command_ends_with_its_runner(self):

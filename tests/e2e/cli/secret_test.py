@@ -203,10 +203,11 @@ class Rotation(SecretTest):
         heir = self.until_one_goose(others)
         self.assertRegex(heir.status()["cause"], f"goose, {goose.address}, did not respond for "
                                                  f".*: {heir.address} rejected {goose.address} "
-                                                 r"\(its certificate was generated from a secret")
+                                                 r"\(the peer's certificate was generated "
+                                                 "from a secret")
         for node in others:
             harness.until("it warns", lambda log=node.words: re.search(
-                   f"removed from the secret file is still used by .*{goose.address}", log()))
+                   f"rejecting connections from .*{goose.address}.* was removed from", log()))
 
     def test_goes_on_when_the_file_is_half_written_or_gone(self):
         node = self.first(DUCK_SECRET_FILE=self.secret)

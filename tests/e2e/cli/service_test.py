@@ -65,7 +65,8 @@ class Service(harness.ClusterTest):
         for lines, why in (({}, "no cluster is configured"), ({"DUCK_JOIN": ""}, "no cluster"),
                            ({"DUCK_EXPECT": 3}, "no cluster is configured"),
                            ({"DUCK_ALONE": ""}, "no cluster is configured"),
-                           ({"DUCK_ALONE": "yes", "DUCK_JION": "a:4001"}, "remove that line"),
+                           ({"DUCK_ALONE": "yes", "DUCK_JION": "a:4001"},
+                            "remove the ignored line"),
                            ({"DUCK_JION": "a:4001"}, "did you mean DUCK_JOIN?")):
             with self.subTest(lines=lines):
                 node = self.configured(**lines)
@@ -88,7 +89,7 @@ class Service(harness.ClusterTest):
 
     def test_that_founded_alone_before_goes_on_and_warns(self):
         """Before the unit had DUCK_ALONE=no, a node whose settings were lost founded a cluster."""
-        warning = "this node is in a single-node cluster that other machines cannot join"
+        warning = "other machines cannot join this node's single-node cluster"
         node = self.configured(DUCK_ALONE=None)
         harness.until("it is the goose", node.is_goose)
         cluster = node.status()["cluster_id"]

@@ -44,17 +44,17 @@ class Handover(unittest.TestCase):
     def test_is_refused_if_the_same_or_another_machine_takes_over(self):
         code, _, err = self.hand_over("db", (7, 1), (8, 1))
         self.assertEqual(code, 1)
-        self.assertIn("no other machine took over: db is on localhost:1 again", err)
+        self.assertIn("no other machine took over, so db is on localhost:1 again", err)
         code, _, err = self.hand_over("", (7, 1), (8, 2), options=["--to", "0" * 15 + "3"])
         self.assertEqual(code, 1)
-        self.assertIn("the requested node did not take over: localhost:2 is the goose", err)
+        self.assertIn("the requested node did not take over; localhost:2 is the goose", err)
 
     def test_waits_no_longer_than_it_may(self):
         for name in "", "db":
             code, out, err = self.hand_over(name, (7, 1), options=SLOW)
             self.assertEqual((code, out), (harness.TRY_AGAIN, ""))
-            self.assertIn("It ends as soon as its command has ended. Run `duckduckgoose status",
-                          err)
+            self.assertIn("It ends as soon as its command has ended. The change might still be in "
+                          "progress; run `duckduckgoose status", err)
 
 
 class Unfinished(unittest.TestCase):
@@ -74,10 +74,9 @@ class Unfinished(unittest.TestCase):
 
     def test_says_where_a_name_or_the_goose_still_is(self):
         err = self.change("handover", "--name", "db")
-        self.assertIn("db is on localhost:1. Any command that is still running there must stop "
-                      "first", err)
+        self.assertIn("db is on localhost:1, where any running command must stop first", err)
         self.assertIn(f"`duckduckgoose status --name db --node {self.node.address}`", err)
-        self.assertIn("the goose is localhost:1", self.change("handover"))
+        self.assertIn("The goose is localhost:1", self.change("handover"))
 
     def test_says_where_the_end_of_another_change_is_seen(self):
         for words, look in ((["set", "promise", "2s"], "status --json"), (["cordon"], "status"),
@@ -85,7 +84,7 @@ class Unfinished(unittest.TestCase):
                             (["leave", "--confirm", "default"], "members")):
             with self.subTest(words=words):
                 err = self.change(*words)
-                self.assertIn("has not completed it yet", err)
+                self.assertIn("has not answered the request yet", err)
                 self.assertIn(f"`duckduckgoose {look} --node {self.node.address}`", err)
 
     def test_is_not_said_of_a_node_that_answers_nothing(self):

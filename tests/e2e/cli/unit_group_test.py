@@ -232,10 +232,11 @@ class End(WithGroup):
                 ({"LoadState": "masked"}, "`systemctl unmask stack.service`"),
                 ({"LoadState": "masked", "UnitFileState": "masked-runtime"}, "unmask --runtime"),
                 ({"LoadState": "masked", "FragmentPath": "/etc/a@.service"}, "unmask a@.service"),
-                ({"LoadState": "not-found"}, "restore its file"), ({}, "restore its file")):
+                ({"LoadState": "not-found"}, "restore the unit file"),
+                ({}, "restore the unit file")):
             STOPPED.rename(STARTED)
             self.unit_is("inactive", "stack", **more)
-            self.assert_ends(self.start("end"), 1, "stop that work by hand", fix)
+            self.assert_ends(self.start("end"), 1, "clean up manually", fix)
             self.stack_is("inactive")
             self.assertEqual(self.start("end").wait(), 0)
 
@@ -294,7 +295,7 @@ class Option(unit_test.WithScript):
         for words, more, code, why in (
                 (["web", "--", "true"], {}, harness.USAGE, "cannot be combined with a command"),
                 ([","], {}, harness.USAGE, "expected a systemd service"),
-                (["srv.mount,web"], {}, harness.USAGE, "two machines can mount"),
+                (["srv.mount,web"], {}, harness.USAGE, "writing to a shared disk"),
                 (["web"], {"DropInPaths": other}, harness.CONFIGURATION, "another service"),
                 (["web"], oneshot, harness.CONFIGURATION, "--takeover-delay")):
             self.unit_is("inactive", **more)

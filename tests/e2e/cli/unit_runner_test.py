@@ -97,7 +97,7 @@ class FailedStop(UnitRunnerTest):
 
     def test_that_the_unit_would_ignore_is_a_note(self) -> None:
         self.runs(self.goose, DELAY, **ONESHOT | {"ExecStop": "{ ignore_errors=yes }"})
-        self.until_surveyed("notes", "ignores a failure of its ExecStop=")
+        self.until_surveyed("notes", "ignores ExecStop= failures")
 
 
 class SecondServiceFile(UnitRunnerTest):
@@ -142,7 +142,7 @@ class SecondServiceFile(UnitRunnerTest):
         other = Runner(self.folder, self.goose.port)
         self.nodes.append(other)
         other.start_for("web.bak", "--", "sleep", "infinity")
-        self.until_surveyed("findings", "the same systemd unit for web and web.bak")
+        self.until_surveyed("findings", "the same systemd unit for services web and web.bak")
 
 
 if __name__ == "__main__":

@@ -478,7 +478,7 @@ class Runs(WithRunner):
         self.assert_says(runner, "is in a different control group")
 
     def test_refuses_a_unit_that_it_cannot_guard(self) -> None:
-        for lines, more, why in (("", {"DropInPaths": ""}, "could start web.service even when"),
+        for lines, more, why in (("", {"DropInPaths": ""}, "web.service is missing the drop-in"),
                                  ("", {"Type": "oneshot"}, "has no long-running process"),
                                  ("DUCK_ELECTOR=script:/bin/true", {}, "requires a local node"),
                                  ("DUCK_WARM=yes", {}, "--warm cannot be combined with UNIT=")):

@@ -79,7 +79,7 @@ TEST_F(Lease, is_refused_if_kubernetes_chooses_the_holder) {
            "\r\n\r\n"
            R"({"metadata":{"resourceVersion":"1"},"spec":{"strategy":"OldestEmulationVersion"}})");
   EXPECT_EQ(answer.error().exit_code, exit_code::configuration);
-  EXPECT_THAT(answer.error().message, HasSubstr("remove its spec.strategy"));
+  EXPECT_THAT(answer.error().message, HasSubstr("spec.strategy is set; remove that field"));
 }
 
 TEST_F(Lease, is_replaced_by_one_patch_of_one_version) {

@@ -161,7 +161,7 @@ TEST(Election, says_why_there_is_no_turn) {
 TEST(Election, has_a_reason_before_the_node_has_answered) {
   FakeNode node{1000};
   Election mail{"mail", node.options()};
-  EXPECT_TRUE(mail.why().contains("use a timeout")) << mail.why();
+  EXPECT_TRUE(mail.why().contains("wait with a timeout")) << mail.why();
 }
 
 TEST(Election, names_the_rule_that_a_name_or_an_option_breaks) {
@@ -264,7 +264,7 @@ TEST(Election, waits_for_its_timeout_in_a_child_and_says_why_no_turn_comes) {
     pollfd change{.fd = mail.fd(), .events = POLLIN, .revents = 0};
     const bool is_quiet = poll(&change, 1, 0) == 0 && !mail.wait_for(20ms);
     const bool has_waited = std::chrono::steady_clock::now() - begin >= 15ms;
-    _exit(is_quiet && has_waited && mail.why().contains("after forking") ? 0 : 1);
+    _exit(is_quiet && has_waited && mail.why().contains("after fork()") ? 0 : 1);
   }
   int status = -1;
   waitpid(child, &status, 0);

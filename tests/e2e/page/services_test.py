@@ -79,12 +79,14 @@ class Services(ServicesTest):
     def test_say_what_a_takeover_is_waiting_for(self):
         delay = {"goose": None, "delay_ms": 10000}
         for changes, words in (
-            (delay, "waiting 6 s more for the takeover delay."),
+            (delay, "waiting for the takeover delay to end (6 s left)."),
             (delay | {"stopping": A},
-             "a has not confirmed the stop; waiting 6 s more for the takeover delay."),
-            ({"delay_ms": 10000}, "a is not responding; waiting 6 s more for the takeover delay."),
-            ({}, "a is not responding; waiting 6 s more for its lease to expire."),
-            ({"goose": None}, "waiting 6 s more for any previous lease to expire."),
+             "a has not confirmed that the service has stopped; "
+             "waiting for the takeover delay to end (6 s left)."),
+            ({"delay_ms": 10000},
+             "a is not responding; waiting for the takeover delay to end (6 s left)."),
+            ({}, "a is not responding; waiting for its lease to expire (6 s left)."),
+            ({"goose": None}, "waiting for any previous lease to expire (6 s left)."),
         ):
             with self.subTest(changes):
                 self.show(service("stack", state=None, free_in_ms=5400, **changes))
@@ -183,7 +185,8 @@ class Disabled(ServicesTest):
             (held | {"state": "stopping"}, "warn", "still stopping on a"),
             (held | {"free_in_ms": 900}, "warn", "might still be running on a: a is not"),
             ({"stopping": A, "cause": "fix it"}, "bad", "might still be running on a: fix it."),
-            ({}, "warn", "might still be running: the stop has not been confirmed"),
+            ({}, "warn",
+             "might still be running: waiting for confirmation that the service has stopped"),
         ):
             with self.subTest(changes):
                 self.show(service("web"), disabled("db", stopped=False, **changes))
