@@ -68,9 +68,10 @@ TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
   test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
   EXPECT_THAT(
       told(answers),
-      ElementsAre("b:4001 is connected to the local node, but new connections to its TCP port 4001 "
-                  "fail, as they do to every other machine; check this machine's firewall first, "
-                  "then theirs; the same applies to c:4001 $ nft list ruleset"));
+      ElementsAre("b:4001 is connected to the local node, but this machine cannot open new "
+                  "connections to it (TCP port 4001) or to any other node; check the local "
+                  "firewall first, then the remote ones; the same applies to c:4001 "
+                  "$ nft list ruleset"));
 }
 
 TEST(Findings, suggest_no_command_that_would_start_a_node_without_its_data) {

@@ -165,7 +165,8 @@ const std::vector<Trouble> troubles{
      "no_successor: a:4001 is cordoned, so no node can take over if the goose fails $ "
      "duckduckgoose uncordon a:4001"},
     {"short_lease", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.lease_slack_ms = 299; },
-     "short_lease: b:4001 nearly lost its lease in the last hour: only 299 ms of 1.0 s remained $ "
+     "short_lease: b:4001 nearly lost its lease in the last hour: it had only 299 ms left, with "
+     "an election timeout of 1.0 s $ "
      "duckduckgoose set promise 2000ms"},
     {"fatal_host",
      [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::FatalHost{"rack1", 2}; },
@@ -268,8 +269,9 @@ TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
     test::silence(answers.nodes[i], NoAnswer::silent, "is not responding");
   }
   EXPECT_THAT(texts_in(answers).back(),
-              "unreachable: b:4001 is unreachable; this machine cannot reach any other, so check "
-              "its own network first; the same applies to c:4001 $ ip -br address; ip route");
+              "unreachable: b:4001 is unreachable; this machine cannot reach any other node "
+              "either, so check the local network first; the same applies to c:4001 "
+              "$ ip -br address; ip route");
 }
 
 TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
@@ -279,9 +281,9 @@ TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
     test::silence(answers.nodes[i], NoAnswer::other_secret, "shows another certificate");
   }
   EXPECT_THAT(texts_in(answers).back(),
-              "other_secret: b:4001 has a different shared secret from this machine; copy its "
-              "secret to this machine and restart the local node; the same applies to c:4001 $ scp "
-              "-p b:/etc/duckduckgoose/secret /etc/duckduckgoose/");
+              "other_secret: b:4001 has a different shared secret from this machine; copy that "
+              "node's secret to this machine and restart the local node; the same applies to "
+              "c:4001 $ scp -p b:/etc/duckduckgoose/secret /etc/duckduckgoose/");
 }
 
 TEST(Findings, name_a_node_with_another_secret_once) {
@@ -304,12 +306,12 @@ TEST(Findings, name_slow_disks_machines_and_networks) {
   EXPECT_THAT(
       texts_in(answers),
       ElementsAre(
-          "slow_disk: a:4001 has a slow disk: 3 of 9 writes since it started took more than "
-          "100 ms $ duckduckgoose cordon a:4001",
+          "slow_disk: a:4001 has a slow disk: since the node started, 3 of 9 writes took more "
+          "than 100 ms $ duckduckgoose cordon a:4001",
           "slow_answers: c:4001 took 250 ms to respond to the goose: its machine or "
           "the network is slow $ ping c",
-          "busy: c:4001 is on a busy machine: 2 of 20 timers since it started were late by more "
-          "than 100 ms $ duckduckgoose cordon c:4001"));
+          "busy: c:4001 is on an overloaded machine: since the node started, 2 of 20 internal "
+          "timers were delayed by more than 100 ms $ duckduckgoose cordon c:4001"));
   answers.nodes[0].figures.saves = {.all = 9, .slow = 1};
   answers.nodes[1].figures.round_trips.clear();
   answers.nodes[2].figures.timers = {.all = 21, .slow = 2};
@@ -365,7 +367,8 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
   EXPECT_THAT(
       texts_in(answers),
       ElementsAre("name_nowhere: b:4001 reports that report is down: waiting another 900 ms in "
-                  "case a machine is still running it $ duckduckgoose wait --name report",
+                  "case the service is still running somewhere "
+                  "$ duckduckgoose wait --name report",
                   "name_nowhere: b:4001 reports that stock is down: c:4001 is not responding; "
                   "another machine can take over in 700 ms $ duckduckgoose wait --name stock",
                   "name_alone: c:4001 is the only machine that can run mail, web; start a spare on "
@@ -405,9 +408,9 @@ TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
   EXPECT_EQ(
       texts_in(answers).front(),
       "other_cluster: c:4001 is the goose of another cluster (default, ID 0000000000000008), so "
-      "both it and b:4001 are running the workload; stop it, run `duckduckgoose reset` on its "
-      "machine, and start it again [on c] $ systemctl stop duckduckgoose; duckduckgoose reset; "
-      "systemctl start duckduckgoose");
+      "it is running the workload at the same time as b:4001; stop that node, run `duckduckgoose "
+      "reset` on its machine, and start it again [on c] $ systemctl stop duckduckgoose; "
+      "duckduckgoose reset; systemctl start duckduckgoose");
 }
 
 // The goose was cut off for a moment.

@@ -89,7 +89,7 @@ TEST(IgnoredSettings, are_explained_to_a_node_that_must_not_be_alone) {
                          "DUCK_JOIN? List the cluster's nodes in"));
   EXPECT_THAT(needs({{"DUCK_ALONE", ""}}), HasSubstr("DUCK_ALONE=yes"));
   EXPECT_THAT(needs({{"DUCK_ALONE", "yes"}, {"DUCK_JION", "a:1"}}),
-              AllOf(HasSubstr("did you mean DUCK_JOIN?"), HasSubstr("remove that line")));
+              AllOf(HasSubstr("did you mean DUCK_JOIN?"), HasSubstr("remove the ignored line")));
   EXPECT_EQ(needs({{"DUCK_ALONE", "yes"}, {"DUCK_PROMSE", "2s"}}), "nothing");
   // Kubernetes sets these for a Service named duck.
   EXPECT_THAT(needs({{"DUCK_ALONE", "no"},

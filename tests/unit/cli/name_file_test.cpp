@@ -154,8 +154,8 @@ TEST(NameFile, may_name_several_units_in_the_order_of_their_start) {
 }
 
 TEST(NameFile, refuses_a_wrong_unit_and_still_names_the_others) {
-  for (const auto& [text, why] : {std::pair{"UNIT=srv.mount app", "two machines can mount"},
-                                  {"UNIT=app,srv.automount", "two machines can mount"},
+  for (const auto& [text, why] : {std::pair{"UNIT=srv.mount app", "writing to a shared disk"},
+                                  {"UNIT=app,srv.automount", "writing to a shared disk"},
                                   {"UNIT=app app.service", "app.service is listed twice"},
                                   {"UNIT=../a app", "systemd services"},
                                   {"UNIT=app\t# not ssh", "systemd services"}}) {

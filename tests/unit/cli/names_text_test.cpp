@@ -107,8 +107,8 @@ TEST(NameText, names_the_machine_and_those_that_wait) {
   wire::SharedName moving = on(c, "mail", {a});
   moving.leaves = true;
   EXPECT_EQ(name_lines(status, &moving, plain)[2],
-            "it will move from c:4001 as soon as it has stopped there");
-  EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as it has stopped there"));
+            "it will move to another machine as soon as it has stopped on c:4001");
+  EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as it has stopped on c:4001"));
   const wire::SharedName none = on(c, "mail", {});
   EXPECT_EQ(name_lines(status, &none, plain).back(), "no spare is available");
   wire::SharedName many = on(c, "mail", {a});

@@ -20,8 +20,8 @@ TEST(RecordText, says_where_a_name_is_and_why) {
       {{.wait = 5s, .heir = "b.1", .why = "handed-over", .from = "a.1"},
        "mail is moving to b because a handed over"},
       {{.wait = 60s},
-       "the lease record for mail is new, so all machines wait 60 s in case a previous holder is "
-       "still running the service"}};
+       "the lease record for mail is new, so all machines wait 60 s in case the service is still "
+       "running somewhere"}};
   setenv("TZ", "UTC", 1);
   for (const Evidence& it : cases) {
     EXPECT_EQ(record_text("mail", {.version = "x", .record = it.record}), it.text);

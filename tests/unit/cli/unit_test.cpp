@@ -21,8 +21,8 @@ std::string refusal_of(const UnitProperties& more, bool has_delay = false) {
 TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
   EXPECT_EQ(refusal_of({}), "");
   EXPECT_EQ(refusal_of({{"TriggeredBy", "web.socket"}}),
-            "web.service is triggered by web.socket, but only its runner should start it; run "
-            "`systemctl mask --now web.socket`, or use CMD= to run the program directly");
+            "web.service is triggered by web.socket, but must be started only by duckduckgoose; "
+            "run `systemctl mask --now web.socket`, or use CMD= to run the program directly");
 }
 
 TEST(Unit, is_not_told_to_mask_a_socket_that_it_requires) {
@@ -74,10 +74,10 @@ TEST(Unit, without_a_process_needs_a_delay_and_a_command_that_stops_it) {
     unit["TriggeredBy"] = "web.timer";
     EXPECT_TRUE(refusal_of(unit, true).contains("is triggered by web.timer"));
     unit.erase("ExecStop");
-    EXPECT_TRUE(refusal_of(unit, true).contains("give it an ExecStop="));
+    EXPECT_TRUE(refusal_of(unit, true).contains("add an ExecStop="));
   }
   EXPECT_TRUE(refusal_of({{"Type", "oneshot"}, {"ExecStop", "{ path=down }"}}, true)
-                  .contains("give it RemainAfterExit=yes"));
+                  .contains("add RemainAfterExit=yes"));
 }
 
 TEST(Units, are_refused_in_an_order_that_systemd_contradicts) {

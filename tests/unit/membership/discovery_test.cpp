@@ -252,7 +252,8 @@ TEST(Founding, says_which_nodes_are_missing_and_why) {
       {founder("b:1", 2, slower), "b:1 (different --promise); found: a:1"},
       {founder("b:1", 2, smaller), "b:1 (different cluster settings); found: a:1"},
       {never_led, "b:1 (its cluster has never had a goose); found: a:1"},
-      {founder("b:1", 1), "a separate node at b:1, which currently reaches the same node as a:1"}};
+      {founder("b:1", 1),
+       "one node, because a:1 and b:1 in --join point to the same node; list each node once"}};
   for (const auto& [heard, why] : cases) {
     Discovery search = founding();
     for (int round = 0; round < 3; ++round) {

@@ -52,7 +52,8 @@ TEST(Greeting, refuses_a_node_that_looks_for_another_one) {
               HasSubstr("now belongs to a different node, with ID 0000000000000001"));
   EXPECT_EQ(
       refusal(greet(hello(1), lost)).here,
-      "it still expects the previous node at this address, until the goose replaces that node");
+      "the peer expects the node that previously had this address; waiting for the goose to "
+      "replace that node");
   lost.to = NodeId{1};
   EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), lost)));
 }
@@ -72,7 +73,7 @@ TEST(Greeting, refuses_to_join_two_machines_under_a_loopback_address) {
     const wire::Hello lost = at(loopback, fresh);
     const std::string rest = " address is " + std::string{loopback} +
                              ", which other machines cannot reach; add --advertise HOST:PORT ";
-    EXPECT_EQ(refusal(greet(member, lost, true)).here, "its" + rest + "there");
+    EXPECT_EQ(refusal(greet(member, lost, true)).here, "the peer's" + rest + "there");
     EXPECT_EQ(refusal(greet(member, lost, true)).to_peer, "this node's" + rest + "here");
     EXPECT_EQ(refusal(greet(lost, member, true)).here, "this node's" + rest + "here");
     const wire::Hello founder = at(loopback, member);
@@ -106,18 +107,18 @@ TEST(Greeting, refuses_a_protocol_that_it_does_not_speak) {
   EXPECT_EQ(at_old.code, Close::protocol_error);
   EXPECT_TRUE(at_old.is_other_protocol);
   EXPECT_EQ(at_old.here,
-            "no common protocol version: it (0.9.0) speaks 8 to 9, this node (0.3.1) speaks 1; "
-            "first upgrade this node to a release that supports both 1 and 2");
+            "no common protocol version: the peer (0.9.0) speaks 8 to 9, this node (0.3.1) "
+            "speaks 1; first upgrade this node to a release that supports both 1 and 2");
   EXPECT_EQ(at_old.to_peer,
-            "no common protocol version: it speaks 1, this node speaks 8 to 9; upgrade it to "
-            "support both 1 and 2");
+            "no common protocol version: the peer speaks 1, this node speaks 8 to 9; upgrade the "
+            "peer to support both 1 and 2");
   const RefusePeer at_newer = refusal(greet(newer, old));
   EXPECT_EQ(at_newer.here,
-            "no common protocol version: it (0.3.1) speaks 1, this node (0.9.0) speaks 8 to 9; "
-            "first upgrade it to a release that supports both 1 and 2");
+            "no common protocol version: the peer (0.3.1) speaks 1, this node (0.9.0) speaks 8 "
+            "to 9; first upgrade the peer to a release that supports both 1 and 2");
   EXPECT_EQ(at_newer.to_peer,
-            "no common protocol version: it speaks 8 to 9, this node speaks 1; upgrade this node "
-            "to support both 1 and 2");
+            "no common protocol version: the peer speaks 8 to 9, this node speaks 1; upgrade "
+            "this node to support both 1 and 2");
 }
 
 // A close frame has room for a reason of 123 bytes (RFC 6455 5.5.1). The rest would be cut off.

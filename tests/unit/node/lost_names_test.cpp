@@ -96,7 +96,7 @@ TEST(NameHistory, know_that_a_command_had_to_end_without_a_goose) {
       .id = NodeId{2}, .until = began + 60s, .is_guess = false, .unnoticed = 1250ms};
   ASSERT_TRUE(turns.update({again}, Term{2}, began + 70s, goose));
   const wire::PastTenure turn = turns.of("mail").front();
-  EXPECT_EQ(turn.cause, "the service stopped on a:4001 for lack of a goose");
+  EXPECT_EQ(turn.cause, "the service stopped on a:4001 while there was no goose");
   EXPECT_EQ(turn.gap_ms, 11250U);
   EXPECT_TRUE(turn.is_guess("gap_ms")) << "the longest time that is possible";
 }

@@ -145,7 +145,7 @@ TEST_F(Machines, cordon_of_the_last_node_with_the_command_warns_of_that) {
   cluster.run_for(2s);
   EXPECT_THAT(post("/cordon", "node", able).body,
               HasSubstr("Only n1:4001 can run the workload now"));
-  EXPECT_THAT(post("/cordon", "node", 0).body, HasSubstr("workload is not running anywhere"));
+  EXPECT_THAT(post("/cordon", "node", 0).body, HasSubstr("the workload is now down"));
   EXPECT_THAT(log, Not(HasSubstr("the workload is not running: this node")));
   cluster.run_for(20s);
   EXPECT_THAT(

@@ -167,7 +167,7 @@ TEST(Strangers, that_were_greeted_before_it_joined_are_not_linked) {
   cluster.restart("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   early.say(wire::encode(member));
-  EXPECT_THAT(early.end(), HasSubstr("it has joined a cluster since"));
+  EXPECT_THAT(early.end(), HasSubstr("the peer has joined a cluster since"));
 }
 
 TEST(Strangers, of_another_cluster_are_refused_with_a_reason) {
@@ -177,8 +177,8 @@ TEST(Strangers, of_another_cluster_are_refused_with_a_reason) {
   wire::Hello hello = member_of(stranger.theirs());
   hello.cluster_id = ClusterId{99};
   stranger.say(wire::encode(hello));
-  EXPECT_THAT(stranger.end(), HasSubstr("it is in cluster default"));
-  EXPECT_THAT(cluster.log("a"), HasSubstr("it is in cluster default (0000000000000063)"));
+  EXPECT_THAT(stranger.end(), HasSubstr("the peer is in cluster default"));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("the peer is in cluster default (0000000000000063)"));
 }
 
 TEST(Strangers, without_a_common_protocol_are_told_both_ranges) {
@@ -307,7 +307,7 @@ TEST(Strangers, at_the_address_of_a_lost_voter_are_dialled_after_growing_waits) 
   // Each line says how many lines were left out before it.
   const std::string& log = cluster.log("new");
   int refused = 0;
-  const std::string refusal = "still expects the previous node";
+  const std::string refusal = "expects the node that previously had this address";
   for (auto at = log.find(refusal); at != std::string::npos; at = log.find(refusal, at + 1)) {
     ++refused;
     const auto count = log.find(" (", at);

@@ -138,7 +138,8 @@ TEST(Damage, by_losing_the_record_is_refused) {
   ASSERT_FALSE(loaded);
   EXPECT_EQ(loaded.error().kind, StoreErrorKind::vanished);
   EXPECT_THAT(loaded.error().message,
-              StartsWith("the state file /var/lib/duck/record is missing, but record.held shows"));
+              StartsWith("the state file /var/lib/duck/record is missing, and the node cannot "
+                         "start safely without it (record.held shows"));
 }
 
 TEST(Damage, is_not_done_by_a_save_that_was_cut_off) {

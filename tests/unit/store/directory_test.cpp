@@ -125,7 +125,7 @@ TEST_F(OnDisk, two_never_share_the_directory) {
   EXPECT_EQ(second.error().kind, StoreErrorKind::in_use);
   EXPECT_THAT(second.error().message,
               StartsWith("the data directory " + data_ + " is in use by process " +
-                         std::to_string(getpid()) + ": nodes cannot share a data directory; "));
+                         std::to_string(getpid()) + "; stop the other node, or choose a "));
   first = std::unexpected(StoreError{});
   EXPECT_TRUE(open());
 }

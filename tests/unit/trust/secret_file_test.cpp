@@ -104,8 +104,8 @@ TEST_F(SecretFileTest, that_others_can_write_is_refused) {
 TEST_F(SecretFileTest, that_is_missing_empty_or_no_file_is_named_in_the_error) {
   EXPECT_EQ(read_secret_file(path()).error(),
             "cannot read the secret file " + path() +
-                ": No such file or directory; copy it from another machine in the cluster, or, if "
-                "no machine has it yet, generate it on one of them with `duckduckgoose secret " +
+                ": No such file or directory; copy the file from another machine in the cluster, "
+                "or generate the cluster's first secret with `duckduckgoose secret " +
                 path() + "`");
   EXPECT_EQ(read_secret_file(put("")).error(),
             "the secret file " + path() + " does not contain a secret");

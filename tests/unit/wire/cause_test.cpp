@@ -140,8 +140,8 @@ TEST(NoGoose, says_how_long_a_promise_still_binds) {
 TEST(NoGoose, other_reasons) {
   EXPECT_EQ(told(ForeignCluster{"localhost:4002", "default", ClusterId{1}, ClusterId{2}}),
             "foreign_cluster: localhost:4002 belongs to a different cluster that is also named "
-            "default (ID 0000000000000001), while this node belongs to 0000000000000002; stop the "
-            "nodes of the unwanted cluster, reset them, and start them again");
+            "default (ID 0000000000000001), while this node's cluster has ID 0000000000000002; "
+            "stop the nodes of the unwanted cluster, reset them, and start them again");
   EXPECT_EQ(told(DiskFailed{"fsync of record.new: No space left on device"}),
             "disk_failed: the state file could not be saved: fsync of record.new: No space left on "
             "device");

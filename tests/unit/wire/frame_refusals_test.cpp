@@ -237,7 +237,7 @@ TEST(FrameRefusals, foundings) {
   Hello hello = example_hello();
   hello.founding = example_founding();
   EXPECT_EQ(reason_for(encode(hello)),
-            "founding: only allowed if the node is not in a cluster yet");
+            "founding: this key is only allowed if the node is not in a cluster yet");
   hello.cluster_id.reset();
   const auto with_slots = [&](std::vector<std::string> slots) {
     Hello other = hello;
@@ -257,12 +257,15 @@ TEST(FrameRefusals, foundings) {
 }
 
 TEST(FrameRefusals, welcomes_that_are_fresh_and_not) {
-  const std::string rule = "cluster_id and config must be present if and only if fresh is false";
+  const std::string rule =
+      "a welcome message must have both cluster_id and config if the node is in a cluster "
+      "(fresh=false), and neither otherwise";
   EXPECT_EQ(reason_for(with(encode(example_welcome()), "\"fresh\":false", "\"fresh\":true")), rule);
   EXPECT_EQ(reason_for(R"({"type":"welcome","cluster":"default","fresh":false})"), rule);
   EXPECT_EQ(reason_for(R"({"type":"welcome","cluster":"default","fresh":true,"goose":)"
                        R"({"id":"9f3c1a7be204d856","address":"localhost:4001"}})"),
-            "goose: not allowed if fresh is true");
+            "goose: this key is not allowed in the welcome message of a node that is not in a "
+            "cluster yet");
 }
 
 TEST(FrameRefusals, calls_and_replies) {

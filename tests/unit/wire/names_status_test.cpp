@@ -67,9 +67,9 @@ TEST(Names, are_in_trouble_while_no_machine_surely_has_them) {
   EXPECT_EQ(trouble_with(report()),
             "c:4001 is not responding; another machine can take over in 1.1 s");
   EXPECT_EQ(trouble_with({.name = "web", .free_in_ms = 900}),
-            "waiting another 900 ms in case a machine is still running it");
+            "waiting another 900 ms in case the service is still running somewhere");
   EXPECT_EQ(trouble_with({.name = "web", .free_in_ms = 900, .delay_ms = 20'000}),
-            "waiting another 900 ms for the takeover delay of 20 s to expire");
+            "waiting another 900 ms for the 20 s takeover delay to end");
   EXPECT_EQ(trouble_with({.name = "web"}), "") << "it is given away in a moment";
   const SharedName stuck{.name = "web", .cause = "the goose is old", .free_in_ms = 900};
   EXPECT_EQ(trouble_with(stuck), "the goose is old") << "time changes nothing";

@@ -52,8 +52,9 @@ TEST(HandoverRequest, may_say_why_in_one_line) {
   const auto reason = [](const std::string& because) {
     return parse_request<HandoverRequest>(R"({"because":")" + because + "\"}").error().reason;
   };
-  EXPECT_EQ(reason(""), "because: must be 1 to 200 bytes long (got 0)");
-  EXPECT_EQ(reason(std::string(201, 'x')), "because: must be 1 to 200 bytes long (got 201)");
+  EXPECT_EQ(reason(""), "because: the reason must be 1 to 200 bytes long (got 0)");
+  EXPECT_EQ(reason(std::string(201, 'x')),
+            "because: the reason must be 1 to 200 bytes long (got 201)");
   for (const char* text : {R"(a\nb)", R"(\u001b[2J)", R"(\u007f)", R"(\u009b2J)"}) {
     EXPECT_THAT(reason(text), HasSubstr("must not contain control characters"));
   }
