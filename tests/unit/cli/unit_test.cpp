@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 
@@ -138,7 +139,9 @@ struct FakeSystemd {
   std::string note(const UnitProperties& web) {
     const auto all = notes(web);
     EXPECT_LE(all.size(), 1U);
-    return all.empty() ? "" : all.front().substr(0, all.front().find(". "));
+    if (all.empty()) return "";
+    const std::string& text = all.front();
+    return text.substr(0, std::min(text.find("; otherwise, "), text.find("; dependencies ")));
   }
 };
 
