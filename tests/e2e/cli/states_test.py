@@ -265,8 +265,8 @@ class IgnoredVariables(StatesTest):
             DUCK_KILL_MODE="mixed", DUCK_PRIORITY=7, DUCK_HEALTH="curl -u me:password", DUCK_VIP="",
             DUCK_LOG_LEVEL="info"))
         self.assertRegex(warning, "^DUCK_PRIORITY, DUCK_HEALTH, DUCK_KILL_MODE, "
-                         "DUCK_TAKEOVER_DELAY because .*; use --priority, --health, --kill-mode, "
-                         "--takeover-delay instead$")
+                         "DUCK_TAKEOVER_DELAY from the environment, .*; use --priority, --health, "
+                         "--kill-mode, --takeover-delay instead$")
         self.assertNotIn("password", warning)
 
     def test_leave_out_those_from_the_configuration_file_of_the_node(self):
@@ -279,7 +279,8 @@ class IgnoredVariables(StatesTest):
             [harness.PROGRAM, "run", "--name", self.name], DUCK_PORT=self.a.port,
             DUCK_ON_GOOSE='echo "a b"', DUCK_PRIORITY=100, DUCK_KILL_MODE="mixed")
         warning, = self.warnings_of(runner)
-        self.assertRegex(warning, f"^DUCK_PRIORITY because .*; set it in {NAMES / self.name} ")
+        self.assertRegex(
+            warning, f"^DUCK_PRIORITY from the environment, .*; set it in {NAMES / self.name} ")
 
     def test_are_not_reported_if_there_are_none(self):
         self.assertEqual(self.warnings_of(self.run_at(self.a.port, "--kill-mode", "mixed")), [])
