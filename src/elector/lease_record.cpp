@@ -69,12 +69,23 @@ std::string word_of(std::string_view text) {
   return word;
 }
 
+/// The stored reasons must not change, because other programs read them.
+std::string_view displayed(std::string_view why) {
+  if (why == "failed its health command") return "failed its health check";
+  if (why == "failed at its command or a hook") return "reported that its command or a hook failed";
+  if (why == "got no answer from its keeper") return "lost contact with its keeper";
+  if (why == "could not renew its record in time") return "could not renew its lease in time";
+  if (why == "has not undone its work") return "did not stop cleanly";
+  if (why == "has finished its command") return "finished its command";
+  return why == "was silent" ? "stopped responding" : why;
+}
+
 /// In the record there is a dash for each character that it cannot have.
 std::string cause_of(const LeaseRecord& record) {
   if (record.from.empty() || record.why.empty()) return {};
   std::string why = record.why;
   std::ranges::replace(why, '-', ' ');
-  return std::string{machine_of(record.from)} + " " + why;
+  return std::string{machine_of(record.from)} + " " + std::string{displayed(why)};
 }
 
 std::string name_of_start(std::string_view machine, std::string_view run_id) {

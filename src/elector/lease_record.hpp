@@ -80,6 +80,8 @@ inline constexpr Duration record_wait_max = std::chrono::hours{24};
 /// Why the previous holder's lease ended, for people: "mail-3 was silent". Empty: the record has no
 /// reason.
 [[nodiscard]] std::string cause_of(const LeaseRecord& record);
+/// The text that users see for a reason that is stored in LeaseRecord::why, given without dashes.
+[[nodiscard]] std::string_view displayed(std::string_view why);
 
 /// The name of one start of a runner, such as "mail-1.4f1e9a20": the machine, and the first 8
 /// digits of DUCK_RUN_ID.

@@ -272,7 +272,7 @@ Choice Discovery::decide() {
   auto found = roster();
   if (const auto* why = std::get_if<std::string>(&found)) {
     return AskAgain{"is waiting for all " + number + " nodes to create cluster " + ask_.cluster +
-                    ", or for an existing cluster to join; missing: " + *why};
+                    " (or until it finds an existing one); missing: " + *why};
   }
   auto& founders = std::get<std::vector<Founder>>(found);
   if (founders == before && !has_new_target_) {

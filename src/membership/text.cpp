@@ -91,7 +91,7 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
       return "there are " + std::to_string(quorum.size()) + " voters, but the limit is " +
              std::to_string(quorum.limit());
     case Why::lost_disk:
-      return "a new node is responding at its address";
+      return "a new node is responding at its address, so its data directory was probably lost";
     case Why::dead_is_replaced:
       return silence + ", and another node can take its place";
     case Why::dead_are_many:

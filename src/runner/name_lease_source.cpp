@@ -316,7 +316,7 @@ std::string NameLeaseSource::why_it_ends(ReleaseReason why) const {
     case ReleaseReason::dead:
       break;
   }
-  return settings_.name + " is moving to another machine";
+  return settings_.name + " is moving or has been disabled";
 }
 
 }  // namespace duckduckgoose::runner

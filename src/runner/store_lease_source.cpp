@@ -233,7 +233,7 @@ std::vector<std::string> StoreLeaseSource::variables() const {
 }
 
 std::string StoreLeaseSource::why_it_ends(ReleaseReason why) const {
-  return store_settings_.machine + " " + why_over(why);
+  return store_settings_.machine + " " + std::string{elector::displayed(why_over(why))};
 }
 
 }  // namespace duckduckgoose::runner

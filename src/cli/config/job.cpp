@@ -98,7 +98,7 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
   os::Job& job = settings.programs;
   const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
   if (!settings.has_command()) {
-    return refused("requires a command to keep running on every machine");
+    return refused("requires a command; add one after --");
   }
   if (!values.find(Opt::name) && !values.find(Opt::elector)) {
     return refused("requires --name, because the command must survive a restart of its node");

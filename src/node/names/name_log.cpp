@@ -38,14 +38,14 @@ void NameLog::log_arrival(const std::string& name, const names::NameAgent::Entry
                           Instant now) {
   const bool went_on = entry.offered == Instant{};  // no goose has given it to this start
   std::string what = " is on this machine now";
-  if (entry.late) what += " because its lease on the previous machine expired";
+  if (entry.late) what += " because no other machine has claimed it";
   if (went_on) what = " is still on this machine: it kept running while the node was down";
   log_.repeat(LogLevel::info, "name_came", "name " + name, name + what, now);
 }
 
 void NameLog::log_departure(const std::string& name, const Turn& turn, bool was_late, Instant now) {
   std::string why = "it has stopped";
-  if (turn.must_end) why = "it is moving to another machine";
+  if (turn.must_end) why = "it is moving or has been disabled";
   if (was_late)
     why = turn.is_alone ? "its runner did not reconnect" : "no goose renewed its lease in time";
   log_.repeat(was_late ? LogLevel::warn : LogLevel::info, "name_went", "name " + name,

@@ -249,7 +249,7 @@ TEST(Turn, tells_its_last_hook_why_it_ends) {
     std::string cause;
   };
   for (const auto& [command, health, cause] :
-       {Case{{}, ok, "mail is moving to another machine"},
+       {Case{{}, ok, "mail is moving or has been disabled"},
         Case{{}, badly, "its health check failed"}, Case{badly, ok, "its command failed"}}) {
     Machine it{[](auto& job) {
       job.programs.on_duck = "on-duck";
