@@ -53,6 +53,9 @@ struct DisabledName {
   /// The service's takeover delay when it was disabled. A later leader might not hear from any
   /// machine that knows it.
   Duration delay{0};
+  /// The configuration in force just before the last `disable`. An `enable` that was issued under
+  /// this configuration or an older one is stale.
+  ConfigVersion after{};
   bool operator==(const DisabledName&) const = default;
 };
 

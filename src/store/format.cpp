@@ -79,6 +79,8 @@ void visit_cold(Archive& archive, AnyRecord& record, std::size_t seen_hot) {
     line.attribute("name", disabled.name);
     line.attribute("since_unix_ms", disabled.since);
     line.attribute("delay_us", disabled.delay);
+    line.attribute("after_term", disabled.after.term);
+    line.attribute("after_version", disabled.after.version);
     line.attribute("because", disabled.because);
   });
   archive.list("seen", record.seen,

@@ -15,7 +15,7 @@ BOOST_DESCRIBE_STRUCT(ConfigVersion, (), (term, version))
 BOOST_DESCRIBE_STRUCT(Member, (), (id, address, may_lead))
 BOOST_DESCRIBE_ENUM(RemovedBy, operator_, upkeep)
 BOOST_DESCRIBE_STRUCT(Removed, (), (id, by))
-BOOST_DESCRIBE_STRUCT(DisabledName, (), (name, since, because, delay))
+BOOST_DESCRIBE_STRUCT(DisabledName, (), (name, since, because, delay, after))
 BOOST_DESCRIBE_STRUCT(Limits, (), (voters, replace_after, shrink_after))
 BOOST_DESCRIBE_ENUM(ReleaseReason, handover, stopped, removed, unhealthy, command_failed,
                     command_ended, keeper_silent, keeper_dead, lease_ran_low, lost_election, dead)

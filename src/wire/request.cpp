@@ -3,6 +3,7 @@
 #include <concepts>
 #include <optional>
 
+#include "wire/described_core.hpp"
 #include "wire/input.hpp"
 #include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
@@ -14,6 +15,7 @@ BOOST_DESCRIBE_STRUCT(InviteRequest, (), (address))
 BOOST_DESCRIBE_STRUCT(HandoverRequest, (), (to, because))
 BOOST_DESCRIBE_STRUCT(CordonRequest, (), (node))
 BOOST_DESCRIBE_STRUCT(DisableRequest, (), (because))
+BOOST_DESCRIBE_STRUCT(EnableRequest, (), (config))
 BOOST_DESCRIBE_STRUCT(HoldRequest, (), (ms))
 BOOST_DESCRIBE_STRUCT(DeathRequest, (), (id, starts, proof))
 BOOST_DESCRIBE_STRUCT(SettingsRequest, (), (promise_ms, voters, replace_after_ms, shrink_after_ms))
@@ -53,6 +55,7 @@ std::string to_json(const InviteRequest& request) { return json::to_text_of(requ
 std::string to_json(const HandoverRequest& request) { return json::to_text_of(request); }
 std::string to_json(const CordonRequest& request) { return json::to_text_of(request); }
 std::string to_json(const DisableRequest& request) { return json::to_text_of(request); }
+std::string to_json(const EnableRequest& request) { return json::to_text_of(request); }
 std::string to_json(const SettingsRequest& request) { return json::to_text_of(request); }
 std::string to_json(const HoldRequest& request) { return json::to_text_of(request); }
 std::string to_json(const DeathRequest& request) { return json::to_text_of(request); }
@@ -60,7 +63,8 @@ std::string to_json(const DeathRequest& request) { return json::to_text_of(reque
 template <class Request>
 std::expected<Request, WireError> parse_request(std::string_view json) {
   constexpr std::string_view key = node_key<Request>;
-  constexpr bool may_be_empty = !key.empty() || std::same_as<Request, DisableRequest>;
+  constexpr bool may_be_empty =
+      !key.empty() || std::same_as<Request, DisableRequest> || std::same_as<Request, EnableRequest>;
   if (may_be_empty && json.empty()) return Request{};
   auto read = json::from_text<Request>(json, body_bytes_max, json::Reader{true});
   if (key.empty() || !read) return read;
@@ -71,6 +75,7 @@ template std::expected<InviteRequest, WireError> parse_request(std::string_view 
 template std::expected<HandoverRequest, WireError> parse_request(std::string_view json);
 template std::expected<CordonRequest, WireError> parse_request(std::string_view json);
 template std::expected<DisableRequest, WireError> parse_request(std::string_view json);
+template std::expected<EnableRequest, WireError> parse_request(std::string_view json);
 template std::expected<SettingsRequest, WireError> parse_request(std::string_view json);
 template std::expected<HoldRequest, WireError> parse_request(std::string_view json);
 template std::expected<DeathRequest, WireError> parse_request(std::string_view json);

@@ -48,6 +48,15 @@ struct DisableRequest {
 };
 [[nodiscard]] std::string to_json(const DisableRequest& request);
 
+/// The body of POST /names/NAME/enable.
+struct EnableRequest {
+  /// The newest configuration that the sender knew when it issued the request. A `disable` that is
+  /// newer than that wins. None: the configuration of the node that receives the request.
+  std::optional<ConfigVersion> config{};
+  bool operator==(const EnableRequest&) const = default;
+};
+[[nodiscard]] std::string to_json(const EnableRequest& request);
+
 /// POST /settings: the settings of the cluster that change. At least one is given.
 struct SettingsRequest {
   std::optional<std::uint64_t> promise_ms{};

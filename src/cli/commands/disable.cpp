@@ -136,7 +136,11 @@ Expected<int> run_disable(const ParsedCommand& call) {
 Expected<int> run_enable(const ParsedCommand& call) {
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
-  return show_change(call, it->asked, post(*it, "/enable", {}));
+  // If this process gives up and a frozen node reads the request later, it must count as stale.
+  const auto before = ask_status(it->asked);
+  if (!before) return std::unexpected(before.error());
+  const wire::EnableRequest request{before->status.config};
+  return show_change(call, it->asked, post(*it, "/enable", wire::to_json(request)));
 }
 
 }  // namespace duckduckgoose::cli

@@ -12,39 +12,49 @@ namespace {
 
 using Flaw = std::optional<wire::WireError>;
 
-Flaw drop_body(AdminRequest& request, NodeId /*me*/) {
+Flaw drop_body(AdminRequest& request, const Record& /*mine*/) {
   request.body.clear();
   return std::nullopt;
 }
 
-Flaw check_invitation(AdminRequest& request, NodeId /*me*/) {
+Flaw check_invitation(AdminRequest& request, const Record& /*mine*/) {
   const auto read = wire::parse_request<wire::InviteRequest>(request.body);
   return read ? Flaw{} : read.error();
 }
 
-Flaw check_disable(AdminRequest& request, NodeId /*me*/) {
+Flaw check_disable(AdminRequest& request, const Record& /*mine*/) {
   const auto read = wire::parse_request<wire::DisableRequest>(request.body);
+  return read ? Flaw{} : read.error();
+}
+
+/// The request might wait for a goose, even after its client has given up. The goose must be able
+/// to tell that it is older than a `disable` that has succeeded in the meantime.
+Flaw prepare_enable(AdminRequest& request, const Record& mine) {
+  const auto read = wire::parse_request<wire::EnableRequest>(request.body);
+  if (read)
+    request.body = wire::to_json(wire::EnableRequest{read->config.value_or(mine.config.stamp)});
   return read ? Flaw{} : read.error();
 }
 
 /// A handover that names no successor must not be repeated blindly. `flag` says what to do instead.
 template <bool AdminRequest::* flag>
-Flaw prepare_handover(AdminRequest& request, NodeId /*me*/) {
+Flaw prepare_handover(AdminRequest& request, const Record& /*mine*/) {
   const auto read = wire::parse_request<wire::HandoverRequest>(request.body);
   request.*flag = read && !read->to;
   return read ? Flaw{} : read.error();
 }
 
 /// The goose must know which node is meant, also if this one forwards the request.
-Flaw prepare_cordon(AdminRequest& request, NodeId me) {
+Flaw prepare_cordon(AdminRequest& request, const Record& mine) {
   const auto read = wire::parse_request<wire::CordonRequest>(request.body);
   if (read)
-    request.body = wire::to_json(wire::CordonRequest{read->node.value_or(wire::to_text(me))});
+    request.body =
+        wire::to_json(wire::CordonRequest{read->node.value_or(wire::to_text(mine.node.id))});
   return read ? Flaw{} : read.error();
 }
 
 /// The numbers of a person may be in quotes, and those between nodes may not.
-Flaw prepare_settings(AdminRequest& request, NodeId /*me*/) {
+Flaw prepare_settings(AdminRequest& request, const Record& /*mine*/) {
   const auto read = wire::parse_request<wire::SettingsRequest>(request.body);
   if (read) request.body = wire::to_json(*read);
   return read ? Flaw{} : read.error();
@@ -72,7 +82,8 @@ std::span<const AdminHandler::Operation> AdminHandler::operations() {
        perform_by<&Admin::names_, &NameRequests::move>},
       {"POST", "/names/NAME/disable", check_disable,
        perform_by<&Admin::names_, &NameRequests::disable>},
-      {"POST", "/names/NAME/enable", drop_body, perform_by<&Admin::names_, &NameRequests::enable>},
+      {"POST", "/names/NAME/enable", prepare_enable,
+       perform_by<&Admin::names_, &NameRequests::enable>},
       {"POST", wire::cordon_path, prepare_cordon, cordon},
       {"POST", wire::uncordon_path, prepare_cordon, cordon},
       {"POST", "/settings", prepare_settings, perform_by<&Admin::settings_, &SettingsChanges::set>},

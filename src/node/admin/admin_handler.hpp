@@ -22,10 +22,10 @@ class AdminHandler {
     std::string_view method;
     std::string_view path;  ///< A pattern for path_matches().
     /// Checks the body of the request, and makes the request ready for the goose. This function
-    /// runs on the node that the client has asked, whose id is `me`. Returns the error in the body,
-    /// or none. A null pointer: the node makes this request itself, and no client can send it
+    /// runs on the node that the client has asked, whose state is `mine`. Returns the error in the
+    /// body, or none. A null pointer: the node makes this request itself, and no client can send it
     /// directly.
-    std::optional<wire::WireError> (*prepare)(AdminRequest& request, NodeId me);
+    std::optional<wire::WireError> (*prepare)(AdminRequest& request, const Record& mine);
     /// Runs on the goose, and carries the request out.
     void (*perform)(AdminHandler& handler, const AdminRequest& request, OnResult on_result);
   };

@@ -22,15 +22,34 @@ Result name_is_missing() {
   return bad_request("The path must name a service, as in /names/mail/disable.");
 }
 
-/// Adds `entry` to the list. If the service is disabled already, only a new reason takes effect.
-SetDisabled with_disabled(std::vector<DisabledName> names, const DisabledName& entry) {
+/// Adds `entry` to the list. A service that is disabled already keeps its time, and also its reason
+/// unless there is a new one.
+SetDisabled with_disabled(const Configuration& config, DisabledName entry) {
+  std::vector<DisabledName> names = config.disabled;
+  entry.after = config.stamp;
   const auto at = std::ranges::lower_bound(names, entry.name, {}, &DisabledName::name);
   if (at == names.end() || at->name != entry.name) {
-    names.insert(at, entry);
-  } else if (!entry.because.empty()) {
-    at->because = entry.because;
+    names.insert(at, std::move(entry));
+  } else {
+    at->after = entry.after;
+    if (!entry.because.empty()) at->because = entry.because;
   }
   return {std::move(names)};
+}
+
+/// Removes `name` from the list, unless it was disabled after the configuration `seen`.
+SetDisabled with_enabled(const Configuration& config, const std::string& name, ConfigVersion seen) {
+  SetDisabled edit{config.disabled};
+  std::erase_if(edit.names,
+                [&](const DisabledName& it) { return it.name == name && it.after < seen; });
+  return edit;
+}
+
+Result no_runner_for(std::string_view action, const std::string& name) {
+  Result result = unknown_name(name);
+  std::get<wire::Problem>(result.content).detail = fmt::format(
+      "Cannot {} {}: no machine that is connected to the goose has a runner for it.", action, name);
+  return result;
 }
 
 Result too_many_disabled() {
@@ -104,11 +123,11 @@ void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
   if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
   const auto delay = delay_of_known(name);
-  if (!delay) return on_result(unknown_name(name));
+  if (!delay) return on_result(no_runner_for("disable", name));
   if (auto refusal = why_not_disable(name)) return on_result(*std::move(refusal));
   const DisabledName entry{name, net::Loop::unix_ms(), wanted->because.value_or(""), *delay};
   const Instant until = net::Loop::now() + 4 * change_time / 5;
-  node_.edit([this, entry] { return with_disabled(node_.engine.config().disabled, entry); },
+  node_.edit([this, entry] { return with_disabled(node_.engine.config(), entry); },
              [this, name, until, on_result = std::move(on_result)](const Answer& answer) mutable {
                if (answer.outcome == Outcome::out_of_range) return on_result(too_many_disabled());
                if (answer.outcome != Outcome::in_force)
@@ -139,17 +158,20 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
   const std::string name = name_in_path(request);
   if (name.empty()) return on_result(name_is_missing());
   if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
-  if (!delay_of_known(name)) return on_result(unknown_name(name));
-  const auto without_name = [this, name] {
-    SetDisabled edit{node_.engine.config().disabled};
-    std::erase_if(edit.names, [&name](const DisabledName& it) { return it.name == name; });
-    return edit;
-  };
-  node_.edit(without_name,
+  const auto wanted = wire::parse_request<wire::EnableRequest>(request.body);
+  if (!wanted) return on_result(invalid_request(wanted.error().reason));
+  if (!delay_of_known(name)) return on_result(no_runner_for("enable", name));
+  const ConfigVersion seen = wanted->config.value_or(node_.engine.config().stamp);
+  node_.edit([this, name, seen] { return with_enabled(node_.engine.config(), name, seen); },
              [this, name, on_result = std::move(on_result)](const Answer& answer) mutable {
-               on_result(answer.outcome == Outcome::in_force
-                             ? in_force(name + " is enabled.")
-                             : node_.edit_refusal(answer, "Cannot enable " + name + ": "));
+               if (answer.outcome != Outcome::in_force)
+                 return on_result(node_.edit_refusal(answer, "Cannot enable " + name + ": "));
+               if (node_.engine.config().find_disabled(name) == nullptr)
+                 return on_result(in_force(name + " is enabled."));
+               on_result(conflict("stale_enable",
+                                  name + " remains disabled, because the contacted node had not "
+                                         "yet heard of the last `disable`. Check the status, and "
+                                         "try again."));
              });
 }
 

@@ -15,13 +15,14 @@ void AdminEndpoints::ask_goose(AdminRequest request, net::Responder responder) {
 void AdminEndpoints::forward(const AdminHandler::Operation& operation, const net::Request& request,
                              net::Responder responder) {
   AdminRequest forwarded{std::string{operation.method}, std::string{request.path()}, request.body};
-  const auto flaw = operation.prepare(forwarded, me_);
+  const auto flaw = operation.prepare(forwarded, engine_.record());
   if (flaw) return responder.answer(response_of(invalid_request(flaw->reason)));
   ask_goose(std::move(forwarded), std::move(responder));
 }
 
 void AdminEndpoints::leave(const net::Request& /*request*/, net::Responder responder) {
-  ask_goose({"DELETE", std::string{wire::members_path} + wire::to_text(me_)}, std::move(responder));
+  ask_goose({"DELETE", std::string{wire::members_path} + wire::to_text(engine_.id())},
+            std::move(responder));
 }
 
 void AdminEndpoints::joincluster(const net::Request& request, net::Responder responder) {

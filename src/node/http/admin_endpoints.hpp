@@ -7,7 +7,8 @@ namespace duckduckgoose::node {
 /// Takes the HTTP requests that only the goose can carry out, and forwards them to the goose.
 class AdminEndpoints {
  public:
-  AdminEndpoints(NodeId me, LeaderForwarder& forwarder) : me_{me}, forwarder_{forwarder} {}
+  AdminEndpoints(const Engine& engine, LeaderForwarder& forwarder)
+      : engine_{engine}, forwarder_{forwarder} {}
 
   /// Forwards a request of the table of operations. This node checks the body first, so a wrong
   /// request is refused also while there is no goose.
@@ -23,7 +24,7 @@ class AdminEndpoints {
  private:
   void ask_goose(AdminRequest request, net::Responder responder);
 
-  NodeId me_;
+  const Engine& engine_;
   LeaderForwarder& forwarder_;
 };
 

@@ -148,7 +148,7 @@ Api::Api(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder, 
          const OnDeath& on_death)
     : facts_{facts},
       status_{facts, engine, forwarder, finder},
-      admin_{engine.id(), forwarder},
+      admin_{engine, forwarder},
       events_{facts.context.loop, facts.context.history,
               std::bind_front(&NameFinder::find_or_explain, &finder)} {
   using std::bind_front;

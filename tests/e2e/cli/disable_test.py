@@ -127,6 +127,17 @@ class Disable(DisableTest):
         self.succeeds(self.c, "enable", self.name)
         self.assertEqual(self.entry(), {})
 
+    def test_a_delayed_enable_does_not_undo_a_later_disable(self):
+        self.start_service()
+        self.succeeds(self.a, "disable", self.name)
+        delayed = json.dumps({"config": self.a.status()["config"]})
+        self.succeeds(self.a, "disable", self.name)
+        self.assertEqual(harness.code_of(self.b, "POST", f"/names/{self.name}/enable", delayed,
+                                         Content_Type="application/json"), 409)
+        self.until_stopped()
+        self.ask(self.a, f"/names/{self.name}/enable", {})
+        self.started(2)
+
     def test_refuses_an_unknown_name_and_a_bad_reason(self):
         for command in ("disable", "enable"):
             self.assert_refused(self.b.command(command, "nothing"), 1, "nothing")
