@@ -175,6 +175,8 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
     if (status.token) first += ", token " + std::to_string(status.token->value);
   } else if (known != nullptr && is_switched_off(*known)) {
     first += " has been " + disabled_text(*known->disabled);
+  } else if (status.disabled) {
+    first += " is disabled, but might still be running: " + status.cause;
   } else {
     first += " is down" + (status.cause.empty() ? "" : ": " + status.cause);
   }

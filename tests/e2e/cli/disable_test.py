@@ -135,7 +135,7 @@ class Disable(DisableTest):
         self.assertEqual(harness.code_of(self.b, "POST", f"/names/{self.name}/enable", delayed,
                                          Content_Type="application/json"), 409)
         self.until_stopped()
-        self.ask(self.a, f"/names/{self.name}/enable", {})
+        self.ask(self.a, f"/names/{self.name}/enable", b"{}")
         self.started(2)
 
     def test_refuses_an_unknown_name_and_a_bad_reason(self):
