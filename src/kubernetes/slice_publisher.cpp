@@ -12,8 +12,11 @@ constexpr Duration retry_interval = std::chrono::seconds{1};
 /// The most writes that follow each other without a pause: one makes the EndpointSlice, one may
 /// lose a race, one has the address, and one says that the command is up.
 constexpr int quick_writes_max = 4;
+/// How long a write that sends clients nowhere waits for one that makes it unnecessary. kube-proxy
+/// applies at most one change per second by default, so each such write could delay the next one.
+constexpr Duration coalescing_time = std::chrono::seconds{1};
 /// The longest time by which a withdrawal delays the exit of the pod, including all retries.
-constexpr Duration withdrawal_timeout = std::chrono::seconds{2};
+constexpr Duration withdrawal_timeout = coalescing_time + std::chrono::seconds{2};
 constexpr Duration withdrawal_backoff = std::chrono::milliseconds{200};
 
 }  // namespace
@@ -38,7 +41,7 @@ void SlicePublisher::follow(const std::optional<Turn>& turn) {
   is_published_ = false;
   writes_ = 0;
   if (!is_same_turn) set_trouble({});
-  if (!is_busy_) read_after(Duration{0});
+  if (!is_busy_) read_after(turn && !turn->is_up ? coalescing_time : Duration{0});
 }
 
 void SlicePublisher::read() {
@@ -127,6 +130,7 @@ void SlicePublisher::withdraw(std::function<void()> done) {
   turn_.reset();
   if (written_token_ == Token{}) return done();
   on_withdrawn_ = std::move(done);
+  remove_at_ = net::Loop::now() + coalescing_time;
   withdrawal_timer_ = loop_.timer_at(net::Loop::now() + withdrawal_timeout, [this] {
     end_withdrawal("the API server did not accept the change in time");
   });
@@ -144,7 +148,9 @@ void SlicePublisher::read_to_withdraw() {
     if (!found) return end_withdrawal(found.error().reason);
     const bool is_own = found->token != Token{} &&
                         (found->token == written_token_ || found->token == stored_token_);
-    is_own && !found->addresses.empty() ? remove_endpoints(found->version) : end_withdrawal({});
+    if (!is_own || found->addresses.empty()) return end_withdrawal({});
+    if (net::Loop::now() < remove_at_) return read_after(withdrawal_backoff);
+    remove_endpoints(found->version);
   });
 }
 

@@ -67,6 +67,7 @@ class SlicePublisher final : public supervise::EndpointPublisher {
   Token stored_token_{};       ///< The last token of this pod that a read has shown. 0: none.
   bool is_withdrawing_ = false;         ///< withdraw() was called.
   std::function<void()> on_withdrawn_;  ///< Set from withdraw() until the withdrawal is over.
+  Instant remove_at_;  ///< Until this time, a withdrawal waits for the next pod to write.
   std::string trouble_;
   net::Timer timer_;             ///< Begins the next read.
   net::Timer change_timer_;      ///< Calls `on_change_`.

@@ -5,6 +5,7 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import time
 
 from tests.support import ROOT, harness, sandbox
 from tests.support.fake_api_server import ACCOUNT, LEASE, RECORD, SLICE, FakeApiServer
@@ -253,7 +254,9 @@ class ServiceTest(PodTest):
         node = self.run_one("--kubernetes-service", "mail:8080", **self.api.variables)
         self.started()
         self.until_published()
+        stopped = time.monotonic()
         self.stop(node)
+        self.assertGreater(time.monotonic() - stopped, 0.9, "a successor gets time to write")
         harness.until("it is empty", lambda: self.api.objects[SLICE]["endpoints"] == [])
 
     def test_exiting_holder_keeps_the_endpoint_of_a_successor_that_writes_first(self):
@@ -308,10 +311,12 @@ class ServiceTest(PodTest):
 
     def test_endpoint_is_ready_when_the_check_has_succeeded(self):
         up = pathlib.Path(self.folder, "up")
+        launched = time.monotonic()
         self.pod("--kubernetes-service", "mail:8080", "--health", f"test -e {up}",
                  "--start-timeout", "10m")
         self.started()
         self.until_published(is_ready=False)
+        self.assertGreater(time.monotonic() - launched, 0.9, "a quick start needs only one write")
         up.touch()
         self.until_published()
 
