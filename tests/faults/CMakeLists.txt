@@ -41,6 +41,9 @@ if(NOT DDG_SANITIZE)
   ddg_add_process_test(faults.names name_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --rounds 8 --names 4)
   set_tests_properties(faults.names PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
+  ddg_add_process_test(faults.service_address_rounds service_address_rounds.py LABEL slow
+    ARGS ${program} $<TARGET_FILE:worker> --rounds 6)
+  set_tests_properties(faults.service_address_rounds PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.afternoon afternoon.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --events 10)
   set_tests_properties(faults.afternoon PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
