@@ -109,8 +109,9 @@ class Disable(DisableTest):
         self.start_service("--on-duck", f"[ ! -e {self.switch} ]")
         self.switch.touch()
         for _ in range(2):
-            self.assert_refused(self.a.command("disable", self.name), 1, "did not stop cleanly",
-                                self.b.address)
+            code, _, err = self.a.command("disable", self.name)
+            self.assertEqual(code, 1, err)
+            self.assertIn(f"did not stop cleanly on {self.b.address}", err)
         self.until_findings("name_nowhere", "name_unhealthy")
         self.assertFalse(self.entry()["disabled"]["stopped"])
         self.switch.unlink()
