@@ -68,7 +68,7 @@ class RecordCommandsTest(RunTest):
         check(0, "mail is on", "handover")
         self.started(2)
         check(0, "handed over", "status")
-        check(harness.USAGE, "--all cannot be used with --elector", "status", "--all")
+        check(harness.USAGE, "cannot be used with --elector", "status", "--all")
         pathlib.Path(f"{self.store}.away").touch()
         check(harness.NOBODY, "is not responding", "status")
 

@@ -102,7 +102,7 @@ class Service(harness.ClusterTest):
             self.assertEqual(node.status()["cluster_id"], cluster)
             self.assertEqual(warning in node.command("status")[1], warns)
             if warns:
-                self.assert_says(node, f'event=alone msg="{warning}')
+                self.assert_says(node, f'event=alone msg="--join is not set, and {warning}')
 
     def test_after_init_needs_no_settings(self):
         node = self.node()

@@ -229,7 +229,7 @@ class Refusal(unittest.TestCase):
             with duckduckgoose.join("mail", self.node.path, kill=False) as mail:
                 self.assertEqual(mail.wait(LIMIT).token, 7)
         warning, = log.output
-        self.assertRegex(warning, "^WARNING:.* mail .*: user 1000 is not allowed$")
+        self.assertRegex(warning, "^WARNING:.* mail: user 1000 is not allowed; retrying$")
 
     def test_is_not_logged_while_the_program_is_only_a_spare(self):
         self.node.token = None
