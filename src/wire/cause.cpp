@@ -24,10 +24,12 @@ constexpr std::array<ReleaseWords, 11> release_words{{
     {ReleaseReason::stopped, "was stopped by its operator", "handover"},
     {ReleaseReason::removed, "had to leave the cluster", "removed"},
     {ReleaseReason::unhealthy, "failed its health check", "unhealthy"},
-    {ReleaseReason::command_failed, "had a command, hook or virtual IP failure", "command_failed"},
+    {ReleaseReason::command_failed, "reported a failure of its command, hook or virtual IP",
+     "command_failed"},
     {ReleaseReason::command_ended, "finished its command", "handover"},
-    {ReleaseReason::keeper_silent, "got no response from its keeper", "unguarded"},
-    {ReleaseReason::keeper_dead, "lost its keeper", "unguarded"},
+    {ReleaseReason::keeper_silent, "got no response from its keeper (watchdog process)",
+     "unguarded"},
+    {ReleaseReason::keeper_dead, "lost its keeper (watchdog process)", "unguarded"},
     {ReleaseReason::lease_ran_low, "could not renew its lease in time", "lease_ran_low"},
     {ReleaseReason::lost_election, "lost the election", "handover"},
     {ReleaseReason::dead, "died", "proof_of_death"},
@@ -82,6 +84,8 @@ struct Phrases {
     const auto reason = cause.release.value_or(ReleaseReason::handover);
     std::string why = name(cause.previous) + " " + std::string{words_of(reason).what};
     if (!goose) return why;
+    if (is_again() && reason == ReleaseReason::handover)
+      return name(goose) + " tried to hand over, but no other node took over";
     if (is_again()) return why + ", and no other node took over";
     const std::string heir = " to " + names.name_of(*goose);
     return reason == ReleaseReason::handover ? why + heir : why + " and handed over" + heir;
@@ -107,7 +111,8 @@ struct Phrases {
   }
 
   [[nodiscard]] std::string lost_majority() const {
-    if (cause.of == 1) return name(cause.previous) + " stalled for too long" + elected();
+    if (cause.of == 1)
+      return name(cause.previous) + " stalled for so long that its lease expired" + elected();
     return name(cause.previous) + " could reach only " + std::to_string(cause.heard) + " of " +
            std::to_string(cause.of) + " voters" + elected();
   }
@@ -140,18 +145,18 @@ std::string text_of(const Promised& it) {
     return "this node restarted " + format_duration(*it.restarted_ago) +
            " ago and must wait another " + left + " before it can vote";
   }
-  return "this node has promised its vote to " + it.to + " for another " + left;
+  return "this node is waiting to hear from " + it.to + "; it can vote for a new goose in " + left +
+         ", when the election timeout expires";
 }
 
 std::string text_of(const ForeignCluster& it) {
   return it.address + " belongs to a different cluster that is also named " + it.cluster + " (ID " +
          to_text(it.theirs) + "), while this node's cluster has ID " + to_text(it.mine) +
-         "; stop the nodes of the unwanted cluster, reset them, and start them again";
+         "; stop the nodes of the unwanted cluster, run `duckduckgoose reset` on each, and start "
+         "them again";
 }
 
-std::string text_of(const DiskFailed& it) {
-  return "the state file could not be saved: " + it.what;
-}
+std::string text_of(const DiskFailed& it) { return "disk error: " + it.what; }
 
 std::string text_of(const StandingAside& it) {
   return "this node will not become the goose for another " + format_duration(it.left) +

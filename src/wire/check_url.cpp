@@ -22,7 +22,9 @@ std::expected<CheckUrl, WireError> parse_check_url(std::string_view text) {
   url.target = text.substr(url.authority.size());
   if (!url.target.starts_with('/')) url.target.insert(0, "/");
   if (url.authority.contains('@')) {
-    return bad_url("a user name or password is not supported; use a command such as curl");
+    return bad_url(
+        "a user name or password is not supported; to log in, use a command such as curl instead "
+        "of a URL");
   }
   const bool has_port = url.authority.contains(':') && !url.authority.ends_with(']');
   if (url.scheme == tcp && (!has_port || url.target != "/")) {

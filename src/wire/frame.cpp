@@ -50,7 +50,7 @@ static_assert(json::arity<Unbound>() == 6);
 
 std::optional<std::string> flaw_in(const EnvelopeText& text) {
   if (!text.config || text.config->stamp == text.stamp) return {};
-  return "stamp and config refer to different configurations";
+  return "the keys stamp and config refer to different configurations";
 }
 
 constexpr std::array<std::string_view, std::variant_size_v<Body>> body_types{

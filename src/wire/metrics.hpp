@@ -73,10 +73,12 @@ inline constexpr Metric name_running{
 inline constexpr Metric name_spare{
     "duckduckgoose_name_spare",
     "1 if this machine is a spare that is ready to take over the service."};
-inline constexpr Metric name_expects_spare{"duckduckgoose_name_expects_spare",
-                                           "0 if the service does not need a ready spare."};
-inline constexpr Metric name_state{"duckduckgoose_name_state",
-                                   "The state of the service on this machine; always 1."};
+inline constexpr Metric name_expects_spare{
+    "duckduckgoose_name_expects_spare",
+    "1 if the service should have a spare; 0 if it has DUCK_EXPECT_SPARE=no on this machine."};
+inline constexpr Metric name_state{
+    "duckduckgoose_name_state",
+    "The state label gives the service's state on this machine. The value is always 1."};
 
 /// Writes metrics one after the other. It escapes nothing, because all names, texts and labels are
 /// literals of this program.

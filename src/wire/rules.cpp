@@ -229,7 +229,7 @@ Flaw flaw_in(const names::RenewResponse& answer) {
   if (answer.promise > Duration{0}) {
     if (auto flaw = flaw_in_promise(answer.promise)) return flaw;
   } else if (answer.lasts < names::grant_of(promise_min)) {
-    return "lasts_us: must be at least twice the minimum promise";
+    return "lasts_us: must be at least twice the minimum election timeout";
   }
   return first_flaw(answer.end, flaw_in_name);
 }
