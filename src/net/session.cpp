@@ -336,7 +336,8 @@ void Session::respond(Response answer) {
     if (!answer.valid_until || Loop::now() < *answer.valid_until) break;
     if (!answer.refresh || refreshes == refreshes_max) {
       answer = problem_answer(503, "too_slow", "The lease expired before the response was sent",
-                              "The response was out of date before it could be sent. Try again.");
+                              "The node discarded its response because the lease expired before "
+                              "the response could be sent. Try again.");
     } else {
       // The function is moved out first, because the assignment destroys the answer that holds it.
       const auto refresh = std::move(answer.refresh);
@@ -406,8 +407,9 @@ void Session::run_out() {
                                  time_for(phase_) / std::chrono::milliseconds{1})});
     case Phase::answering:
       keep_alive_ = false;
-      return respond(problem_answer(503, "no_answer", "The node did not respond in time",
-                                    "The request might still take effect. Check /status."));
+      return respond(problem_answer(
+          503, "no_answer", "The node did not respond in time",
+          "The request timed out, but might still take effect. Check /status before you retry."));
     case Phase::idle:
     case Phase::greeted:
     case Phase::handshake:
