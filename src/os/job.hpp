@@ -54,7 +54,7 @@ struct Job {
   if (!killed_after) return how_ended(exit_code);
   std::string time = duckduckgoose::to_text(*killed_after);
   time.insert(time.find_first_not_of("0123456789"), " ");
-  return "it was killed after " + time +
+  return "it timed out and was killed after " + time +
          ", so whatever it was stopping might still be running; increase DUCK_STOP_TIMEOUT";
 }
 

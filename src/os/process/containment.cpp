@@ -135,7 +135,7 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != starter || !may_start()) _exit(exit_code::not_executable);
   if (cgroup_ && !in_group && !cgroup_->enter()) {
-    say(last_error("entering the control group"));
+    say(last_error("moving the command into its cgroup"));
     _exit(exit_code::not_executable);
   }
   mark_this_process(run_id_);

@@ -132,12 +132,13 @@ std::string split_path_in(const std::string& text) {
 /// Says why a shell will not run a script, because the shell itself only says "not found".
 void explain(const std::string& text) {
   if (text.contains('\r')) {
-    say("a shell command has Windows line endings, which the shell treats as part of the command");
+    say("a shell command has Windows line endings, which the shell treats as part of the command; "
+        "save the file that defines the command with Unix line endings");
   }
   if (const std::string path = split_path_in(text); !path.empty()) {
     say(message_of(path,
-                   "contains a space, so the shell splits it into separate words (quotes around an "
-                   "entire setting are stripped); use: exec \"" +
+                   "contains a space, so the shell splits it into separate words; quoting the "
+                   "whole setting does not help, so use: exec \"" +
                        path + "\"" + text.substr(path.size())));
   }
   for (const std::string& word : programs_in(text)) {
@@ -314,9 +315,9 @@ std::optional<std::string> why_not_run(const Program& program) {
     const auto can_without_shell = check_program(direct->front());
     if (!can_without_shell) return can_without_shell.error().message;
   }
-  return can.error().message + ", which `" + text +
-         "` needs; to run without a shell, give only a program and its arguments, and put single "
-         "quotes around arguments such as URLs";
+  return can.error().message + ", but the command `" + text +
+         "` needs a shell; to run without one, give only a program and its arguments, and put "
+         "single quotes around arguments such as URLs";
 }
 
 }  // namespace
