@@ -19,7 +19,8 @@ std::string_view advice(std::error_code error) {
     case std::errc::read_only_file_system:
       return "remount the file system read-write, or choose another data directory with --data";
     case std::errc::no_such_file_or_directory:
-      return "check whether it was deleted or its disk is not mounted, then restart the node";
+      return "check that the data directory still exists and its disk is mounted, then restart the "
+             "node";
     case std::errc::not_a_directory:
     case std::errc::is_a_directory:
     case std::errc::too_many_symbolic_link_levels:

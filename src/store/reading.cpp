@@ -68,8 +68,9 @@ Expected<Loaded> load_from(Files& files, Handle directory, const std::string& pa
     return std::unexpected(StoreError{
         .kind = StoreErrorKind::vanished,
         .message = "the state file " + file_path +
-                   " is missing, and the node cannot start safely without it (" + held_name +
-                   " shows that the file existed); if you moved the state file, move it back; "
+                   " is missing, and the node cannot start safely without it (the marker file " +
+                   path + "/" + held_name +
+                   " shows that there was one); if you moved the state file, move it back; "
                    "otherwise, " +
                    over_again(path)});
   }
