@@ -149,9 +149,10 @@ Decision decide_start(const Record& record, const Start& start) {
   if (!start.init && !start.loopback_only) {
     return refuse(
         RefuseReason::settings,
-        "a node that other machines can reach does not create a cluster automatically; either run "
-        "`duckduckgoose init` once on the first node and start the others with --join HOST:PORT "
-        "pointing to it, or start every node with the same --join A,B,C and --expect 3");
+        "this node has no cluster, and does not create one automatically because other machines "
+        "can reach it; either run `duckduckgoose init` once on the first node and start the others "
+        "with --join HOST:PORT pointing to it, or start every node with the same --join A,B,C and "
+        "--expect 3");
   }
   return FoundAlone{name};
 }

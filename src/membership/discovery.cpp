@@ -245,9 +245,10 @@ Choice Discovery::decide() {
     if (!may_find_slot || rounds_without_slot_++ >= rounds_without_slot_max) {
       return choose(ask_.cluster, sorted.of_our_name);
     }
-    return AskAgain{"is looking for its own address in --join before joining cluster " +
-                    ask_.cluster + "; cannot reach " + joined(silent) +
-                    "; to skip this search, add --advertise HOST:PORT"};
+    return AskAgain{
+        "has not joined cluster " + ask_.cluster +
+        " yet because it is checking which --join address is its own, and cannot reach " +
+        joined(silent) + "; to skip this check, add --advertise HOST:PORT"};
   }
   if (sorted.waits.empty() && !sorted.strange.empty()) {
     return Refuse{RefuseReason::protocol, joined(sorted.strange)};
@@ -272,7 +273,7 @@ Choice Discovery::decide() {
   auto found = roster();
   if (const auto* why = std::get_if<std::string>(&found)) {
     return AskAgain{"is waiting for all " + number + " nodes to create cluster " + ask_.cluster +
-                    " (or until it finds an existing one); missing: " + *why};
+                    " (it found no existing cluster to join); missing: " + *why};
   }
   auto& founders = std::get<std::vector<Founder>>(found);
   if (founders == before && !has_new_target_) {

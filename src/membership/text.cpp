@@ -45,8 +45,10 @@ std::string change_text(const Edit& edit, const std::string& subject) {
 
 /// Says why an even number of voters must become odd.
 std::string even_text(std::size_t voters) {
-  return std::to_string(voters) + " voters cannot survive " +
-         (voters == 2 ? "a failure" : "more failures than " + std::to_string(voters - 1) + " can");
+  return "the number of voters should be odd (" + std::to_string(voters) +
+         " voters cannot survive " +
+         (voters == 2 ? "a failure" : "more failures than " + std::to_string(voters - 1) + " can") +
+         ")";
 }
 
 /// Says why `id` becomes a voter in the place of another one.
@@ -58,7 +60,7 @@ std::string move_text(const Quorum& quorum, NodeId id, const Names& names) {
   const bool is_for_spread =
       quorum.with(**it).without(*voter).worth().shares != quorum.worth().shares;
   return "it replaces " + names.name_of(*voter) +
-         (is_for_spread ? ", whose host has more voters than other hosts"
+         (is_for_spread ? " to spread the voters more evenly across failure domains"
                         : ", which cannot run the workload");
 }
 
@@ -81,8 +83,8 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
     case Why::work_needs_a_successor:
       return "it can run the workload, but the current goose cannot";
     case Why::pair_is_there:
-      return "two more nodes are available, for a total of " + std::to_string(quorum.size() + 2) +
-             " voters";
+      return "two more nodes are available, so the cluster is growing to " +
+             std::to_string(quorum.size() + 2) + " voters";
     case Why::number_is_even:
       return even_text(quorum.size());
     case Why::voter_is_silent:
@@ -91,15 +93,19 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
       return "there are " + std::to_string(quorum.size()) + " voters, but the limit is " +
              std::to_string(quorum.limit());
     case Why::lost_disk:
-      return "a new node is responding at its address, so its data directory was probably lost";
+      return "a node with a different ID is responding at its address, so " + subject +
+             " has probably lost its data directory";
     case Why::dead_is_replaced:
       return silence + ", and another node can take its place";
     case Why::dead_are_many:
       return silence + "; another voter is also down, and no nodes can replace them";
     case Why::dead_leaves_even:
-      return silence + ", and no node can take its place";
+      return silence +
+             ", and no node can take its place; without it, the number of voters is odd again";
     case Why::host_is_fatal:
-      return silence + ", and with fewer voters the cluster can survive more host failures";
+      return silence +
+             ", and keeping it as a voter would reduce the number of host failures that the "
+             "cluster can survive";
     case Why::vote_moves:
       return move_text(quorum, id, names);
     case Why::address_is_new:
