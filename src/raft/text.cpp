@@ -118,14 +118,15 @@ std::string_view to_text(Refusal refusal) {
     case Refusal::other_node:
       return "the message was meant for a different node";
     case Refusal::old_incarnation:
-      return "the data directory is an old copy, or another process has the same ID";
+      return "the rejected node's data directory is an old copy, or another process has the same "
+             "ID";
     case Refusal::clone:
       return "two processes are using copies of the same data directory, or an old backup was "
              "restored";
     case Refusal::old_copy:
-      return "the data directory is an old copy";
+      return "the rejected node's data directory is an old copy";
     case Refusal::term_jump:
-      return "the term in the message is implausibly high";
+      return "the rejected node's election term is implausibly high";
   }
   std::unreachable();
 }
