@@ -63,7 +63,7 @@ void Script::read(OnRead on_read) {
     ReadResult read_result{.version = report->output};
     if (read_result.version.ends_with('\n')) read_result.version.pop_back();
     if (read_result.version.size() > record_bytes_max || read_result.version.contains('\0')) {
-      listener_.say("the script's output is not a valid lease record");
+      listener_.say("the elector script's output is not a valid lease record");
       return on_read(std::nullopt);
     }
     read_result.record = parse_record(read_result.version);
@@ -94,7 +94,7 @@ void Script::on_response(const os::ProgramReport* report) {
 
 bool Script::check(std::string_view call, const os::ProgramReport* report) {
   if (report != nullptr && report->exit_code == "0") return true;
-  std::string why = "its helper process is not responding";
+  std::string why = "the helper process that runs the script is not responding";
   if (report != nullptr && report->exit_code == "late") {
     why = "it took longer than " + duckduckgoose::to_text(limit_) + " and was killed";
   } else if (report != nullptr) {
@@ -106,7 +106,7 @@ bool Script::check(std::string_view call, const os::ProgramReport* report) {
     why +=
         "; either the store is slow, or the script is using the wrong address, port or certificate";
   }
-  listener_.say("the script failed to " + std::string{call} + " the lease record: " + why);
+  listener_.say("the elector script failed to " + std::string{call} + " the lease record: " + why);
   return false;
 }
 
