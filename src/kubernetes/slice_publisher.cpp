@@ -86,8 +86,8 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   }
   if (found->token > wanted.token) {
     return fail(
-        "its EndpointSlice has a higher fencing token; if no other pod is running the command, run "
-        "`kubectl delete endpointslice " +
+        "the Service's EndpointSlice has a higher fencing token than this pod; if no other pod is "
+        "running the command, run `kubectl delete endpointslice " +
         settings_.service.name + "`");
   }
   written_token_ = wanted.token;
@@ -117,7 +117,7 @@ void SlicePublisher::write(const net::ClientRequest& request, std::string_view v
       return fail(error_in(*response, verb).message);
     }
     if (writes_ == quick_writes_max)
-      return fail("another program keeps changing its EndpointSlice");
+      return fail("another program keeps changing the Service's EndpointSlice");
     ++writes_;
     read_after(Duration{0});
   });
