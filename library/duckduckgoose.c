@@ -445,7 +445,7 @@ static void in_child(void) {
   for (ddg_election* e = elections; e != NULL; e = e->next) {
     hang_up(e, NEVER);
     end_turn(&e->rules);
-    strcpy(e->rules.why, "this election belongs to the parent process; join after fork()");
+    strcpy(e->rules.why, "this election belongs to the parent process; join again after fork()");
     e->good_until = e->kills = 0;
     e->is_inherited = 1;
     // ddg_fd() keeps its number, but gets a new file: the child must not read the parent's news.
@@ -497,7 +497,7 @@ static int find_places(ddg_election* e, const char* where) {
 static const char* configure(ddg_election* e, const char* name, const ddg_options* its) {
   if (name == NULL) return "no service name was given, and DUCK_NAME is not set";
   if (!is_name(name)) {
-    return "a name must be 1 to 64 letters, digits, '.', '_' or '-', with a letter or digit first";
+    return "a service name must be 1 to 64 letters, digits or ._- and start with a letter or digit";
   }
   if (its->priority < 0 || its->priority > 255) return "priority must be between 1 and 255";
   if (its->stop_ms < 0) return "the stop time must not be negative";
@@ -661,7 +661,7 @@ void ddg_wake(ddg_election* e) {
 
 size_t ddg_why(ddg_election* e, char* text, size_t size) {
   if (e == NULL) return (size_t)snprintf(text, size, "%s", join_error != NULL ? join_error : "");
-  const char* why = "still acquiring the service, which takes a moment; wait with a timeout";
+  const char* why = "still acquiring the service; wait again with a non-zero timeout";
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
   const int length = snprintf(text, size, "%s", why);
