@@ -61,8 +61,9 @@ void GracefulStop::ask_to_leave(Instant until, std::function<void()> done) {
     if (result.status == 200) {
       context_.log.info("leave", "left the cluster");
     } else {
-      context_.log.warn("leave", "cannot leave the cluster, so this node is still a member: " +
-                                     (problem ? problem->detail : "the removal timed out"));
+      context_.log.warn("leave",
+                        "cannot leave the cluster, so this node is still a member: " +
+                            (problem ? as_clause(problem->detail) : "the removal timed out"));
     }
     done();
   };

@@ -71,7 +71,8 @@ std::string resuming(const Record& record) {
   if (!votes) {
     text += " as an observer; the voters are " + others;
   } else if (missing > 0) {
-    text += ": a quorum needs " + std::to_string(missing) + " more of these voters: " + others;
+    text += "; to form a quorum, this node must reach " + std::to_string(missing) +
+            " of the other voters (" + others + ")";
   }
   return text;
 }
@@ -212,8 +213,9 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
   }
   auto* const ask = std::get_if<membership::AskTargets>(&start);
   if (ask != nullptr) ask->left = old.cluster.id;
-  log.warn("new_id", why + "; changing this node's ID from " + wire::to_text(old.node.id) + " to " +
-                         wire::to_text(record.node.id));
+  log.warn("new_id", why + "; starting over as a new node with ID " +
+                         wire::to_text(record.node.id) + " (previously " +
+                         wire::to_text(old.node.id) + ")");
   instance->end_requests();
   instance.reset();
   if (!in_cluster) history.continue_in_next_cluster();
@@ -249,7 +251,8 @@ void Node::Impl::hand_over_and_end() {
 void Node::Impl::end_after_stop() {
   const supervise::HookFailure hook = instance->hook_failure();
   if (stops_because == ReleaseReason::keeper_dead) {
-    end({exit_code::try_again, "the keeper died, so this node handed over and shut down"});
+    end({exit_code::try_again,
+         "the keeper (watchdog process) died, so this node handed over and shut down"});
   } else if (exit_with == exit_code::success && hook) {
     end({exit_code::try_again, "the on-duck hook failed (" + *hook +
                                    "), so its cleanup might be incomplete; check this machine"});
@@ -262,7 +265,7 @@ void Node::Impl::end_after_stop() {
 void Node::Impl::stop_without_keeper() {
   stops_because = ReleaseReason::keeper_dead;
   if (instance) instance->on_keeper_lost(true);
-  log.error("keeper", "the keeper died; handing over and shutting down");
+  log.error("keeper", "the keeper (watchdog process) died; handing over and shutting down");
   stop();
 }
 

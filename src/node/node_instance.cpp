@@ -341,7 +341,8 @@ keeper::Beat NodeInstance::beat() const {
 void NodeInstance::on_keeper_lost(bool keeper_is_dead) {
   if (!keeper_is_dead) {
     context_.log.warn("keeper",
-                      "the keeper is not responding, so this node is stopping its workload itself");
+                      "the keeper (watchdog process) is not responding, so this node is stopping "
+                      "its workload itself");
   }
   work_.fall_back(keeper_is_dead ? ReleaseReason::keeper_dead : ReleaseReason::keeper_silent);
   if (!keeper_is_dead && engine_.leads(net::Loop::now())) {

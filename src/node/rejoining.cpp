@@ -66,13 +66,14 @@ std::optional<InstanceEnd> Rejoining::met_foreign(const std::string& who,
   if (engine_.leadership().leader) {
     context_.log.repeat(
         LogLevel::error, "recovered", "recovered",
-        "possible split brain: " + who +
-            " was recovered as a separate cluster while this cluster is still running; stop " +
-            who + ", run `duckduckgoose reset` there, and start it again",
+        "possible split brain: `duckduckgoose recover` created a separate cluster on " + who +
+            ", but this cluster is still running; stop " + who +
+            ", run `duckduckgoose reset` there, and start it again",
         net::Loop::now());
     return std::nullopt;
   }
-  const std::string why = "this node's cluster was recovered on " + who;
+  const std::string why =
+      "this node's cluster was recreated with `duckduckgoose recover` on " + who;
   if (!context_.settings.join.empty()) return NewId{.in_cluster = false, .why = why};
   return ProcessExit{exit_code::configuration,
                      why + " while this node was unreachable; to rejoin as a new node, run " +

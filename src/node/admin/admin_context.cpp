@@ -54,13 +54,15 @@ Result refusal_by_core(Outcome outcome, const std::string& what) {
     case Outcome::unknown_node:
       return conflict("no_successor", what + "it is an observer or a witness.");
     case Outcome::no_successor:
-      return conflict("no_successor", what +
-                                          "no other eligible voter is reachable, or all of them "
-                                          "are standing aside after a failure.");
+      return conflict("no_successor",
+                      what +
+                          "no eligible voter is reachable. A voter is not eligible if it is "
+                          "cordoned, is a witness, or has recently restarted or had a failure.");
     case Outcome::voters_silent:
       return conflict(
           "voters_silent",
-          what + "it is unreachable, lagging behind, or standing aside after a failure.");
+          what +
+              "it is unreachable, is lagging behind, or has recently restarted or had a failure.");
     case Outcome::in_force:
     case Outcome::lease_would_end:
     case Outcome::is_leader:

@@ -39,7 +39,8 @@ void Cordons::set(const AdminRequest& request, OnResult on_result) {
   if (!is_cordoned && *id == engine_.id() && cordoned_in_) {
     cordoned_in_.reset();
     node_.pending.refuse_own_cordons(
-        conflict("change_in_flight", name + " was uncordoned in the meantime."));
+        conflict("change_in_flight",
+                 "The cordon was cancelled because " + name + " was uncordoned in the meantime."));
   }
   if (config.removed_by(*id)) {
     return on_result(conflict(
@@ -65,8 +66,9 @@ void Cordons::set_for_voter(NodeId id, bool is_cordoned, OnResult on_result) {
   const std::string name = node_.names.name_of(id);
   if (!is_cordoned && !node_.is_witness(id)) {
     return on_result(
-        conflict("unreachable", name + " is not responding, so the goose cannot check whether it "
-                                       "is a witness. Start the node, then uncordon it."));
+        conflict("unreachable",
+                 name + " cannot be uncordoned until it responds, because the goose must confirm "
+                        "that the node is not a witness. Start the node, then try again."));
   }
   const auto make_edit = [id, is_cordoned] { return LetLead{.id = id, .may_lead = !is_cordoned}; };
   node_.edit(make_edit, [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
@@ -142,7 +144,7 @@ void Cordons::ask_to_note(NodeId id, bool is_cordoned, OnResult on_result) {
     if (votes) return (*answer)(cordon_of_witness(name, is_cordoned));
     (*answer)(conflict(
         "unreachable",
-        name + " is not a voter, so it must record this change itself, but " + std::string{why}));
+        name + " cannot be " + (is_cordoned ? "cordoned: " : "uncordoned: ") + std::string{why}));
   };
   const auto on_reply = [answer, refuse](std::optional<wire::Reply> reply) {
     if (!reply) return refuse("the connection to it was lost; try again.");
@@ -152,7 +154,8 @@ void Cordons::ask_to_note(NodeId id, bool is_cordoned, OnResult on_result) {
       return refuse("it did not accept the request; check whether it needs an upgrade.");
     (*answer)(std::move(result));
   };
-  if (!call_cordon(node_.peers, id, id, is_cordoned, on_reply)) refuse("it is not responding.");
+  if (!call_cordon(node_.peers, id, id, is_cordoned, on_reply))
+    refuse("it is not responding, and a non-voting node must save this change itself.");
 }
 
 Result Cordons::note_own(const AdminRequest& request) {
@@ -177,9 +180,10 @@ Result Cordons::note_own(const AdminRequest& request) {
   const std::string until = " until you run `duckduckgoose uncordon " + name + "`.";
   if (is_witness || context_.settings.observer) {
     if (!is_cordoned) return in_force(name + " is not cordoned, so its machine can run services.");
-    return in_force(name + (is_witness ? " is a witness" : " was started with --observer") +
-                    ", so it never becomes the goose anyway. Its machine will not run services" +
-                    until);
+    return in_force(
+        name + " is cordoned: its machine will not run services" + until +
+        (is_witness ? " The node is a witness" : " The node was started with --observer") +
+        ", so it never becomes the goose anyway.");
   }
   if (is_cordoned)
     return in_force(name +

@@ -19,8 +19,10 @@ void Handover::hand_over(const AdminRequest& request, OnResult on_result) {
       return on_result(
           in_force(node_.context.address + " is the goose, so there is nothing to hand over."));
     }
-    return on_result(
-        conflict("change_in_flight", node_.context.address + " is about to hand over."));
+    return on_result(conflict(
+        "change_in_flight",
+        node_.context.address +
+            " is the goose, but is about to hand over to another node; try again afterwards."));
   }
   if (auto why = why_unfit(*to)) return on_result(*std::move(why));
   begin_when_ready(*to, wanted->because, std::move(on_result));
@@ -43,7 +45,8 @@ std::optional<Result> Handover::why_unfit(NodeId successor) const {
   const auto undone = undone_by(engine_.profiles(), successor);
   const std::vector<NodeId> others = node_.able_voters();
   if (!undone || others.empty() || profile->is_witness) return std::nullopt;
-  return conflict("no_successor", name + " was started without " + wire::options_text(*undone) +
+  return conflict("no_successor", name + " cannot become the goose: it was started without " +
+                                      wire::options_text(*undone) +
                                       ", so it would immediately hand over to " +
                                       node_.names.name_of(others.front()) + ".");
 }

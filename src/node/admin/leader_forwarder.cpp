@@ -106,9 +106,12 @@ void LeaderForwarder::on_timeout(Id id) {
            accepted(hands_over
                         ? "The request was sent to the goose, which will hand over as soon as its "
                           "workload has stopped."
-                        : "The request was sent to the goose, which did not respond within 5 s."));
+                        : "The request was sent to the goose, which did not respond within 5 s; "
+                          "check whether the change was applied."));
   } else if (!changes && !pending.request.target.starts_with(wire::names_path)) {
-    finish(id, unavailable("no_quorum", "No goose was confirmed by a quorum within 5 s."));
+    finish(id,
+           unavailable("no_quorum",
+                       "Timed out after 5 s waiting for a quorum to confirm the current goose."));
   } else if (changes && pending.may_be_done) {
     finish(id,
            accepted(

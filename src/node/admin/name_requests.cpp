@@ -144,10 +144,10 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
       return on_result(
           conflict("no_successor", "There is no spare to take over " + name + "." + unready));
     case Moved::blocked:
-      return on_result(
-          conflict("no_successor", "Another machine has not confirmed that " + name +
-                                       " has stopped there, so no machine can take it over yet. "
-                                       "For details, run `duckduckgoose status --all`."));
+      return on_result(conflict(
+          "no_successor",
+          name + " cannot move yet because a machine has not confirmed that the service has "
+                 "stopped there. To see which machine, run `duckduckgoose status --all`."));
     case Moved::links_down:
       return on_result(
           conflict("no_successor",

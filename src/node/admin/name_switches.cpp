@@ -48,7 +48,9 @@ SetDisabled with_enabled(const Configuration& config, const std::string& name, C
 Result no_runner_for(std::string_view action, const std::string& name) {
   Result result = unknown_name(name);
   std::get<wire::Problem>(result.content).detail = fmt::format(
-      "Cannot {} {}: no machine that is connected to the goose has a runner for it.", action, name);
+      "Cannot {} {}: no reachable machine has a runner for this service. Check the name with "
+      "`duckduckgoose status`.",
+      action, name);
   return result;
 }
 
@@ -142,7 +144,7 @@ void NameRequests::await_stop(const std::string& name, Instant until, OnResult o
     return on_result(in_force(name + " is disabled and has stopped."));
   if (const auto id = facts_.name_exchange.failed_stop_of(name)) {
     return on_result(accepted(name + " is disabled, but did not stop cleanly on " +
-                              node_.names.name_of(*id) + "."));
+                              node_.names.name_of(*id) + " and might still be running there."));
   }
   // The next goose must not repeat the request, because it could undo a later `enable`.
   if (now >= until || !node_.engine.leads(now))
@@ -162,17 +164,19 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
   if (!delay_of_known(name)) return on_result(no_runner_for("enable", name));
   const ConfigVersion seen = wanted->config.value_or(node_.engine.config().stamp);
-  node_.edit([this, name, seen] { return with_enabled(node_.engine.config(), name, seen); },
-             [this, name, on_result = std::move(on_result)](const Answer& answer) mutable {
-               if (answer.outcome != Outcome::in_force)
-                 return on_result(node_.edit_refusal(answer, "Cannot enable " + name + ": "));
-               if (node_.engine.config().find_disabled(name) == nullptr)
-                 return on_result(in_force(name + " is enabled."));
-               on_result(conflict("stale_enable",
-                                  name + " remains disabled, because the contacted node had not "
-                                         "yet heard of the last `disable`. Check the status, and "
-                                         "try again."));
-             });
+  node_.edit(
+      [this, name, seen] { return with_enabled(node_.engine.config(), name, seen); },
+      [this, name, on_result = std::move(on_result)](const Answer& answer) mutable {
+        if (answer.outcome != Outcome::in_force)
+          return on_result(node_.edit_refusal(answer, "Cannot enable " + name + ": "));
+        if (node_.engine.config().find_disabled(name) == nullptr)
+          return on_result(in_force(name + " is enabled."));
+        on_result(conflict(
+            "stale_enable",
+            name +
+                " remains disabled because this request might be older than the latest `disable`. "
+                "Check the status, and try again if you still want to enable the service."));
+      });
 }
 
 }  // namespace duckduckgoose::node

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "wire/input.hpp"
+
 namespace duckduckgoose::node {
 
 namespace {
@@ -30,7 +32,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 20> titles{{
     {"not_ready", "This node is not ready"},
     {"change_in_flight", "Another change is in progress"},
     {"voters_silent", "A required voter is not responding"},
-    {"last_leader", "The last possible goose cannot be removed"},
+    {"last_leader", "No other voter can be the goose"},
     {"witness", "A witness cannot become the goose"},
     {"no_successor", "No other node can take over"},
     {"unreachable", "The node is not responding"},
@@ -103,6 +105,11 @@ std::optional<wire::Problem> problem_in(const Result& result) {
   if (json == nullptr || result.status < 400) return std::nullopt;
   const auto read = wire::parse_problem(*json);
   return read ? std::optional{*read} : std::nullopt;
+}
+
+std::string as_clause(std::string detail) {
+  if (detail.ends_with('.')) detail.pop_back();
+  return detail.replace(0, 1, wire::to_lower(std::string_view{detail}.substr(0, 1)));
 }
 
 std::optional<wire::Status> status_in(const Result& result) {

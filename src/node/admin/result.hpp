@@ -69,6 +69,8 @@ using OnResult = std::move_only_function<void(Result)>;
 
 /// The Problem in the body. None: the result is a success, or its body cannot be read.
 [[nodiscard]] std::optional<wire::Problem> problem_in(const Result& result);
+/// A Problem's `detail` for use inside another message: no initial capital, no final full stop.
+[[nodiscard]] std::string as_clause(std::string detail);
 /// The Status in the body. None: the body is something else, or cannot be read.
 [[nodiscard]] std::optional<wire::Status> status_in(const Result& result);
 

@@ -49,18 +49,17 @@ std::expected<void, ProcessExit> check(const Settings& settings) {
   if (net::is_loopback(settings.listen) || settings.insecure || settings.secret_file) return {};
   const std::string why =
       settings.listens_for
-          ? *settings.listens_for + " is not localhost, so this node must listen on all addresses"
+          ? "this node must listen on all addresses to communicate with " + *settings.listens_for
           : "--listen " + settings.listen + " makes this node reachable from other machines";
   const std::string or_else =
       settings.listens_for ? "; if all nodes are on this machine, add --listen localhost" : "";
-  return std::unexpected{
-      ProcessExit{exit_code::configuration,
-                  why +
-                      ", which requires a shared secret; copy /etc/duckduckgoose/secret from "
-                      "another machine in the cluster, or generate the first one with "
-                      "`duckduckgoose secret /etc/duckduckgoose/secret`; on an isolated test "
-                      "network, you can add --insecure instead" +
-                      or_else}};
+  return std::unexpected{ProcessExit{
+      exit_code::configuration,
+      "a shared secret is required because " + why +
+          "; copy /etc/duckduckgoose/secret from another machine in the cluster, or generate the "
+          "first one with `duckduckgoose secret /etc/duckduckgoose/secret`; on an isolated test "
+          "network, you can add --insecure instead" +
+          or_else}};
 }
 
 std::expected<std::optional<trust::SecretFile>, ProcessExit> read_secret(const Settings& settings) {
@@ -144,7 +143,8 @@ std::expected<void, ProcessExit> check_grace(const Settings& settings, const Rec
       exit_code::configuration,
       "--grace " + wire::to_text(grace) + " requires an election timeout (promise) of at least " +
           wire::to_text(2 * grace) + ", but this cluster's is " + wire::to_text(promise) +
-          ": the goose must stop its processes before its lease expires"}};
+          "; lower --grace or raise --promise, so that the goose can stop its processes before its "
+          "lease expires"}};
 }
 
 std::optional<std::string> why_grace_is_cut(const Settings& settings, Duration promise) {

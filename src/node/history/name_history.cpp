@@ -162,7 +162,8 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
       .term = term,
       .token = *name.token,
       .from = now - milliseconds{name.since_ms.value_or(0)},
-      .cause = longer ? "a previous goose assigned the service" : last.why.second,
+      .cause =
+          longer ? "the service was already there when a new goose was elected" : last.why.second,
       .cause_code = longer ? "earlier" : std::string{last.why.first},
       .because = longer ? std::nullopt : std::exchange(last.because, std::nullopt)};
   if (longer) {

@@ -100,7 +100,8 @@ class NameHistory {
     bool is_guess = false;                  ///< True if the turn may have ended later than `ended`.
     /// Why the last turn has ended, as a code and a sentence. These become the cause of the next
     /// turn.
-    std::pair<std::string_view, std::string> why{"free", "the service was unassigned"};
+    std::pair<std::string_view, std::string> why{"free",
+                                                 "the service was not active on any machine"};
   };
   void begin(const wire::SharedName& name, Last& last, Term term, wire::WallTime now);
   void recall(const wire::SharedName& name, const wire::PastTenure& turn, Last& last) const;

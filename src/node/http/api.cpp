@@ -243,15 +243,15 @@ std::optional<net::Response> Api::refusal_of(const net::Request& request, const 
     hosts_until_ = net::Loop::now() + hosts_kept;
   }
   if (node && !is_meant(net::decoded(*node), context, facts_.engine.id(), hosts_)) {
-    return net::problem_answer(
-        421, "wrong_node", "The request is for another node",
-        "This node is " + context.address + ", not " + std::string{*node} +
-            ". Use the node's own address, or add the other name to its DUCK_ALLOWED_HOSTS.");
+    return net::problem_answer(421, "wrong_node", "The request is for another node",
+                               "This node is " + context.address + ", not " + std::string{*node} +
+                                   ". If both names refer to this node, use the first, or add the "
+                                   "second to this node's DUCK_ALLOWED_HOSTS.");
   }
   if (node || !context.keyring.needs_target(request, action)) return std::nullopt;
   return response_of(
-      bad_request("A request from another machine must include node= with the ID or address of the "
-                  "target node."));
+      bad_request("A request from another machine must include the query parameter node= with the "
+                  "ID or address of the target node."));
 }
 
 }  // namespace duckduckgoose::node

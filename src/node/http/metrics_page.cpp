@@ -19,7 +19,8 @@ void show_state(wire::MetricsWriter& out, const wire::Status& status, Duration l
       .add(lease_left);
   out.gauge("duckduckgoose_healthy", "0 if this node's command or one of its hooks has failed.")
       .add(status.healthy);
-  out.gauge("duckduckgoose_guarded", "1 if a keeper is watching this node.").add(status.guarded);
+  out.gauge("duckduckgoose_guarded", "1 if a keeper (watchdog process) is watching this node.")
+      .add(status.guarded);
   if (status.has_vip) {
     out.gauge("duckduckgoose_has_vip", "1 if this machine holds the virtual IPs (--vip).")
         .add(*status.has_vip);
@@ -32,9 +33,8 @@ void show_state(wire::MetricsWriter& out, const wire::Status& status, Duration l
   }
   if (status.goose) {
     out.gauge("duckduckgoose_work_is_done",
-              "0 if a workload that is configured on other nodes is not running because the goose "
-              "cannot "
-              "run it.")
+              "0 if the goose was started without a command, hook or virtual IP that other nodes "
+              "have.")
         .add(!status.undone);
   }
   if (status.token) {
@@ -87,7 +87,7 @@ void show_history(wire::MetricsWriter& out, const Metrics& metrics, const Config
               "Total time during which this node saw no goose.")
       .add(metrics.time_without_goose(now));
   out.histogram("duckduckgoose_goose_gap_seconds",
-                "Time without a goose before each new goose, as seen by this node.", metrics.gaps);
+                "Duration of each period without a goose, as seen by this node.", metrics.gaps);
   out.histogram("duckduckgoose_lease_slack_seconds",
                 "Time left on this node's lease at each renewal.", metrics.lease_slack);
   out.gauge("duckduckgoose_heartbeat_round_trip_seconds",
@@ -96,7 +96,8 @@ void show_history(wire::MetricsWriter& out, const Metrics& metrics, const Config
     if (it.took && config.has(it.voter)) out.add(*it.took, {{"peer", wire::to_text(it.voter)}});
   }
   out.counter("duckduckgoose_keeper_releases_total",
-              "Number of times a keeper proved to this node that another node had died.")
+              "Number of times another node's keeper (watchdog process) reported that its node had "
+              "died.")
       .add(metrics.keeper_releases);
   out.counter("duckduckgoose_foreign_cluster_seen_total",
               "Number of times this node encountered another cluster with the same name.")
@@ -165,7 +166,8 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   });
   each(wire::name_expects_spare, wire::expects_spare);
   each({"duckduckgoose_name_settings",
-        "Hash of the service's kind, virtual IPs and takeover delay."},
+        "Hash of the service's kind, virtual IPs and takeover delay; it should be the same on all "
+        "machines."},
        [](const auto& it) {
          return it.job.empty() ? std::nullopt
                                : std::optional{wire::hash_of(wire::identity_in(it.job))};

@@ -108,8 +108,7 @@ void NameFinder::find_or_explain(const std::string& name, EventStream::OnStatus 
                  const std::expected<wire::NameStatus, Result>& status) mutable {
     const auto problem = status ? std::nullopt : problem_in(status.error());
     if (!problem || problem->type == "too_many") return on_status(status);
-    std::string why = problem->detail;
-    if (why.ends_with('.')) why.pop_back();
+    std::string why = as_clause(problem->detail);
     on_status(status_elsewhere(facts_, {.name = name, .cause = std::move(why)}, net::Loop::now()));
   });
 }

@@ -63,7 +63,7 @@ constexpr std::string_view paths =
 /duck            200 on a duck that sees a goose
 /ping            pong!
 /healthz         200 while the node is running
-/readyz          200 when it is safe to stop the next node
+/readyz          200 when this node is ready, so that a rolling restart can continue
 /readyz/command  like /readyz, but 503 while the command is starting or failing here
 /metrics         Prometheus metrics
 /members         all nodes; POST invites one
@@ -76,16 +76,16 @@ POST:
 /cordon          keeps a node from becoming the goose
 /uncordon        removes a cordon
 /leave           removes this node from the cluster
-/hold            guarantees that there is no other goose for a short time
-/death           used by a keeper to prove that its node has died
+/hold            briefly prevents any other node from becoming the goose
+/death           used by a keeper (watchdog process) to report that its node has died
 /settings        changes the cluster settings
 )";
 
 constexpr std::string_view paths_of_names = R"(
 /names           all services, with their active machines and states
 /names/NAME/...  status, goose, duck, hold and handover as above, for one service;
-                 running returns 200 where the service is running and has passed its health check;
-                 POST disable stops it on all machines until POST enable
+                 running: 200 if the service is running here and has passed its health check;
+                 disable, enable (POST): stop the service on all machines, or let it run again
 )";
 
 }  // namespace

@@ -277,7 +277,8 @@ net::Response StatusEndpoints::confirmed_status(const Result& result) const {
   if (answer.valid_until) {
     answer.refresh = [] {
       return response_of(
-          unavailable("no_quorum", "The lease expired before the response could be sent."));
+          unavailable("no_quorum",
+                      "This node's lease as the goose expired before the response could be sent."));
     };
   }
   return answer;

@@ -71,16 +71,16 @@ void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& re
   update_soon();
   if (request.is != names::ClaimState::waits) return;
   const std::string name = runners_.name_of(runner);
-  listener_.find(name,
-                 [this, runner, name, number = request.number](names::RunnerResponse response) {
-                   const auto entry = agent_.entries().find(name);
-                   if (entry == agent_.entries().end() || entry->second.runners.empty()) return;
-                   if (entry->second.runners.front().id != runner) {
-                     response.why += ", and another program on this machine is ahead in the queue";
-                   }
-                   response.number = number;
-                   runners_.send(runner, response);
-                 });
+  listener_.find(name, [this, runner, name,
+                        number = request.number](names::RunnerResponse response) {
+    const auto entry = agent_.entries().find(name);
+    if (entry == agent_.entries().end() || entry->second.runners.empty()) return;
+    if (entry->second.runners.front().id != runner) {
+      response.why += ", and another process on this machine is first in line to run the service";
+    }
+    response.number = number;
+    runners_.send(runner, response);
+  });
 }
 
 std::optional<std::vector<names::NameAllocator::View>> NameExchange::view(Instant now) const {

@@ -27,7 +27,7 @@ void NameLog::update(const names::NameAgent& agent, Duration promise, Instant no
     if (!is_new && turn.is_alone && !before->second.is_alone) {
       log_.repeat(LogLevel::warn, "name_alone", "name " + name,
                   "the runner for " + name +
-                      " disconnected without confirming that the service has stopped",
+                      " disconnected, so the service might still be running on this machine",
                   now);
     }
   }
@@ -38,7 +38,7 @@ void NameLog::log_arrival(const std::string& name, const names::NameAgent::Entry
                           Instant now) {
   const bool went_on = entry.offered == Instant{};  // no goose has given it to this start
   std::string what = " is on this machine now";
-  if (entry.late) what += " because no other machine has claimed it";
+  if (entry.late) what += " because no other machine is known to be running it";
   if (went_on) what = " is still on this machine: it kept running while the node was down";
   log_.repeat(LogLevel::info, "name_came", "name " + name, name + what, now);
 }
@@ -47,7 +47,8 @@ void NameLog::log_departure(const std::string& name, const Turn& turn, bool was_
   std::string why = "it has stopped";
   if (turn.must_end) why = "it is moving or has been disabled";
   if (was_late)
-    why = turn.is_alone ? "its runner did not reconnect" : "no goose renewed its lease in time";
+    why = turn.is_alone ? "its runner did not reconnect"
+                        : "no goose renewed the service's lease in time";
   log_.repeat(was_late ? LogLevel::warn : LogLevel::info, "name_went", "name " + name,
               name + " is no longer on this machine: " + why, now);
 }

@@ -10,8 +10,9 @@ FrameLink::FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, C
   link_.start([this](std::string_view text) { on_text(text); },
               [this](net::LinkEnd why, std::string_view text) { end(why, text); });
   link_.send(wire::encode(mine));
-  timer_ = loop_.timer_at(net::Loop::now() + hello_time,
-                          [this] { close(Close::protocol_error, "no hello received within 5 s"); });
+  timer_ = loop_.timer_at(net::Loop::now() + hello_time, [this] {
+    close(Close::protocol_error, "the handshake timed out: no hello message within 5 s");
+  });
 }
 
 void FrameLink::close(Close why, std::string_view reason) {

@@ -74,7 +74,9 @@ RefusePeer old_copy() {
   return {.to_peer =
               "this node's data directory is an old copy; run `duckduckgoose reset` to join as a "
               "new node",
-          .here = "the peer's data directory is an old copy"};
+          .here =
+              "the peer's data directory is an old copy, such as a restored backup; run "
+              "`duckduckgoose reset` on the peer"};
 }
 
 RefusePeer too_old_to_join() {
@@ -100,7 +102,7 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart
     if (theirs.incarnation == mine.incarnation) return SelfDial{};
     constexpr const char* clone =
         "the peer has the same ID as this node: two processes are using copies of one data "
-        "directory";
+        "directory; reset one of them";
     return RefusePeer{.code = Close::refused, .to_peer = clone, .here = clone};
   }
   if (theirs.to && *theirs.to != id) {
@@ -108,8 +110,8 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart
         .code = Close::refused,
         .to_peer = "this address now belongs to a different node, with ID " + wire::to_text(id),
         .here =
-            "the peer expects the node that previously had this address; waiting for the goose to "
-            "replace that node",
+            "the peer is trying to reach an earlier node that had this node's address; this will "
+            "stop once the goose has replaced the earlier node",
         .is_passing = true};
   }
   const bool joins = mine.cluster_id.has_value() != theirs.cluster_id.has_value();

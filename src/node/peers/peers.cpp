@@ -66,7 +66,7 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
     ++counts_.refused_links;
     warn(goal ? goal->address : "unknown peer",
          "rejected the connection because this node has too many connections");
-    if (goal) routes_.failed(*goal, "too many local connections");
+    if (goal) routes_.failed(*goal, "this node has too many connections");
     return link.close(std::to_underlying(Close::try_later), "the peer has too many connections");
   }
   me_.reached_at(link.local());
@@ -89,14 +89,14 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
   end_after(connection, unbound_timeout, Close::normal,
             connection.goal
                 ? "the peer has not joined this cluster yet"
-                : "the connection timed out before both nodes were in the same cluster");
+                : "the connection timed out because the two nodes are not in the same cluster yet");
 }
 
 void Peers::joined() {
   for (const auto& [serial, connection] : connections_) {
     if (connection->was_fresh)
       connection->link->close(Close::normal,
-                              "the peer has joined a cluster since this connection was opened");
+                              "the peer has just joined a cluster and needs a new connection");
   }
 }
 

@@ -224,7 +224,7 @@ class Peers {
 
  private:
   static constexpr std::string_view certificate_is_void =
-      "the peer's certificate was generated from a secret that is no longer trusted";
+      "the connection was authenticated with a shared secret that is no longer trusted";
 
   using Serial = std::uint64_t;  ///< Numbers the connections of this node, from 1.
   /// One WebSocket connection to another node. The connection is bound as soon as this node knows

@@ -120,7 +120,8 @@ wire::NoGoose why_none(const StatusInputs& facts, Instant now) {
   }
   if (!supervisor.is_clean()) return wire::CleaningUp{facts.work.cleanup_text()};
   if (facts.context.settings.job && facts.context.keeper.is_silent()) {
-    return wire::CleaningUp{"is waiting for its keeper, which is not responding"};
+    return wire::CleaningUp{
+        "cannot become the goose because its keeper (watchdog process) is not responding"};
   }
   if (const auto* aside = supervisor.aside().moved(now)) {
     return wire::StandingAside{.left = aside->until - now, .why = aside->why()};
@@ -153,8 +154,8 @@ const Member* predecessor(const StatusInputs& facts) {
 
 std::string succession_text(const Member& old) {
   return fmt::format(
-      "this node is waiting for the goose to replace voter {} at {}, which previously ran on this "
-      "host",
+      "this node is not a voter yet: it is waiting to replace the node that previously ran on this "
+      "host (ID {} at {})",
       wire::short_text(old.id), old.address);
 }
 

@@ -42,7 +42,7 @@ void EventLog::new_goose(const Leadership& leadership, std::optional<Duration> g
   const NodeId goose = leadership.leader->id;
   std::string text =
       (goose == engine_.id() ? "this node" : facts_.names.name_of(goose)) + " is the goose";
-  if (gap) text += " after " + wire::format_duration(*gap) + " without one";
+  if (gap) text += " (there was no goose for " + wire::format_duration(*gap) + ")";
   log_.info("goose", text + ": " + cause_text(facts_.observed, goose, facts_.names),
             {{"goose", wire::to_text(goose)},
              {"token", std::to_string(engine_.config().token(leadership.term).value)},
@@ -76,11 +76,12 @@ void EventLog::linked(NodeId who) {
   const Lack lack = lack_of(engine_, who);
   log_.repeat(lack.level, "link", "link " + wire::to_text(who),
               "connected to " + facts_.names.name_of(who) +
-                  (lack.text.empty() ? "" : ", which" + lack.text));
+                  (lack.text.empty() ? "" : ", which" + lack.text + ", unlike other nodes"));
   Lack mine = lack_of(engine_, engine_.id());
   if (!mine.text.empty() && mine.text != lack_logged_) {
     log_.write(mine.level, "work",
-               "this node" + mine.text + ", so it will become the goose only if no other node can");
+               "unlike other nodes, this node" + mine.text +
+                   ", so it will become the goose only if no other node can");
   }
   lack_logged_ = std::move(mine.text);
 }
@@ -124,10 +125,9 @@ void EventLog::waits(const std::string& message) {
   const bool may_be_stuck = is_long && facts_.context.settings.joins_pods;
   log_.repeat(
       is_long ? LogLevel::warn : LogLevel::info, "wait", "wait",
-      message + (may_be_stuck
-                     ? "; if you have fixed the manifest, run `kubectl delete pod --selector "
-                       "app=duck`, because the other pods are still using the old one"
-                     : ""));
+      message + (may_be_stuck ? "; if you have changed the manifest, recreate the pods that still "
+                                "use the old version with `kubectl delete pod --selector app=duck`"
+                              : ""));
 }
 
 }  // namespace duckduckgoose::node

@@ -108,7 +108,7 @@ void add_machines(const StatusInputs& facts, wire::SharedName& shown,
 
 /// Why a machine with this runner does not take the service, as the `cause` of a SharedName.
 std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& runner) {
-  if (!runner.cordoned) return machine + ": " + runner.why;
+  if (!runner.cordoned) return "on " + machine + ", " + runner.why;
   return "the only spare, " + machine + ", is cordoned; run `duckduckgoose uncordon " + machine +
          "`";
 }

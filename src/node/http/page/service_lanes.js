@@ -4,7 +4,7 @@ const servicesShown = 12;
 let showsAll = false;  // The reader wants to see more than `servicesShown`.
 
 /// The reasons why a machine is not a spare, by its `role`.
-const absences = { failed: "runner failed", aside: "standing aside", stopped: "runner stopped",
+const absences = { failed: "runner failed", aside: "not a spare", stopped: "runner stopped",
                    unreachable: "unreachable" };
 
 /// Two lines of a lane: a fact, and a smaller remark.

@@ -19,7 +19,7 @@ function survival(state) {
                        "voters, which is not a quorum."]);
   } else if (voters === 1) {
     lines.push(["warn", "This cluster cannot survive a failure because it has only one voter. " +
-                        "It takes three machines to survive one."]);
+                        "Failover needs at least three machines."]);
   } else if (!tolerates) {
     lines.push(["bad", `${missing}This cluster cannot survive ${missing ? "another" : "a"} ` +
                        "failure."]);
