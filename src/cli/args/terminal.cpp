@@ -225,10 +225,11 @@ Expected<void> confirm(const Values& values, const std::string& cluster,
     if (!is_terminal(STDIN_FILENO)) std::cout << "\n" << std::flush;
   }
   if (typed == cluster) return {};
-  return refuse(
-      exit_code::usage,
-      "{0}: {2} does not match the cluster's name; enter {1} at the prompt, or add --confirm {1}",
-      not_done, cluster, wire::quoted(typed));
+  const std::string why = typed.empty()
+                              ? "confirmation is required"
+                              : wire::quoted(typed) + " does not match the cluster's name";
+  return refuse(exit_code::usage, "{0}: {2}; enter {1} at the prompt, or add --confirm {1}",
+                not_done, cluster, why);
 }
 
 }  // namespace duckduckgoose::cli

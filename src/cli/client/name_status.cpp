@@ -32,7 +32,7 @@ std::string waiting_text(const wire::SharedName& name) {
 /// "b:4001: its runner was killed", for a machine that does not wait for the service.
 std::string text_of_absent(const wire::MachineState& machine) {
   const bool is_aside = machine.state == names::ServiceState::aside;
-  return place_of(machine) + (is_aside ? " is standing aside" : "") +
+  return place_of(machine) + (is_aside ? " is not available as a spare" : "") +
          (machine.why ? ": " + *machine.why : "");
 }
 
@@ -129,7 +129,8 @@ Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked) {
 std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names) {
   const auto stuck = std::ranges::find_if(
       names, [](const auto& it) { return it.cause && it.runners > 0 && !it.disabled; });
-  return stuck == names.end() ? std::nullopt : stuck->cause;
+  if (stuck == names.end()) return std::nullopt;
+  return "no machine can take over " + stuck->name + " right now: " + *stuck->cause;
 }
 
 std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word, CliError why) {

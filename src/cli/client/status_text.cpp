@@ -20,7 +20,9 @@ std::string about_the_goose(const wire::Status& status) {
     if (status.token) text += "  token " + std::to_string(status.token->value);
     if (status.since_ms) text += "  for " + time_text(*status.since_ms);
     if (status.lease_ms) text += "  lease " + time_text(*status.lease_ms);
-    if (status.lease_slack_ms) text += " (" + time_text(*status.lease_slack_ms) + " at worst)";
+    if (status.lease_slack_ms) {
+      text += " (lowest in the last hour: " + time_text(*status.lease_slack_ms) + ")";
+    }
     return text;
   }
   text += status.goose ? "  goose " + place_of(*status.goose) : "  no goose";

@@ -48,9 +48,11 @@ CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError err
   if (call.command.name != "handover" || !goose) {
     return unfinished(call, asked, asked.address + " has not answered the request yet.");
   }
-  return unfinished(call, asked,
-                    (name ? name->text + " is on " : "The goose is ") + place_of(*goose) +
-                        ", where any running command must stop first.");
+  return unfinished(
+      call, asked,
+      name
+          ? name->text + " is on " + place_of(*goose) + " and must stop there before it can move."
+          : "The goose, " + place_of(*goose) + ", must stop its workload before it can hand over.");
 }
 
 /// Asks for a change as an operator, and prints the result with show_change().

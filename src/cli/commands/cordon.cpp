@@ -62,8 +62,8 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
   if (is_cordoned) {
     return "the machine is still stopping its services; run this command again to keep waiting";
   }
-  return "older versions cannot cordon a witness or an observer; run `duckduckgoose "
-         "handover --name " +
+  return "the node is a witness or an observer, which older versions cannot cordon; run "
+         "`duckduckgoose handover --name " +
          leaving(names, node).front().name + "` to move the service manually";
 }
 
@@ -282,8 +282,8 @@ std::unexpected<CliError> refuse_drain(const std::vector<Obstacle>& obstacles) {
   }
   const std::string subject = stuck.size() == 1 ? "" : "for " + stuck.front() + ", ";
   return refuse(exit_code::no,
-                "cannot move {} to another machine: {}{}; the node stays cordoned, so fix what "
-                "`duckduckgoose status --all` reports and run this command again",
+                "cannot move {} to another machine: {}{}; the cordon remains in effect; fix the "
+                "problems that `duckduckgoose status --all` reports, then run this command again",
                 few_of(stuck), subject, few_of(causes));
 }
 

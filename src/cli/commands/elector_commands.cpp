@@ -122,7 +122,7 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
   const auto before = store.read();
   if (!before) return std::unexpected(before.error());
   const std::string from = machine_in(*before);
-  if (from.empty()) return refuse(exit_code::no, record_text(name, *before));
+  if (from.empty()) return refuse(exit_code::no, "cannot hand over: " + record_text(name, *before));
   if (from == to) return name + " is on " + to + " already; nothing to do";
   auto now = before;
   bool has_begun_to_stop = false;
@@ -144,7 +144,7 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
       return fmt::format("{} is on {}", name, machine);
     }
     if (is_over) {
-      return refuse(exit_code::no, "{} is on {} instead of {}", name, machine, to);
+      return refuse(exit_code::no, "{} did not take over; {} is on {} instead", to, name, machine);
     }
     if (machine.empty() || !now->record->asks.empty() || !now->record->heir.empty()) {
       is_asked = true;
@@ -244,7 +244,7 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
   }
   if (auto good = race(a, b, second.seen->version); !good) return std::unexpected(good.error());
   return "the script passed the test: in " + std::to_string(races) +
-         " races between two machines, neither overwrote the other's record. A write followed by a "
+         " races between two machines, neither overwrote the other's record; a write followed by a "
          "read took " +
          wire::format_duration(took);
 }

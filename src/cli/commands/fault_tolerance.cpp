@@ -48,7 +48,8 @@ std::string to_text(const FaultTolerance& tolerance) {
   const std::string now =
       after == 0 ? "cannot survive any failure" : "survives " + failures_text(after);
   if (before == after) return "The cluster still " + now + ".";
-  return "The cluster now " + now + " (previously " + std::to_string(before) + ").";
+  return "The cluster now " + now + " (previously it could survive " + std::to_string(before) +
+         ").";
 }
 
 }  // namespace duckduckgoose::cli

@@ -103,7 +103,7 @@ Expected<int> run_reset(const ParsedCommand& call) {
   if (!kept) return refused(kept.error());
   if (*kept) {
     print_line("reset " + directory->path() +
-               ": the node will start as a new node. The old state file was saved as " + **kept +
+               ": the node will start as a new node; the old state file was saved as " + **kept +
                "; to undo the reset, rename that file to `record` before starting the node");
   } else {
     print_line("nothing to reset: there is no state file in " + directory->path() +

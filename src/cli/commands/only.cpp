@@ -58,7 +58,7 @@ class Hold {
     };
     const auto first = ask_status(asked_, name_);
     if (!first && !name_.empty() && first.error().exit_code == exit_code::no) {
-      return not_run("no machine is running or waiting for " + name_);
+      return not_run("no machine is running " + name_ + " or waiting to run it");
     }
     if (!first) return std::unexpected(first.error());
     status_ = first->status;
@@ -295,10 +295,11 @@ Expected<TargetNode> trusted_node(const Values& values) {
   if (!*is_insecure && !asked->credentials && !is_on_this_machine(*asked)) {
     const bool is_here = net::is_here(wire::parse_address(asked->address)->host);
     return refuse(exit_code::unauthorised,
-                  "cannot verify responses from {} without the shared secret, because it is {}; "
+                  "cannot verify responses from {} without the shared secret, because {}; "
                   "run `only` as a user who can read the secret file, or {} (use "
                   "--insecure only on an isolated test network)",
-                  asked->address, is_here ? "not a loopback address" : "on another machine",
+                  asked->address,
+                  is_here ? "that is not a loopback address" : "that node is on another machine",
                   is_here ? "make the node listen on all addresses (DUCK_LISTEN=::)"
                           : "contact the local node");
   }
@@ -336,7 +337,8 @@ Expected<int> run_only(const ParsedCommand& call) {
   Run run{*std::move(containment), Descriptor{signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC)}, hold,
           call.main_words};
   if (net::Loop::now() >= keeper::KillDeadlines{hold.until(), hold.promise()}.keeper) {
-    return refuse(exit_code::try_again, "the lease expired before {} could be started; try again",
+    return refuse(exit_code::try_again,
+                  "this machine's lease expired before {} could be started; try again",
                   call.program.front());
   }
   // The program is in the background of a terminal, which would stop it at its first read.
@@ -352,19 +354,20 @@ Expected<int> run_only(const ParsedCommand& call) {
     print_error(
         fmt::format("killed the background processes that {} left behind, because another machine "
                     "might run the command next; make the command wait for them (use `wait` in a "
-                    "shell, or `sendmail -odf` for mail)",
+                    "shell, or `sendmail -odf` to send email)",
                     call.program.front()));
   }
   if (end == End::survived_signal) {
     const int number = *run.stop_signal();
     return refuse(exit_code::signalled + number,
-                  "killed {}: it received signal {} but did not exit before the lease expired",
+                  "killed {}: it received signal {} but did not exit before this machine's "
+                  "lease expired",
                   call.program.front(), number);
   }
   if (end == End::hold_is_over || run.was_late(hold)) {
     return refuse(exit_code::try_again,
-                  "stopped {} before it finished because the lease could not be renewed (sent "
-                  "SIGTERM, then SIGKILL if needed)",
+                  "stopped {} before it finished: this machine's lease could not be renewed, so "
+                  "another machine might take over (sent SIGTERM, then SIGKILL if needed)",
                   call.program.front());
   }
   if (*run.exit_code() == 0) return exit_code::success;

@@ -43,7 +43,7 @@ struct Poll {
 std::optional<std::string> why_no_vote(const wire::Status& there, const Record& mine,
                                        NodeId voter) {
   if (there.cluster_id != mine.cluster.id) return "not in this cluster";
-  if (there.id != voter) return "a new node that has no vote";
+  if (there.id != voter) return "replaced by a new node, which cannot vote";
   if (there.role == wire::ShownRole::removed) return "removed";
   return std::nullopt;
 }
@@ -101,8 +101,8 @@ Poll ask_others(const Record& record) {
 std::optional<std::string> why_not(const Record& record, const std::string& path) {
   if (record.is_fresh()) return "nothing to recover: the node in " + path + " is not in a cluster";
   const std::string elsewhere =
-      "; run `duckduckgoose recover` on a voter that can become the goose. If no such voter is "
-      "left, reset all nodes and create a new cluster, listing only running machines in --join";
+      "; run `duckduckgoose recover` on a voter that is not a witness; if there is none left, "
+      "reset all nodes and create a new cluster, listing only running machines in --join";
   if (!record.node.may_lead) {
     return "the node in " + path + " is a witness, which cannot become the goose" + elsewhere;
   }
@@ -130,8 +130,8 @@ std::optional<std::string> why_not_lost(const Poll& poll, const Record& record) 
   if (poll.answering + 1 < majority_of(voters)) return std::nullopt;
   return "cluster " + name + " does not need recovery: " + std::to_string(poll.answering + 1) +
          " of " + std::to_string(voters) +
-         " voters are available, including this node; start this node. If no goose is elected, "
-         "stop the other nodes and then recover this one";
+         " voters are available, including this node, so just start it; if no goose is elected "
+         "after that, stop all nodes and run `duckduckgoose recover` here again";
 }
 
 /// The last goose of the cluster may have died just before `asked`, and commands of names may still
@@ -182,11 +182,12 @@ Expected<int> run_recover(const ParsedCommand& call) {
   print_line("Cluster " + name + " (" + wire::to_text(record.cluster.id) + ") has " +
              std::to_string(voters) + " voters: this node, " + joined(poll.voters) + ".");
   print_line(fmt::format(
-      "If you continue, this node becomes the only voter of a new cluster {}, with higher\n"
-      "fencing tokens. Other nodes join it automatically if their --join points to this node;\n"
-      "run `duckduckgoose reset` on any that do not. If a node is still running but unreachable\n"
-      "from this machine, you risk a split brain (two geese). If the cluster is still running\n"
-      "elsewhere, do not recover: add one of its nodes to --join and start this node instead.",
+      "If you continue, this node becomes the only voter of a new cluster named {}, with\n"
+      "higher fencing tokens. Other nodes join the new cluster automatically if their --join\n"
+      "points to this node; run `duckduckgoose reset` on any that do not join.\n"
+      "If another node is still running but is unreachable from this machine, you risk a\n"
+      "split brain (two geese). If the old cluster is still running elsewhere, do not recover:\n"
+      "add one of its nodes to --join and start this node instead.",
       name));
   if (const auto sure = confirm(call.values, name, "recovery cancelled"); !sure) {
     return std::unexpected(sure.error());

@@ -36,7 +36,9 @@ namespace {
 std::function<void(int)> log_ignored_signals(Log& log) {
   return [&log](int signal) {
     const std::string name = signal == SIGHUP ? "SIGHUP" : "SIGUSR1";
-    log.info("signal", "ignoring " + name + ": the node has no terminal; use SIGTERM to stop it");
+    log.info("signal", "ignoring " + name +
+                           ": this signal has no effect on a node that runs without a "
+                           "terminal; use SIGTERM to stop the node");
   };
 }
 

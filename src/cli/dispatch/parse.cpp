@@ -161,10 +161,11 @@ CliError not_expected(const Command& command, const std::string& word,
                         : see_help(command)));
   }
   if (!command.takes(Opt::node)) return usage(surplus + see_help(command));
-  return usage(fmt::format("{}; --node {} would {}{}", surplus, shell_word(word),
-                           command.name == "leave" ? "remove that node from the cluster permanently"
-                                                   : "contact that node",
-                           see_help(command)));
+  const std::string option = "--node " + shell_word(word);
+  const std::string advice = command.name == "leave"
+                                 ? option + " would remove that node from the cluster permanently"
+                                 : "if you meant the node to contact, use " + option;
+  return usage(surplus + "; " + advice + see_help(command));
 }
 
 /// CLI11 with the options of one command. It only collects the words. Values checks them, because
