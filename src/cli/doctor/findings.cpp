@@ -110,9 +110,9 @@ void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
     const std::string what = is_goose
                                  ? fmt::format(
                                        "is the goose of another cluster {}, so it is running the "
-                                       "workload at the same time as {}; stop that node, run "
+                                       "workload at the same time as {}; stop {}, run "
                                        "`duckduckgoose reset` on its machine, and start it again",
-                                       cluster, it.goose->name)
+                                       cluster, it.goose->name, node->address)
                                  : "belongs to a different cluster " + cluster;
     found.blame(*node, "other_cluster", what, remedy);
   }
@@ -124,10 +124,11 @@ void find_two_geese(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     const wire::Status& status = *member->status;
     if (status.mode != wire::Mode::goose || !it.goose || &status == it.goose->status) continue;
-    found.blame(*member, "two_geese",
-                "also claims to be the goose, but " + it.goose->name +
-                    " has the higher token; check whether a machine was cloned",
-                on_its_machine(it, member->address, kill_by_hand, "systemctl stop duckduckgoose"));
+    found.blame(
+        *member, "two_geese",
+        "also claims to be the goose, although " + it.goose->name +
+            " is the goose with the higher fencing token; check whether a machine was cloned",
+        on_its_machine(it, member->address, kill_by_hand, "systemctl stop duckduckgoose"));
   }
 }
 
@@ -176,8 +177,8 @@ void find_undone_work(const Evidence& it, Findings& found) {
               best->address};
   }
   found.add("work_undone", it.goose->name,
-            "is the goose but was started without " + wire::options_text(undone) +
-                ", so that workload is not running",
+            "is the goose but was started without settings that other nodes have (" +
+                wire::options_text(undone) + "), so the corresponding workload is not running",
             remedy);
 }
 

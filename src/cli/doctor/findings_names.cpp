@@ -105,8 +105,8 @@ void find_lost_names(const Evidence& it, Findings& found) {
     }
     if (!remedy.command && is_stopped_somewhere(it, name.name)) {
       why += fmt::format(
-          "; run `systemctl start duckduckgoose@{}` on that machine, or disable the unit if you no "
-          "longer need it",
+          "; on the machine with the stopped runner, run `systemctl start duckduckgoose@{}`, or "
+          "disable that unit if you no longer need it",
           name.name);
     }
     found.add("name_nowhere", it.goose->name,

@@ -75,9 +75,10 @@ void find_short_lease(const Evidence& it, Findings& found) {
   if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return;
   if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return;
   found.add("short_lease", it.goose->name,
-            "nearly lost its lease in the last hour: it had only " +
-                time_text(*status.lease_slack_ms) + " left, with an election timeout of " +
-                time_text(*status.promise_ms),
+            "nearly lost its lease in the last hour: it renewed the lease only " +
+                time_text(*status.lease_slack_ms) +
+                " before expiry; increase the election timeout (currently " +
+                time_text(*status.promise_ms) + ")",
             {"duckduckgoose set promise " + std::to_string(2 * *status.promise_ms) + "ms"});
 }
 
@@ -85,9 +86,9 @@ void find_fatal_host(const Evidence& it, Findings& found) {
   if (!it.goose || !it.goose->best_status->fatal_host) return;
   const wire::FatalHost& host = *it.goose->best_status->fatal_host;
   found.add("fatal_host", host.host,
-            "has " + std::to_string(host.votes) + " of " +
+            "hosts " + std::to_string(host.votes) + " of the " +
                 std::to_string(it.goose->best_status->voters.value_or(0)) +
-                " votes: if it fails, the cluster loses quorum; start a node on another machine",
+                " voters, so losing it means losing quorum; start a node on another machine",
             {"DUCK_JOIN=" + it.goose->name + " duckduckgoose"});
 }
 
@@ -153,8 +154,8 @@ void find_other_jobs(const Evidence& it, Findings& found) {
     const std::string options = wire::options_text({names.begin(), names.end()});
     for (const NodeAnswer* const member : members) {
       found.add("other_job", member->address,
-                "is configured differently from " + usual->second.front()->address + "; compare " +
-                    options,
+                "is configured differently from " + usual->second.front()->address +
+                    "; compare these settings: " + options,
                 port_by_hand(it, member->address)
                     ? Remedy{}
                     : Remedy{"systemctl cat duckduckgoose; cat /etc/default/duckduckgoose", true});

@@ -97,7 +97,9 @@ void find_ignored_delay(const Evidence& it, const std::string& name, Findings& f
                 {});
     } else if (runner != runners.end() && runner->state == names::ServiceState::unknown) {
       found.add("name_differs", member->address,
-                "has an outdated runner for " + name + " that ignores DUCK_TAKEOVER_DELAY",
+                "has an outdated runner for " + name +
+                    " that ignores DUCK_TAKEOVER_DELAY, so the service might run on two machines "
+                    "at the same time",
                 {"systemctl restart duckduckgoose@" + name, true});
     }
   }
