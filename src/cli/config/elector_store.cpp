@@ -87,9 +87,9 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
       return bad_value(*given, wire::quoted(given->text) + " " + flaw);
     }
     if (!name) {
-      return refuse(
-          exit_code::usage,
-          "a store script requires --name to select the lease record, for example --name mail");
+      return refuse(exit_code::usage,
+                    "--elector script:FILE requires --name to select the lease record, for example "
+                    "--name mail");
     }
     it.file_.name = name->text;
     it.file_.words = {std::filesystem::absolute(path).lexically_normal()};

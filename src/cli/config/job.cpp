@@ -88,9 +88,9 @@ void signal_only_first_process(supervise::JobSettings& settings) {
   settings.programs.kill_mode = os::KillMode::mixed;
   if (!os::stays_in_shell(settings.programs.command)) return;
   settings.warnings.emplace_back(
-      "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell, so the programs it started are "
-      "killed without a clean shutdown; put `exec` before the last program, as in CMD=cd /srv && "
-      "exec celery worker");
+      "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell that runs the command, so the "
+      "programs it started are killed without a clean shutdown; put `exec` before the last "
+      "program, as in CMD=cd /srv && exec celery worker");
 }
 
 /// Sets up the command for --warm, or says why that is not possible.
@@ -101,7 +101,7 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
     return refused("requires a command; add one after --");
   }
   if (!values.find(Opt::name) && !values.find(Opt::elector)) {
-    return refused("requires --name, because the command must survive a restart of its node");
+    return refused("requires --name: only a named service keeps running while its node restarts");
   }
   if (job.on_goose.empty() != job.on_duck.empty()) {
     return refused("requires both --on-goose and --on-duck, or neither if CMD uses the library");

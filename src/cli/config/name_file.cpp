@@ -135,7 +135,7 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
   if (!key.starts_with(duck_prefix)) {
     return "ignoring unknown setting " + key +
            (meant.empty() ? "" : " (did you mean " + meant + "?)") +
-           "; set environment variables for the command in its systemd unit";
+           "; to pass an environment variable to the command, set it in the runner's systemd unit";
   }
   return Environment::UnknownVariable{key, meant}.warning();
 }
@@ -334,10 +334,11 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
   if (kinds == 0) {
     // It may be a misspelt CMD, or the ExecStart= of a unit.
     const std::string ignored = file.warnings.empty() ? "" : "; " + file.warnings.front();
-    return refuse(exit_code::configuration,
-                  "{} does not define what to run; set {} for a command, UNIT=nginx.service for a "
-                  "systemd unit, or HOLD=yes to run nothing{}",
-                  path, example, ignored);
+    return refuse(
+        exit_code::configuration,
+        "{} does not define what to run; set {} for a command, UNIT=nginx.service for a "
+        "systemd unit, or HOLD=yes for a service without a program, such as a virtual IP{}",
+        path, example, ignored);
   }
   file.command = command.value_or("");
   return file;
@@ -375,7 +376,7 @@ std::expected<NamedStore, std::string> read_trusted_store(const std::string& nam
     return std::unexpected(
         path +
         " can be modified by another user, so the store script that it specifies was not run; run "
-        "this command as that user, or add --elector");
+        "this command as that user, or specify the store with --elector");
   }
   // The caller may stand in a folder to which everybody can write.
   if (store.place.starts_with("script:") && !store.place.starts_with("script:/")) {
