@@ -44,13 +44,15 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
   const std::string parts =
       chosen(unit, "ConsistsOf", [&stem](const auto& it) { return it.starts_with(stem); });
   if (!parts.empty()) {
-    return id + " has no long-running process; use UNIT=" + parts.substr(0, parts.find(' '));
+    return id + " has no long-running process of its own; use one of its instances, such as UNIT=" +
+           parts.substr(0, parts.find(' '));
   }
   if (value_of(unit, "RemainAfterExit") != "yes") {
     return id +
-           " has no long-running process; if it starts something external, such as a container, "
-           "add RemainAfterExit=yes and an ExecStop=; for a one-off job, use HOLD=yes and "
-           "`duckduckgoose only`; otherwise, use CMD= with a program that keeps running";
+           " has no long-running process to supervise; if it starts something external, such as a "
+           "container, add RemainAfterExit=yes and an ExecStop=; if it is a one-off job, set "
+           "HOLD=yes and run the job with `duckduckgoose only`; otherwise, use CMD= with a program "
+           "that keeps running";
   }
   if (!unit.contains("ExecStop")) {
     return id +
@@ -82,9 +84,9 @@ bool are_guarded_in_order(std::span<const UnitProperties> units, const std::stri
 std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
   if (std::ranges::count(services_of(unit), name) > 0) return why_shared(unit, name);
   return fmt::format(
-      "{} is missing the drop-in that prevents it from starting on spares for service {}; "
-      "create /etc/systemd/system-generators/duckduckgoose as a symlink to {}, or, if the "
-      "symlink exists, look for generator errors with `journalctl -b -g duckduckgoose`",
+      "{} could start on machines where service {} is not active, because its generated drop-in is "
+      "missing; make sure that /etc/systemd/system-generators/duckduckgoose is a symlink to {}, "
+      "then look for generator errors with `journalctl -b -g duckduckgoose`",
       value_of(unit, "Id"), name, own_program());
 }
 
@@ -115,8 +117,8 @@ Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
   if (access(os::Cgroup::of_unit("system.slice", "cgroup.kill").path().c_str(), mode) == 0)
     return {};
   return refuse(exit_code::configuration,
-                "UNIT= requires systemd, Linux 5.14 or later and cgroup v2 to stop {} in time; "
-                "use CMD= to run the program directly",
+                "cannot manage {} on this machine: UNIT= requires systemd, cgroup v2 and Linux "
+                "5.14 or later (to kill units quickly); use CMD= to run the program directly",
                 joined(request.units));
 }
 
@@ -195,8 +197,9 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
     if (std::ranges::find(needed, it) == needed.end()) continue;
     // systemd refuses to start a unit that requires a masked one.
     return fmt::format(
-        "{0} is triggered by {1} and cannot start without it; use CMD= to run the program "
-        "directly, or write your own unit that does not require {1}",
+        "{0} must be started only by duckduckgoose, but it is triggered by {1} and cannot start "
+        "without that unit; use CMD= to run the program directly, or write your own unit that does "
+        "not require {1}",
         id, it);
   }
   if (!starter.empty()) {
@@ -214,7 +217,10 @@ std::string why_not_in_order(std::span<const UnitProperties> units) {
       const std::string other = value_of(later, "Id");
       if (other == id) return id + " is listed twice under different names; remove one";
       if (is_after(units[i], later)) {
-        return fmt::format("systemd starts {0} after {1} (After=); list {1} before {0}", id, other);
+        return fmt::format(
+            "the units are listed in the wrong order: systemd starts {0} after {1} (After=); list "
+            "{1} before {0}",
+            id, other);
       }
     }
   }

@@ -168,12 +168,13 @@ std::string why_shared(const UnitProperties& unit, const std::string& name) {
     if (other == name || !has_runner(other)) continue;
     if (std::ranges::count(services, name) == 0) {
       return fmt::format(
-          "{} now belongs to the service {}, so it could run twice; restart duckduckgoose@{}",
+          "{0} has moved to service {1}, but the runner for {2} still manages it, so it could run "
+          "on two machines at once; restart duckduckgoose@{2}",
           value_of(unit, "Id"), other, name);
     }
     return fmt::format(
-        "{} belongs to two services, {} and {}, so it could run twice; disable one of their "
-        "runners and remove its file from {}",
+        "{} belongs to two services, {} and {}, so it could run on two machines at once; disable "
+        "the runner of one service, and remove that service's file from {}",
         value_of(unit, "Id"), name, other, names_folder);
   }
   return {};

@@ -153,8 +153,8 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   if (const std::string how = how_to_disable(unit, starters); !how.empty()) {
     notes.push_back(
         id + " " + how +
-        "; otherwise, a typo in names.d or uninstalling duckduckgoose would let the unit "
-        "start at boot and run on two machines at once");
+        "; otherwise, the unit would start at boot and run on two machines at once if "
+        "duckduckgoose ever stopped managing it (after a typo in names.d, or an uninstall)");
   }
   if (!others.empty()) {
     notes.push_back(
@@ -171,8 +171,8 @@ std::string note_on_main_process(const UnitProperties& unit, const std::string& 
     if (!line.starts_with("0::") || fmt::format("{}/", line).contains("/" + id + "/")) continue;
     const bool has_session = unit.contains("PAMName");
     return fmt::format(
-        "the main process of {} is in a different control group ({}), so it cannot be killed in "
-        "time and might still be running after another machine takes over; {}",
+        "the main process of {} is in {}, outside the unit's control group, so it cannot be killed "
+        "during a failover and might still be running after another machine takes over; {}",
         id, line.substr(line.rfind('/') + 1),
         has_session ? "remove PAMName= from the unit"
                     : "keep the process in the unit's control group");
@@ -186,12 +186,12 @@ std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
   if (!belongs_to_name(state)) {
     return unit.name +
            " is no longer listed in any file in names.d, so systemd could start it on any machine; "
-           "add it back, or disable this runner";
+           "add it back to UNIT=, or disable the service's runner";
   }
   if (is_oneshot(state) == unit.is_oneshot) return {};
   return unit.name +
          " has changed its Type= or RemainAfterExit=, which affects how it must be stopped; "
-         "restart this runner";
+         "restart the service's runner";
 }
 
 UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
