@@ -44,7 +44,9 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] Duration release_timeout() const override { return answer_timeout; }
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
-  [[nodiscard]] std::string waits_for() const override { return "waiting for " + settings_.name; }
+  [[nodiscard]] std::string waits_for() const override {
+    return "waiting as a spare for " + settings_.name;
+  }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
   void set_link(names::LinkState link) override;

@@ -71,8 +71,8 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   gauge({"duckduckgoose_store_up", "1 if the external store is responding and accepting writes."},
         it.store_works);
   gauge({"duckduckgoose_store_refuses",
-         "1 if the external store is rejecting requests because a token, a permission or the Lease "
-         "is missing."},
+         "1 if the external store is rejecting requests because an access token, a permission or "
+         "the Kubernetes Lease is missing."},
         it.store_refuses);
   return std::move(out).finish();
 }

@@ -109,7 +109,9 @@ void RunnerProcess::begin() {
   if (!settings_.start_socket.empty()) {
     start_socket_.emplace(loop_, settings_.start_socket, [this] { return may_start_unit(); });
     const std::string why = start_socket_->listen();
-    if (!why.empty()) log_.warn("name", why + "; the unit will need network access to start");
+    if (!why.empty()) {
+      log_.warn("name", why + "; the unit can now start only if it has network access to the node");
+    }
   }
   if (!settings_.active_socket.empty()) {
     active_socket_.emplace(loop_, settings_.active_socket, [this] { report_state(); });
@@ -177,8 +179,7 @@ supervise::LogVocabulary RunnerProcess::words() const {
           .nobody_else = "no other machine can take over " + name,
           .has_started = "its runner is starting",
           .was_late = "this machine could not renew its lease on " + name,
-          .last_hook =
-              settings_.uses_library ? "the library call in the command" : settings_.last_hook};
+          .last_hook = settings_.uses_library ? "the library's stop request" : settings_.last_hook};
 }
 
 std::vector<std::string> RunnerProcess::environment() const {
@@ -315,15 +316,16 @@ void RunnerProcess::show(const std::string& sentence, const std::string& detail)
 
 void RunnerProcess::on_keeper_silent() {
   log_.warn("keeper",
-            "the keeper is not responding, so this runner is stopping the service itself");
+            "the keeper (watchdog process) is not responding, so this runner is stopping the "
+            "service itself");
   if (driver_) driver_->fall_back(ReleaseReason::keeper_silent);
   lease_source_->give_back(ReleaseReason::keeper_silent, {});
   on_lease_changed();  // without a keeper this machine does not want the name
 }
 
 void RunnerProcess::on_keeper_dead() {
-  log_.error("keeper",
-             "the keeper died, so this runner is releasing " + settings_.name + " and exiting");
+  log_.error("keeper", "the keeper (watchdog process) died, so this runner is releasing " +
+                           settings_.name + " and exiting");
   if (driver_) driver_->fall_back(ReleaseReason::keeper_dead);
   stop(ReleaseReason::keeper_dead,
        {exit_code::try_again, "this runner stopped because its keeper died"});

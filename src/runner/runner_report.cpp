@@ -64,7 +64,7 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   const std::string not_ready = why_not_ready(facts);
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
   if (!supervisor.is_clean()) return {aside, "its runner " + facts.driver.cleanup_text()};
-  if (is_aside) return {aside, "its runner's keeper is not responding"};
+  if (is_aside) return {aside, "the keeper (watchdog process) of its runner is not responding"};
   if (!not_ready.empty()) {
     return {aside, not_ready + supervise::output_hint(facts.ready_check->last_line())};
   }
@@ -133,8 +133,8 @@ std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   if (facts.lease_source.has_lease()) {
     const auto lease = facts.lease_source.lease();
     if (facts.lease_source.owes_stop() && lease && net::Loop::now() >= lease->until) {
-      return facts.settings.name +
-             " has lost its lease on this machine and will stop within its takeover delay";
+      return "this machine has lost its lease on " + facts.settings.name +
+             " and will stop the service before the takeover delay ends";
     }
     const std::string& but = source_trouble.empty() ? trouble : source_trouble;
     return facts.settings.name + " is on this machine" + (but.empty() ? "" : ", but " + but);

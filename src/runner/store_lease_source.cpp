@@ -205,20 +205,22 @@ std::string StoreLeaseSource::trouble() const {
   const bool is_script = place.starts_with("script:");
   return place +
          " is not updating the lease record, even though no other machine is writing to it" +
-         (is_script ? "; run `duckduckgoose try-elector " + place + "`" : "");
+         (is_script ? "; test the script with `duckduckgoose try-elector " + place + "`" : "");
 }
 
 /// The first start ever takes one wait, and people ask why.
 std::string StoreLeaseSource::waits_for() const {
   const std::string& name = settings_.name;
   const auto& read_result = elector_ ? elector_->seen() : std::nullopt;
-  if (!read_result || !read_result->record) return "waiting for " + name;
+  if (!read_result || !read_result->record) return "waiting as a spare for " + name;
   const elector::LeaseRecord& record = *read_result->record;
   if (!record.holder.empty()) {
-    return "waiting for " + name + ", which is on " +
+    return "waiting as a spare for " + name + ", which is on " +
            std::string{elector::machine_of(record.holder)};
   }
-  if (record.wait == Duration{0} || !record.heir.empty()) return "waiting for " + name;
+  if (record.wait == Duration{0} || !record.heir.empty()) {
+    return "waiting as a spare for " + name;
+  }
   return "the lease record for " + name + " is new, so this machine is waiting " +
          wire::format_duration(record.wait) +
          " in case another machine is still running the service";
