@@ -293,8 +293,10 @@ bool SupervisorDriver::is_healthy() const {
 }
 
 std::string SupervisorDriver::cleanup_text() const {
-  if (!orphans_)
-    return "must finish " + context_.words.last_hook + " before it can " + context_.words.begin;
+  if (!orphans_) {
+    return "is waiting for " + context_.words.last_hook + " to finish before it can " +
+           context_.words.begin;
+  }
   const std::vector<std::string> found = orphans_->found();
   return "is waiting for leftover processes from a previous run to exit" +
          (found.empty() ? "" : ": " + joined(found));

@@ -118,8 +118,9 @@ void VipMonitor::apply(const KernelReport& answer) {
     listener_.on_change();
   if (set_by_others_ == before) return;
   if (set_by_others_.empty()) {
-    log_.info("address", "the conflict with another program over " + settings_.addresses_text() +
-                             " on this machine is resolved");
+    log_.info("address",
+              "the address conflict is resolved: no other program on this machine is using " +
+                  settings_.addresses_text());
     listener_.on_free();
   } else {
     log_.warn("address", set_by_others_);

@@ -22,8 +22,8 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  return "; the goose is killed after a stall of " + to_text(leader_hang_timeout(last->promise)) +
-         "; to tolerate longer stalls, increase the election timeout (currently " +
+  return "; stalls are tolerated for only " + to_text(leader_hang_timeout(last->promise)) +
+         "; to raise this limit, increase the election timeout (currently " +
          to_text(last->promise) + ") with `duckduckgoose set promise`";
 }
 
@@ -278,7 +278,8 @@ void Keeper::kill_leftovers() {
   if (over) host_.tell(*over);
   if (has_failed && node_ == 0) {
     host_.say("the on-duck hook failed (" +
-              os::why_hook_failed(over->exit_code, over->killed_after) + "); check this machine");
+              os::why_hook_failed(over->exit_code, over->killed_after) +
+              "), so the workload might not have stopped completely; check this machine");
   }
   if (core_.ends_work()) step(WorkEnded{!has_failed});
 }

@@ -103,9 +103,10 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
     if (needs_rules && !guards_[i].set()) {
       // The other machines count on the rules, and would not wait for this one after a crash.
       static_cast<void>(leave());
-      return std::unexpected("the kernel no longer accepts the nftables rules for " +
+      return std::unexpected("cannot install the nftables rules for the virtual IP " +
                              addresses_[i].text +
-                             "; check `nft list ruleset`, then restart duckduckgoose");
+                             ", so this machine cannot use the address; check `nft list ruleset`, "
+                             "then restart duckduckgoose");
     }
     guards_[i].open();
   }

@@ -36,7 +36,7 @@ void HealthCheck::on_timer(Step& step) {
   }
   if (state_.is(State::killed)) {
     failed_at_ = step.in.now;
-    set_verdict(step, "it cannot be killed", "");
+    set_verdict(step, "it timed out and cannot be killed", "");
     step.warn("health", "the health check timed out and cannot be killed", "health command");
   }
   step.set(state_, State::killed);

@@ -96,13 +96,13 @@ class RestartPolicy {
     failed_checks_ = std::min(failed_checks_ + 1, most);
     return failed_checks_ == checks_max_;
   }
-  /// The failed checks in words: "failure 1 of 3". During a start the text adds how long checks may
-  /// fail.
+  /// The failed checks in words: "failure 1 of 3 before failover". During a start the text adds how
+  /// long checks may fail.
   [[nodiscard]] std::string failed_checks_text(Instant now) const {
     return "failure " + std::to_string(failed_checks_) + " of " + std::to_string(checks_max_) +
-           (is_starting(now) ? ", but failures are tolerated for the first " +
+           (is_starting(now) ? ", but there is no failover during the first " +
                                    wire::format_duration(start_time_) + " (--start-timeout)"
-                             : "");
+                             : " before failover");
   }
 
   /// The present start timeout. It limits the on-goose hook, and also the time until the first

@@ -34,7 +34,8 @@ void StandAside::on_kept(Step& step, GiveUpCause cause) {
   if (cause != GiveUpCause::command_ended) kept_ = failure;
   step.out.status_changed = true;
   step.warn("aside",
-            step.words.nobody_else + ", so this one is retrying even though " + failure.why(),
+            step.words.nobody_else + ", so " + step.words.self + " is retrying even though " +
+                failure.why(),
             "nobody else");
 }
 
