@@ -17,6 +17,20 @@ class OlderNodes(ReleasesTest, RunnersTest):
         older.kill()
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
 
+    def test_an_older_voter_that_missed_a_disable_adds_no_fault_tolerance(self):
+        first, second, late = self.cluster_of(NOW, NOW, NOW)
+        self.run_at(first.port)
+        self.started()
+        late.kill()
+        self.assertEqual(first.command("disable", self.name)[0], 0)
+        late.restart_as(PREVIOUS)
+        harness.until("the goose asks for an upgrade",
+                      lambda: f"upgrade {late.address}" in first.status()["cause"])
+        harness.until("all voters are connected", lambda: first.status()["voters_connected"] == 3)
+        self.assertEqual(first.status()["tolerates"], 0)
+        self.assertEqual(second.command("enable", self.name)[0], 0)
+        harness.until("the older voter counts again", lambda: first.status()["tolerates"] == 1)
+
     def test_an_older_observer_prevents_disable_while_it_has_a_runner(self):
         first = self.machine(NOW).start()
         self.run_at(first.port)

@@ -12,6 +12,7 @@
 #include "membership/spread.hpp"
 #include "net/address.hpp"
 #include "wire/address.hpp"
+#include "wire/frame.hpp"
 
 namespace duckduckgoose::node {
 
@@ -138,6 +139,28 @@ wire::MemberStatus member_of(const StatusInputs& facts, NodeId id, std::optional
   return it;
 }
 
+/// True if the voter cannot receive the list of disabled services. It then never acknowledges the
+/// configuration, so a new goose that depends on it cannot grant any service (rule N13).
+bool is_too_old(const StatusInputs& facts, NodeId voter) {
+  const membership::Profile* const profile = facts.engine.profile_of(voter);
+  return !facts.engine.config().disabled.empty() && profile != nullptr && profile->protocol != 0 &&
+         profile->protocol < wire::disabled_since;
+}
+
+bool can_rely_on(const StatusInputs& facts, const wire::MemberStatus& voter) {
+  return voter.connected && !is_too_old(facts, voter.id);
+}
+
+std::string too_old_text(const StatusInputs& facts) {
+  std::vector<NodeId> too_old;
+  for (const Member& voter : facts.engine.config().members) {
+    if (is_too_old(facts, voter.id)) too_old.push_back(voter.id);
+  }
+  if (too_old.empty()) return {};
+  return "; upgrade " + facts.names.names_of(too_old) +
+         ": an older voter adds no fault tolerance while a service is disabled";
+}
+
 /// What happens to the cluster if whole hosts fail.
 void show_hosts(const StatusInputs& facts, wire::Status& status) {
   const membership::Profiles& profiles = facts.engine.profiles();
@@ -147,7 +170,7 @@ void show_hosts(const StatusInputs& facts, wire::Status& status) {
     const auto known = profiles.find(voter.id);
     votes.push_back({.host = known == profiles.end() ? membership::host_of(voter.address)
                                                      : std::string_view{known->second.host},
-                     .answers = status.find(voter.id)->connected});
+                     .answers = can_rely_on(facts, *status.find(voter.id))});
   }
   const bool others_watch = std::ranges::any_of(profiles, [&](const auto& it) {
     return std::ranges::find(votes, it.second.host, &membership::Vote::host) == votes.end();
@@ -219,6 +242,8 @@ void show_members(const StatusInputs& facts, wire::Status& status, Instant now) 
   for (const Member& voter : facts.engine.config().members) show(voter.id);
   const auto connected = static_cast<std::uint64_t>(
       std::ranges::count(status.members, true, &wire::MemberStatus::connected));
+  const auto reliable = static_cast<std::uint64_t>(std::ranges::count_if(
+      status.members, [&](const wire::MemberStatus& it) { return can_rely_on(facts, it); }));
   const std::uint64_t voters = status.members.size();
   const std::vector<NodeId> observers = observers_of(facts);
   for (const NodeId id : observers | std::views::take(wire::Status::observers_shown_max)) show(id);
@@ -226,7 +251,7 @@ void show_members(const StatusInputs& facts, wire::Status& status, Instant now) 
   const std::size_t majority = majority_of(voters);
   status.voters = voters;
   status.voters_connected = connected;
-  status.tolerates = connected > majority ? connected - majority : 0;
+  status.tolerates = reliable > majority ? reliable - majority : 0;
   status.observers = observers.size();
 }
 
@@ -353,7 +378,7 @@ wire::Status status_of(const StatusInputs& facts, Instant now) {
   status.cause_code = std::move(why.code);
   status.since = facts.observed.since_at;
   status.since_ms = ms_of(now - facts.observed.since);
-  status.cause += scarcity_text(status, record.config.limits.shrink_after);
+  status.cause += scarcity_text(status, record.config.limits.shrink_after) + too_old_text(facts);
   const auto was_goose = facts.observed.was_goose_until;
   if (was_goose && status.mode == wire::Mode::duck) status.was_goose_ms = ms_of(now - *was_goose);
   status.draining = facts.is_draining();
