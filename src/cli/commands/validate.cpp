@@ -66,7 +66,12 @@ class Validator {
     }
     const ParsedCommand call{
         .command = runner_, .values = {flags, Environment{variables_}}, .is_dry_run = true};
-    report(path, check_service(call, name.empty() ? "NAME" : name, *file));
+    auto checked = check_service(call, name.empty() ? "NAME" : name, *file);
+    if (!checked && variables_.contains(checked.error().setting) &&
+        !file->settings.contains(checked.error().setting)) {
+      checked.error().message += " (inherited from " + std::string{settings_file} + ")";
+    }
+    report(path, checked);
   }
 
   void check_installed_services() {

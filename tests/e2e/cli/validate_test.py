@@ -59,6 +59,12 @@ class Validate(unit_test.WithScript):
         code, err = self.check("HOLD=yes\nDUCK_READY=true\nDUCK_HEALHT=x\nDUCK_HEALTH_RETRIES=0")
         self.assertEqual((code, err.count("warning: "), err.count(str(self.file))), (0, 3, 3), err)
 
+    def test_an_inherited_error_names_the_file_that_causes_it(self) -> None:
+        DEFAULTS.write_text("DUCK_PORT=abc")
+        for text, is_inherited in (("HOLD=yes", True), ("HOLD=yes\nDUCK_PORT=xyz", False)):
+            code, err = self.check(text)
+            self.assertEqual((code, str(DEFAULTS) in err), (INVALID, is_inherited), err)
+
     def test_name_says_which_service_the_file_is_for(self) -> None:
         text = "CMD=true\nDUCK_ELECTOR=kubernetes:default/mail"
         self.assertEqual([self.check(text, "--name", it)[0] for it in ("mail", "web", "Mail")],
