@@ -27,7 +27,7 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
     return fails + facts.settings.name +
            " might still be running here and no other machine can take over";
   } else if (const auto* const aside = supervisor.aside().moved(now)) {
-    return stays_away + " for 1 min, because " + aside->why();
+    return stays_away + " for up to 1 min, because " + aside->why();
   } else if (supervisor.is_warm() && !supervisor.service().crash_loop(now).empty()) {
     return supervisor.service().crash_loop(now);
   }
