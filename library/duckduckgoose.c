@@ -373,7 +373,7 @@ static void hear(ddg_election* e, int64_t now, const char* line) {
   e->place = 0;
   const char* const versions = value_of(line, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
-  if (!is_known) strcpy(e->rules.why, "this program's library is too old for the local node");
+  if (!is_known) strcpy(e->rules.why, "the duckduckgoose library is too old for the local node");
   e->is_refused = !is_known || copy_text(line, "refused", e->rules.why);
   if (e->is_refused) {
     e->rules.has_news = 1;
