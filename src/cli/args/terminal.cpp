@@ -228,7 +228,7 @@ Expected<void> confirm(const Values& values, const std::string& cluster,
   const std::string why = typed.empty()
                               ? "confirmation is required"
                               : wire::quoted(typed) + " does not match the cluster's name";
-  return refuse(exit_code::usage, "{0}: {2}; enter {1} at the prompt, or add --confirm {1}",
+  return refuse(exit_code::usage, "{0}: {2}; enter \"{1}\" at the prompt, or add --confirm {1}",
                 not_done, cluster, why);
 }
 
