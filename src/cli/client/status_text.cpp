@@ -71,7 +71,8 @@ std::vector<std::string> warnings(const wire::Status& status) {
   }
   if (status.undone && status.goose) {
     lines.push_back("the workload is not running: the goose, " + place_of(*status.goose) +
-                    ", was started without " + wire::options_text(*status.undone));
+                    ", was started without " + wire::options_text(*status.undone) +
+                    ", which other nodes are configured with");
   }
   if (status.fatal_host && status.goose) {
     lines.push_back(status.fatal_host->host + " has " + std::to_string(status.fatal_host->votes) +
