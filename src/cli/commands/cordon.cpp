@@ -62,7 +62,7 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
   if (is_cordoned) {
     return "the machine is still stopping its services; run this command again to keep waiting";
   }
-  return "the node is a witness or an observer, which older versions cannot cordon; run "
+  return "the cordon had no effect: older versions cannot cordon a witness or an observer; run "
          "`duckduckgoose handover --name " +
          leaving(names, node).front().name + "` to move the service manually";
 }

@@ -205,8 +205,8 @@ Expected<void> race(StoreClient& a, StoreClient& b, std::string version) {
     thread.join();
     if (mine.has_won() && other.has_won()) {
       return flaw(
-          "two machines both replaced the same record; `swap` must compare and write in a single "
-          "atomic operation");
+          "two concurrent calls both replaced the same record; `swap` must compare and write in a "
+          "single atomic operation");
     }
     const auto now = a.read();
     if (!now) return std::unexpected(now.error());
@@ -244,8 +244,8 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
   }
   if (auto good = race(a, b, second.seen->version); !good) return std::unexpected(good.error());
   return "the script passed the test: in " + std::to_string(races) +
-         " races between two machines, neither overwrote the other's record; a write followed by a "
-         "read took " +
+         " races between two concurrent `swap` calls, neither overwrote the other's record; a "
+         "write followed by a read took " +
          wire::format_duration(took);
 }
 
@@ -254,7 +254,7 @@ Expected<std::string> try_script(StoreClient& a, StoreClient& b) {
 std::string record_text(const std::string& name, const elector::ReadResult& read_result) {
   if (!read_result.record) {
     return "the store has no lease record for " + name +
-           (read_result.version.empty() ? "" : " (it contains other text instead)") +
+           (read_result.version.empty() ? "" : " (the stored value is not a valid record)") +
            "; the first `duckduckgoose run --elector` will create one";
   }
   const elector::LeaseRecord& record = *read_result.record;
@@ -269,7 +269,8 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
   }
   if (record.wait == Duration{0}) return name + " is down" + because;
   return "the lease record for " + name + " is new, so all machines wait " +
-         wire::format_duration(record.wait) + " in case the service is still running somewhere";
+         wire::format_duration(record.wait) +
+         " before starting the service, in case it is still running somewhere";
 }
 
 Expected<int> run_status_of_record(const ParsedCommand& call) {

@@ -52,10 +52,10 @@ void warn_if_link_is_down(TargetNode asked, const std::string& name, const std::
   const auto target = std::ranges::find_if(
       service->waiting, [&to](const auto& it) { return wire::to_text(it.id) == to; });
   if (target == service->waiting.end() || !target->link_down) return;
-  print_error("warning: the network interface for a virtual IP of " + name + " is down on " +
-              place_of(*target) + "; unless the interface comes up within " +
-              wire::format_duration(names::link_settle_time) + ", " + name +
-              " will move to another spare");
+  print_error(
+      "warning: the network interface that " + name + " needs for its virtual IP is down on " +
+      place_of(*target) + "; unless the interface comes up within " +
+      wire::format_duration(names::link_settle_time) + ", " + name + " will move to another spare");
 }
 
 /// Sends the request. If the node only accepts it, polls until the token has grown.
@@ -126,7 +126,7 @@ Expected<void> check_blocks(const Values& values, std::span<const wire::SharedNa
     if (!there || !there->status.on_duck_failure) continue;
     return refuse(exit_code::no,
                   "{0} did not stop cleanly on {1} ({2}), so no other machine can take it over; "
-                  "run `duckduckgoose status --name {0}` for the fix",
+                  "run `duckduckgoose status --name {0}` to see how to fix this",
                   it.name, address, *there->status.on_duck_failure);
   }
   return {};

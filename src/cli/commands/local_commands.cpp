@@ -79,8 +79,9 @@ Expected<int> run_init(const ParsedCommand& call) {
     return refuse(
         exit_code::usage,
         "refusing to create a cluster in {1}: this machine's systemd unit uses a different data "
-        "directory, {0}; set DUCK_EXPECT=3 in /etc/default/duckduckgoose on every "
-        "machine and restart the unit, or use --data DIR to initialise a different node",
+        "directory, {0}; to create the cluster with systemd, set DUCK_EXPECT=3 (for three "
+        "machines) in /etc/default/duckduckgoose on every machine and restart the unit; to "
+        "initialise a different node, use --data DIR",
         *data, settings->data);
   }
   const auto done = node::init(*settings);
@@ -169,7 +170,7 @@ Expected<int> run_secret(const ParsedCommand& call) {
   if (path.empty() != has_role) {
     return refuse(exit_code::usage,
                   "`duckduckgoose secret` requires either a FILE (to generate a secret) or --for "
-                  "operator or --for node (to issue a certificate)");
+                  "operator|node (to issue a certificate)");
   }
   return has_role ? print_certificate(call) : make_file(path);
 }

@@ -296,12 +296,12 @@ Expected<TargetNode> trusted_node(const Values& values) {
     const bool is_here = net::is_here(wire::parse_address(asked->address)->host);
     return refuse(exit_code::unauthorised,
                   "cannot verify responses from {} without the shared secret, because {}; "
-                  "run `only` as a user who can read the secret file, or {} (use "
-                  "--insecure only on an isolated test network)",
+                  "run this command as a user who can read the secret file, or {}; --insecure "
+                  "skips verification, but is safe only on an isolated test network",
                   asked->address,
                   is_here ? "that is not a loopback address" : "that node is on another machine",
                   is_here ? "make the node listen on all addresses (DUCK_LISTEN=::)"
-                          : "contact the local node");
+                          : "query the local node instead");
   }
   return asked;
 }
@@ -353,8 +353,8 @@ Expected<int> run_only(const ParsedCommand& call) {
   if (has_left_others && !run.was_late(hold)) {
     print_error(
         fmt::format("killed the background processes that {} left behind, because another machine "
-                    "might run the command next; make the command wait for them (use `wait` in a "
-                    "shell, or `sendmail -odf` to send email)",
+                    "might run the command next; make the command wait for them (in a shell "
+                    "script, use `wait`; if the command sends email, use `sendmail -odf`)",
                     call.program.front()));
   }
   if (end == End::survived_signal) {
@@ -366,8 +366,8 @@ Expected<int> run_only(const ParsedCommand& call) {
   }
   if (end == End::hold_is_over || run.was_late(hold)) {
     return refuse(exit_code::try_again,
-                  "stopped {} before it finished: this machine's lease could not be renewed, so "
-                  "another machine might take over (sent SIGTERM, then SIGKILL if needed)",
+                  "stopped {} before it finished (with SIGTERM, then SIGKILL if needed): this "
+                  "machine's lease could not be renewed, so another machine might take over",
                   call.program.front());
   }
   if (*run.exit_code() == 0) return exit_code::success;

@@ -130,8 +130,9 @@ std::optional<std::string> why_not_lost(const Poll& poll, const Record& record) 
   if (poll.answering + 1 < majority_of(voters)) return std::nullopt;
   return "cluster " + name + " does not need recovery: " + std::to_string(poll.answering + 1) +
          " of " + std::to_string(voters) +
-         " voters are available, including this node, so just start it; if no goose is elected "
-         "after that, stop all nodes and run `duckduckgoose recover` here again";
+         " voters are available once you start this node, which is enough for a quorum; if no "
+         "goose is elected after you start it, stop all nodes and run `duckduckgoose recover` here "
+         "again";
 }
 
 /// The last goose of the cluster may have died just before `asked`, and commands of names may still

@@ -236,7 +236,7 @@ int run(runner::Settings& settings, const ParsedCommand& call, std::optional<Ele
       settings.job->programs, log, runner_main, settings.ignore,
       {.child = "the runner",
        .owner = settings.name,
-       .told = elector ? "the release of its lease was requested" : "its node was notified",
+       .told = elector ? "a lease release was requested" : "its node was notified",
        .not_told = elector ? "its lease was not released" : "its node could not be reached"});
   if (elector) {
     elector->free_record(*settings.external_store, settings.job->programs.containment.run_id(),
