@@ -249,8 +249,8 @@ std::optional<std::string> ignored_variables_warning(const ParsedCommand& call, 
                                os::names_folder, name)
                  : "use " + joined(flags);
   return fmt::format(
-      "ignoring {} from the environment, which might be intended for the node rather than this "
-      "service; {} instead",
+      "ignoring {} from the environment, because such variables might be intended for the node "
+      "rather than this service; {} instead",
       joined(variables), instead);
 }
 
