@@ -101,10 +101,13 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
     return refused("requires a command; add one after --");
   }
   if (!values.find(Opt::name) && !values.find(Opt::elector)) {
-    return refused("requires --name: only a named service keeps running while its node restarts");
+    return refused(
+        "requires --name or --elector; otherwise, restarting the node would also stop the command");
   }
   if (job.on_goose.empty() != job.on_duck.empty()) {
-    return refused("requires both --on-goose and --on-duck, or neither if CMD uses the library");
+    return refused(
+        "requires both --on-goose and --on-duck; if the command uses the duckduckgoose library "
+        "instead of hooks, omit both");
   }
   if (settings.once || settings.on_exit != supervise::OnExit::restart) {
     return refused("always restarts the command, so it cannot be used with --once or --on-exit");

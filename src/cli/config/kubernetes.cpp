@@ -76,8 +76,8 @@ Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text
 Expected<supervise::MakePublisher> publisher_in(const Values& values) {
   if (const auto port = values.find(Opt::probe_port); port && !values.find(Opt::elector)) {
     return bad_value(*port,
-                     "this option requires --elector; a node serves /healthz, /readyz and /metrics "
-                     "on its own port");
+                     "this option requires --elector; without it, the node serves /healthz, "
+                     "/readyz and /metrics on its main port");
   }
   const auto given = values.find(Opt::kubernetes_service);
   if (!given) return {};

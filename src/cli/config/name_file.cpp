@@ -135,7 +135,8 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
   if (!key.starts_with(duck_prefix)) {
     return "ignoring unknown setting " + key +
            (meant.empty() ? "" : " (did you mean " + meant + "?)") +
-           "; to pass an environment variable to the command, set it in the runner's systemd unit";
+           "; to pass an environment variable to the command, set it with "
+           "`systemctl edit duckduckgoose@NAME`";
   }
   return Environment::UnknownVariable{key, meant}.warning();
 }
@@ -251,7 +252,8 @@ std::expected<std::vector<std::string>, std::string> parse_units(std::string_vie
     std::string unit = unit_of(word);
     if (unit.empty()) {
       return std::unexpected(
-          "expected one or more systemd services, such as nginx.service or redis,shop");
+          "expected one or more systemd services separated by commas, such as "
+          "redis.service,nginx.service");
     }
     if (std::ranges::find(units, unit) != units.end()) {
       return std::unexpected(unit + " is listed twice");
@@ -375,8 +377,8 @@ std::expected<NamedStore, std::string> read_trusted_store(const std::string& nam
   if (!store.place.empty() && !file->is_trusted) {
     return std::unexpected(
         path +
-        " can be modified by another user, so the store script that it specifies was not run; run "
-        "this command as that user, or specify the store with --elector");
+        " can be modified by another user, so its DUCK_ELECTOR setting was ignored for security "
+        "reasons; run this command as that user, or specify the external store with --elector");
   }
   // The caller may stand in a folder to which everybody can write.
   if (store.place.starts_with("script:") && !store.place.starts_with("script:/")) {
