@@ -27,7 +27,7 @@ namespace duckduckgoose::cli::demo {
 
 /// The line that explains the keys.
 inline constexpr std::string_view keys_text =
-    "select: 1-9 [g]oose; [k]ill [s]top [c]ut off [b]ring back [t]erm [a]dd [q]uit";
+    "pick 1-9/[g]oose: [k]ill [s]uspend [t]erminate [c]ut [b]ring back [a]dd [q]uit";
 
 /// The size of the screen, in characters.
 struct Size {
