@@ -117,8 +117,8 @@ CliError unknown_option(const Command& command, const std::string& word,
   if (flag.contains(' ')) return is_one_word(word);
   if (command.name == "run" && flag == spec_of(Opt::node).flag) {
     return usage(
-        "`run` does not take --node: with --name, use --port to select the local node; with "
-        "--elector, no node is needed");
+        "`run` does not take --node because it uses only the local node (or no node, with "
+        "--elector); use --port to specify the local node's port");
   }
   std::vector<std::string_view> flags;
   for (const Opt opt : options_of(command)) flags.push_back(spec_of(opt).flag);
@@ -150,7 +150,9 @@ CliError not_expected(const Command& command, const std::string& word,
   const std::string words = words_of(command);
   const std::string surplus = fmt::format("`{}` does not take {}", words, wire::quoted(word));
   if (command.takes_program) {
-    return usage(surplus + "; put -- before the command to run, or --name before a service name");
+    return usage(
+        surplus +
+        " as an argument; put -- before the command to run, or --name before a service name");
   }
   if (!command.arguments.empty()) {
     return usage(
@@ -160,12 +162,13 @@ CliError not_expected(const Command& command, const std::string& word,
                         ? fmt::format(", or use --name for a service: `{} --name NAME NODE`", words)
                         : see_help(command)));
   }
-  if (!command.takes(Opt::node)) return usage(surplus + see_help(command));
+  if (!command.takes(Opt::node)) return usage(surplus + " as an argument" + see_help(command));
   const std::string option = "--node " + shell_word(word);
   const std::string advice = command.name == "leave"
-                                 ? option + " would remove that node from the cluster permanently"
-                                 : "if you meant the node to contact, use " + option;
-  return usage(surplus + "; " + advice + see_help(command));
+                                 ? "it takes --node instead, but be aware that " + option +
+                                       " would remove that node from the cluster permanently"
+                                 : "if that is the node you want to contact, use " + option;
+  return usage(surplus + " as an argument; " + advice + see_help(command));
 }
 
 /// CLI11 with the options of one command. It only collects the words. Values checks them, because
