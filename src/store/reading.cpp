@@ -23,11 +23,11 @@ std::string over_again(const std::string& path) {
 StoreError unreadable(const Unreadable& why, const std::string& path) {
   const std::string file = path + "/" + record_name;
   if (why.why == Unreadable::Why::damaged) {
-    return {.kind = StoreErrorKind::damaged,
-            .message = "the state file " + file + " is corrupt: " + why.detail +
-                       "; the node cannot start safely, so check the disk, then " +
-                       over_again(path) +
-                       " (do not restore the state file from a backup: an older copy is rejected)"};
+    return {
+        .kind = StoreErrorKind::damaged,
+        .message = "the state file " + file + " is corrupt: " + why.detail +
+                   "; the node cannot start safely; check the disk, then " + over_again(path) +
+                   " (do not restore the state file from a backup: an old copy would be rejected)"};
   }
   return {.kind = StoreErrorKind::unknown_format,
           .message = "cannot read the state file " + file + ": " + why.detail +
@@ -70,7 +70,7 @@ Expected<Loaded> load_from(Files& files, Handle directory, const std::string& pa
         .message = "the state file " + file_path +
                    " is missing, and the node cannot start safely without it (the marker file " +
                    path + "/" + held_name +
-                   " shows that there was one); if you moved the state file, move it back; "
+                   " shows that it used to exist); if you moved the state file, move it back; "
                    "otherwise, " +
                    over_again(path)});
   }
