@@ -31,8 +31,8 @@ std::string why_unreachable(const os::VirtualAddress& it) {
           it.interface, it.text, whole);
     case os::Reach::no_network:
       return fmt::format(
-          "{0} has no other address and no route, so machines on its network cannot reach {1}; add "
-          "the network's prefix length, as in --vip {1}/{2}@{0}",
+          "other machines cannot reach {1}, because {0} has no route and no address of its own; "
+          "add the network's prefix length, as in --vip {1}/{2}@{0}",
           it.interface, it.text, usual);
     case os::Reach::other_network:
       return fmt::format(
@@ -152,7 +152,8 @@ void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
     log_.repeat(LogLevel::warn, "address", topic, elsewhere_, net::Loop::now());
   } else if (!before.empty()) {
     log_.forget(topic);
-    log_.info("address", "the other machine is no longer using " + settings_.addresses_text());
+    log_.info("address", "the address conflict is resolved: no other machine is using " +
+                             settings_.addresses_text());
   }
   if (elsewhere_ != before) listener_.on_change();
 }

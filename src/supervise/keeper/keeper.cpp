@@ -22,7 +22,7 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  return "; stalls are tolerated for only " + to_text(leader_hang_timeout(last->promise)) +
+  return "; the limit for a stall is only " + to_text(leader_hang_timeout(last->promise)) +
          "; to raise this limit, increase the election timeout (currently " +
          to_text(last->promise) + ") with `duckduckgoose set promise`";
 }

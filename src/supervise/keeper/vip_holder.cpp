@@ -94,7 +94,7 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   // anything for it. So it has to go first.
   if (!here_since_ && !vip_release_.finish()) {
     return std::unexpected(
-        "cannot add the virtual IP again: an earlier attempt to remove it has not succeeded");
+        "cannot add the virtual IP: it must first be removed from the interface, and that failed");
   }
   for (std::size_t i = 0; i < guards_.size(); ++i) {
     // Somebody may have removed the rules, or the interface and with it the address.

@@ -45,7 +45,7 @@ class LastHook {
   void require(Step& step);
   /// Notes that the keeper will run the hook when the work ends. That run counts as failed until
   /// the keeper reports its exit.
-  void expect_run() { reported_ = "it was not run"; }
+  void expect_run() { reported_ = "no exit status was received"; }
   /// The keeper reports the exit of the hook. `stops_standby`: if the hook has failed, the keeper
   /// ends the command of --warm.
   void on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby);
@@ -55,7 +55,7 @@ class LastHook {
   [[nodiscard]] bool is_due() const { return !state_.is(State::done); }
   [[nodiscard]] bool is_interrupted() const { return state_.is(State::interrupted); }
   /// How the hook has failed, as the keeper has reported it. None: it has succeeded. From
-  /// expect_run() until that report the value is "it was not run".
+  /// expect_run() until that report the value is "no exit status was received".
   [[nodiscard]] const HookFailure& reported() const { return reported_; }
   /// How the hook has failed last. None: the hook has not failed, or has succeeded since.
   [[nodiscard]] const HookFailure& failure() const { return failure_; }

@@ -100,9 +100,10 @@ class RestartPolicy {
   /// long checks may fail.
   [[nodiscard]] std::string failed_checks_text(Instant now) const {
     return "failure " + std::to_string(failed_checks_) + " of " + std::to_string(checks_max_) +
-           (is_starting(now) ? ", but there is no failover during the first " +
-                                   wire::format_duration(start_time_) + " (--start-timeout)"
-                             : " before failover");
+           (is_starting(now)
+                ? ", but there is no failover during the first " +
+                      wire::format_duration(start_time_) + " after startup (--start-timeout)"
+                : " before failover");
   }
 
   /// The present start timeout. It limits the on-goose hook, and also the time until the first

@@ -14,7 +14,7 @@ std::string RecentFailure::why() const {
   constexpr std::array texts{"its on-goose hook failed",
                              "its health check failed",
                              "its virtual IP could not be added",
-                             "another program added its virtual IP to this machine",
+                             "its virtual IP was added to this machine by another program",
                              "its command exited",
                              "its command failed",
                              "its command failed repeatedly"};

@@ -158,9 +158,9 @@ bool Supervisor::is_lease_long_enough(Step& step) {
   if (until - in.now > needed || (short_lease_ && until > *short_lease_)) return true;
   if (std::exchange(short_lease_, until) == until) return false;
   step.info("lease",
-            "waiting for the next lease renewal before starting the command: the lease must have " +
-                wire::format_duration(needed) + " left, but has only " +
-                wire::format_duration(until - in.now));
+            "waiting for the next lease renewal before starting the command: the lease has only " +
+                wire::format_duration(until - in.now) + " left, and more than " +
+                wire::format_duration(needed) + " is required");
   return false;
 }
 
@@ -351,10 +351,9 @@ bool Supervisor::open_for_hook(Step& step) {
 
 void Supervisor::watch_keeper(Step& step) {
   if (!holds_lease_ || !fallback_.is_keeper_late(step)) return;
-  step.warn(
-      "lease",
-      fmt::format("the lease was not renewed in time, and the keeper has not reacted; {} is {}",
-                  words_.self, how_it_stops(*job_)));
+  step.warn("lease", fmt::format("the lease was not renewed in time; {} is {} because the keeper "
+                                 "(watchdog process) has not done so",
+                                 words_.self, how_it_stops(*job_)));
   on(step, KeeperLost{ReleaseReason::lease_ran_low});
   if (step.in.may_run()) step.out.give_back = ReleaseReason::lease_ran_low;
 }
@@ -374,9 +373,9 @@ void Supervisor::on(Step& step, const AllKilled& killed) {
   fallback_.disarm_watchdog(step);
   set_unkillable(step, false);
   service_.on_addresses_removed(step);
-  step.warn("keeper",
-            fmt::format("{} killed all processes of {}, because the keeper had not done so",
-                        words_.self, words_.owner));
+  step.warn("keeper", fmt::format("{} killed all of the workload's processes because the keeper "
+                                  "(watchdog process) had not done so",
+                                  words_.self));
   if (is_warm() && service_.command_runs()) {
     service_.on_warm_command_lost(step, exit_of_killed);
     last_hook_.require(step);
