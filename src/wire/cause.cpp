@@ -22,7 +22,7 @@ struct ReleaseWords {
 constexpr std::array<ReleaseWords, 11> release_words{{
     {ReleaseReason::handover, "handed over", "handover"},
     {ReleaseReason::stopped, "was stopped by its operator", "handover"},
-    {ReleaseReason::removed, "had to leave the cluster", "removed"},
+    {ReleaseReason::removed, "was leaving the cluster", "removed"},
     {ReleaseReason::unhealthy, "failed its health check", "unhealthy"},
     {ReleaseReason::command_failed, "reported a failure of its command, hook or virtual IP",
      "command_failed"},
@@ -195,8 +195,8 @@ std::string message_of(const Cause& cause, std::optional<NodeId> goose, const Na
     case CauseCode::handover:
       return phrases.handover();
     case CauseCode::proof_of_death:
-      return phrases.name(cause.previous) + " died and its keeper notified the voters" +
-             phrases.elected();
+      return phrases.name(cause.previous) +
+             " died and its keeper (watchdog process) notified the voters" + phrases.elected();
     case CauseCode::promise_ran_out:
       return phrases.promise_ran_out();
     case CauseCode::lost_majority:

@@ -23,8 +23,8 @@ std::expected<CheckUrl, WireError> parse_check_url(std::string_view text) {
   if (!url.target.starts_with('/')) url.target.insert(0, "/");
   if (url.authority.contains('@')) {
     return bad_url(
-        "a user name or password is not supported; to log in, use a command such as curl instead "
-        "of a URL");
+        "credentials in the URL are not supported; to authenticate, use a command such as curl "
+        "instead of a URL");
   }
   const bool has_port = url.authority.contains(':') && !url.authority.ends_with(']');
   if (url.scheme == tcp && (!has_port || url.target != "/")) {
