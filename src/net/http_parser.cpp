@@ -150,9 +150,9 @@ Rejection rejection_of(const Error& error, RequestReader& reader, const RequestB
       return {414, "target_too_long", "The request line is too long",
               "The request line exceeds " + std::to_string(bounds.header_bytes_max) + " bytes."};
     }
-    return {431, "header_too_large", "The header is too large",
-            "The request header must not exceed " + std::to_string(bounds.header_bytes_max) +
-                " bytes."};
+    return {431, "header_too_large", "The request headers are too large",
+            "The total size of the request headers must not exceed " +
+                std::to_string(bounds.header_bytes_max) + " bytes."};
   }
   if (error == http::error::body_limit) {
     return {

@@ -46,7 +46,7 @@ std::optional<std::string> websocket_problem(const RequestHead& head) {
   }
   constexpr std::size_t key_bytes = 24;  // 16 bytes in base64
   if (!head.websocket_key || head.websocket_key->size() != key_bytes) {
-    return "Sec-WebSocket-Key must be 16 bytes in base64.";
+    return "Sec-WebSocket-Key must be a base64-encoded 16-byte value.";
   }
   return std::nullopt;
 }

@@ -270,7 +270,7 @@ bool Link::send(Text frame) {
     impl_->end(
         LinkEnd::queue_full,
         fmt::format(
-            "the peer is not reading: {} messages ({} bytes in total) are waiting to be sent",
+            "the peer is not keeping up: {} messages ({} bytes in total) are waiting to be sent",
             impl_->out.size(), impl_->out_bytes));
     return false;
   }

@@ -79,8 +79,8 @@ ListenError listen_error(const ServerOptions& options, const Endpoint& endpoint,
       error == asio::error::address_family_not_supported) {
     return {ListenError::Kind::no_such_address,
             what +
-                "the address is not assigned to this machine; specify one of its addresses, or :: "
-                "to listen on all of them"};
+                "the address is not assigned to this machine; specify one of its addresses, or "
+                "\"::\" to listen on all of them"};
   }
   return {ListenError::Kind::other, what + error.message()};
 }

@@ -335,9 +335,9 @@ void Session::respond(Response answer) {
     write_answer(answer, form, bytes);
     if (!answer.valid_until || Loop::now() < *answer.valid_until) break;
     if (!answer.refresh || refreshes == refreshes_max) {
-      answer = problem_answer(503, "too_slow", "The lease expired before the response was sent",
-                              "The node discarded its response because the lease expired before "
-                              "the response could be sent. Try again.");
+      answer = problem_answer(503, "too_slow", "The response became stale before it was sent",
+                              "The response was discarded because this node's lease (as the goose "
+                              "or for a service) expired before it could be sent. Try again.");
     } else {
       // The function is moved out first, because the assignment destroys the answer that holds it.
       const auto refresh = std::move(answer.refresh);
