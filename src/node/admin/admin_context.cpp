@@ -50,7 +50,7 @@ Result refusal_by_core(Outcome outcome, const std::string& what) {
       return goose_was_lost();
     case Outcome::draining:
     case Outcome::change_in_flight:
-      return conflict("change_in_flight", what + "another handover is in progress.");
+      return conflict("change_in_flight", what + "a handover is already in progress.");
     case Outcome::unknown_node:
       return conflict("no_successor", what + "it is an observer or a witness.");
     case Outcome::no_successor:

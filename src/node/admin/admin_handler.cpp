@@ -134,7 +134,7 @@ void AdminHandler::confirm(OnResult on_result) {
   node_.engine.confirm([this, on_result = std::move(on_result)](const Answer& answer) mutable {
     if (answer.outcome == Outcome::too_many) {
       return on_result(
-          unavailable("too_many", "Too many concurrent confirmation requests; try again."));
+          unavailable("too_many", "Too many concurrent ?confirm=quorum requests; try again."));
     }
     const bool holds = answer.outcome == Outcome::in_force && node_.engine.leads(net::Loop::now());
     on_result(holds ? Result{200, status_of(facts_, net::Loop::now())} : not_goose());

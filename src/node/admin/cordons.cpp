@@ -52,7 +52,7 @@ void Cordons::set(const AdminRequest& request, OnResult on_result) {
   if (config.may_lead(*id) != is_cordoned) {
     return on_result(
         in_force(name + (is_cordoned ? " is already cordoned."
-                                     : " is not cordoned and can already become the goose.")));
+                                     : " is not cordoned, so there is nothing to do.")));
   }
   if (is_cordoned && membership::why_not_cordon(config, *id) == Outcome::last_leader) {
     return on_result(conflict("last_leader", name + " is the only voter that can be the goose. "
@@ -94,8 +94,8 @@ void Cordons::cordon_myself(OnResult on_result) {
     const Leadership now = engine_.leadership();
     const bool is_goose_again = now.leader && now.leader->id == me && now.term > term;
     if (!is_goose_again) return std::nullopt;
-    return conflict("no_successor",
-                    "No other node took over, so " + context_.address + " is the goose again.");
+    return conflict("no_successor", "The cordon failed: no other node took over, so " +
+                                        context_.address + " is the goose again.");
   };
   const auto on_timeout = [this] {
     return accepted(context_.address +
@@ -155,7 +155,8 @@ void Cordons::ask_to_note(NodeId id, bool is_cordoned, OnResult on_result) {
     (*answer)(std::move(result));
   };
   if (!call_cordon(node_.peers, id, id, is_cordoned, on_reply))
-    refuse("it is not responding, and a non-voting node must save this change itself.");
+    refuse(
+        "it is not responding. Because it is not a voter, it must be reachable for this change.");
 }
 
 Result Cordons::note_own(const AdminRequest& request) {

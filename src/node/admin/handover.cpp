@@ -45,10 +45,11 @@ std::optional<Result> Handover::why_unfit(NodeId successor) const {
   const auto undone = undone_by(engine_.profiles(), successor);
   const std::vector<NodeId> others = node_.able_voters();
   if (!undone || others.empty() || profile->is_witness) return std::nullopt;
-  return conflict("no_successor", name + " cannot become the goose: it was started without " +
-                                      wire::options_text(*undone) +
-                                      ", so it would immediately hand over to " +
-                                      node_.names.name_of(others.front()) + ".");
+  return conflict("no_successor",
+                  name + " cannot become the goose: it was started without " +
+                      wire::options_text(*undone) +
+                      ", so it cannot run the workload and would immediately hand over to " +
+                      node_.names.name_of(others.front()) + ".");
 }
 
 /// A node that has just started may not campaign before a promise has passed (rule 6). If n1 handed

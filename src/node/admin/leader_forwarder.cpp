@@ -81,7 +81,7 @@ Result LeaderForwarder::in_doubt(const Pending& pending, Result result) {
   const auto problem = problem_in(result);
   return accepted(
       "Contact with the goose was lost after the request was sent, so the change might or might "
-      "not have been applied. The new goose rejected the request: " +
+      "not have been applied. The request was retried, and the new goose rejected it: " +
       (problem ? problem->detail : std::string{"no reason was given."}));
 }
 
@@ -143,15 +143,15 @@ void LeaderForwarder::end() {
     const auto& [id, pending] = *pending_.begin();
     if (pending.request.method == "GET") {
       finish(id, unavailable("no_quorum",
-                             "This node is stopping or restarting and cannot wait for the "
-                             "response; try another node."));
+                             "This node is stopping or restarting and cannot complete the "
+                             "request; try another node."));
     } else if (pending.is_with_goose || pending.may_be_done) {
-      finish(id, accepted("This node is stopping or restarting and cannot wait for the response; "
-                          "check on another node whether the change was applied."));
+      finish(id, accepted("This node is stopping or restarting, and the goose has not confirmed "
+                          "the change; check on another node whether the change was applied."));
     } else {
       finish(id, unavailable("no_goose",
-                             "This node is stopping or restarting and cannot wait for a goose; try "
-                             "another node."));
+                             "This node is stopping or restarting, and no goose has accepted the "
+                             "request; try another node."));
     }
   }
 }

@@ -91,12 +91,13 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
     } else if (engine_.config().removed_by(id) == RemovedBy::operator_) {
       reply(conflict("removed", address + " (ID " + wire::to_text(id) +
                                     ") was removed from the cluster; run `duckduckgoose reset` "
-                                    "there so that it can join as a new node."));
+                                    "on that machine so that it can join as a new node."));
     } else if (!std::holds_alternative<WelcomePeer>(greeting)) {
       reply(in_force(address + " is already in the cluster with ID " + wire::to_text(id) + "."));
     } else if (theirs.cluster != name) {
-      reply(conflict("other_cluster", address + " is configured to join cluster " + theirs.cluster +
-                                          ", but this is cluster " + name + "."));
+      reply(conflict("other_cluster", address + " is configured to join cluster \"" +
+                                          theirs.cluster + "\", but this cluster is named \"" +
+                                          name + "\"."));
     } else {
       link.send(wire::encode(wire::Invite{node_.context.address}));
       const auto outcome = [this, address, id]() -> std::optional<Result> {

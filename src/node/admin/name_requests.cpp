@@ -40,7 +40,7 @@ std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::
   const Instant since = facts.name_exchange.sync().services().at(name.name).at(machine->id).since;
   const Duration left =
       std::max<Duration>(since + supervise::StandAside::aside_time - now, std::chrono::seconds{1});
-  return text + " That machine becomes a spare again within " +
+  return text + " That machine will become a spare again within " +
          wire::format_duration(std::chrono::ceil<std::chrono::seconds>(left)) +
          ", or immediately if you restart its runner (`systemctl restart duckduckgoose@" +
          name.name + "`).";
@@ -117,9 +117,10 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
     const std::string why = wire::trouble_with(shown_name(facts_, *view, net::Loop::now()));
     const std::string more = view->delay > Duration{0} && !why.empty() ? ": " + why : "";
     return on_result(
-        conflict("change_in_flight",
-                 name + " is not currently active on any machine and will be assigned to a spare" +
-                     more + "."));
+        conflict("change_in_flight", name +
+                                         " cannot be moved because it is not currently active on "
+                                         "any machine. It will be assigned to a spare" +
+                                         more + "."));
   }
   std::optional<NodeId> to;
   if (wanted->to) {

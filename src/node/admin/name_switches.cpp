@@ -150,7 +150,8 @@ void NameRequests::await_stop(const std::string& name, Instant until, OnResult o
   if (now >= until || !node_.engine.leads(now))
     return on_result(accepted(name + " is disabled, but might not have stopped yet."));
   if (node_.engine.config().find_disabled(name) == nullptr)
-    return on_result(conflict("enabled", name + " was enabled again before it had stopped."));
+    return on_result(
+        conflict("enabled", name + " was re-enabled by another request before it had stopped."));
   node_.pending.run_at(now + retry_interval, [=, this, on_result = std::move(on_result)]() mutable {
     await_stop(name, until, std::move(on_result));
   });
@@ -174,8 +175,9 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
         on_result(conflict(
             "stale_enable",
             name +
-                " remains disabled because this request might be older than the latest `disable`. "
-                "Check the status, and try again if you still want to enable the service."));
+                " remains disabled because someone might have disabled it again while this request "
+                "was in progress. Check the status, and try again if you still want to enable the "
+                "service."));
       });
 }
 
