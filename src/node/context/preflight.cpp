@@ -56,9 +56,9 @@ std::expected<void, ProcessExit> check(const Settings& settings) {
   return std::unexpected{ProcessExit{
       exit_code::configuration,
       "a shared secret is required because " + why +
-          "; copy /etc/duckduckgoose/secret from another machine in the cluster, or generate the "
-          "first one with `duckduckgoose secret /etc/duckduckgoose/secret`; on an isolated test "
-          "network, you can add --insecure instead" +
+          "; copy /etc/duckduckgoose/secret from another machine in the cluster, or, for a new "
+          "cluster, generate it with `duckduckgoose secret /etc/duckduckgoose/secret`; on an "
+          "isolated test network, you can add --insecure instead" +
           or_else}};
 }
 
@@ -184,7 +184,7 @@ std::optional<std::string> why_alone(const Settings& settings, const Record& rec
   }
   if (!is_loopback_address(config.members.front().address)) return std::nullopt;
   return "--join is not set, and other machines cannot join this node's single-node cluster "
-         "because it has a loopback address; " +
+         "because the node has a loopback address; " +
          *settings.needs_cluster;
 }
 
