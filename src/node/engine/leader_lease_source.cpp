@@ -81,8 +81,8 @@ supervise::DriverContext driver_context_of(const Context& context) {
                     .begin = "become the goose",
                     .stays_away = "this node will remain a duck",
                     .nobody_else = "no other node can be the goose",
-                    .has_started = "its node is starting",
-                    .was_late = "its node could not stay the goose"}};
+                    .has_started = "this node is starting",
+                    .was_late = "this node could not renew its lease as the goose"}};
 }
 
 }  // namespace duckduckgoose::node
