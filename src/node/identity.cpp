@@ -136,9 +136,10 @@ bool Identity::met_at_own_address(NodeId who, const std::string& local) {
   context_.slot.reset();
   move_to(wire::to_text(wire::Address{context_.settings.listen, context_.settings.port}));
   reached_at(local);
-  context_.log.info("address", before + " now belongs to another node; advertising " +
-                                   context_.address +
-                                   " until this node finds out which --join address is its own");
+  context_.log.info("address",
+                    "this node's address " + before + " now points to another node; advertising " +
+                        context_.address +
+                        " instead until this node determines which --join address is its own");
   return true;
 }
 

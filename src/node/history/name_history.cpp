@@ -162,8 +162,9 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
       .term = term,
       .token = *name.token,
       .from = now - milliseconds{name.since_ms.value_or(0)},
-      .cause =
-          longer ? "the service was already there when a new goose was elected" : last.why.second,
+      .cause = longer ? "the service was already active when a new goose was elected; the original "
+                        "cause is unknown"
+                      : last.why.second,
       .cause_code = longer ? "earlier" : std::string{last.why.first},
       .because = longer ? std::nullopt : std::exchange(last.because, std::nullopt)};
   if (longer) {
@@ -190,7 +191,7 @@ void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& t
       std::ranges::find(name.waiting, id, &wire::WaitingNode::id) != name.waiting.end();
   last.ended = turn.until;
   if (turn.until && !turn.is_guess("until")) {
-    last.why = {"free", "the service had been down since it stopped on " + machine};
+    last.why = {"free", "the service was not active on any machine; it last ran on " + machine};
     return;
   }
   last.why = {"silent", machine + " stopped responding"};

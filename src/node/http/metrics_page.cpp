@@ -33,8 +33,8 @@ void show_state(wire::MetricsWriter& out, const wire::Status& status, Duration l
   }
   if (status.goose) {
     out.gauge("duckduckgoose_work_is_done",
-              "0 if the goose was started without a command, hook or virtual IP that other nodes "
-              "have.")
+              "0 if a command, hook or virtual IP is configured on other nodes but not on the "
+              "goose, and is therefore not active.")
         .add(!status.undone);
   }
   if (status.token) {
@@ -166,8 +166,8 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   });
   each(wire::name_expects_spare, wire::expects_spare);
   each({"duckduckgoose_name_settings",
-        "Hash of the service's kind, virtual IPs and takeover delay; it should be the same on all "
-        "machines."},
+        "Hash of the service's type (such as UNIT= or CMD=), virtual IPs and takeover delay; it "
+        "should be the same on all machines."},
        [](const auto& it) {
          return it.job.empty() ? std::nullopt
                                : std::optional{wire::hash_of(wire::identity_in(it.job))};
@@ -177,8 +177,8 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
     out.add(1, {{"name", name}, {"state", std::string{wire::word_of(runner.status.state)}}});
   }
   out.counter("duckduckgoose_name_failures_total",
-              "Number of times the service started failing on this machine since its runner "
-              "connected to this node.");
+              "Number of times the service has entered the failing state on this machine since "
+              "its runner connected to this node.");
   for (const auto& [name, runner] : runners) out.add(exchange.failures_of(name), {{"name", name}});
 }
 

@@ -66,7 +66,7 @@ constexpr std::string_view paths =
 /readyz          200 when this node is ready, so that a rolling restart can continue
 /readyz/command  like /readyz, but 503 while the command is starting or failing here
 /metrics         Prometheus metrics
-/members         all nodes; POST invites one
+/members         all nodes; POST invites a new node to join
 /members/ID      DELETE removes a node
 /history         recent leadership changes seen by this node
 /events          a stream of all changes
@@ -82,10 +82,12 @@ POST:
 )";
 
 constexpr std::string_view paths_of_names = R"(
-/names           all services, with their active machines and states
-/names/NAME/...  status, goose, duck, hold and handover as above, for one service;
-                 running: 200 if the service is running here and has passed its health check;
-                 disable, enable (POST): stop the service on all machines, or let it run again
+Services:
+/names               all services, with their active machines and states
+/names/NAME/running  200 if the service is running here and has passed its health check
+/names/NAME/disable  POST stops the service on all machines
+/names/NAME/enable   POST lets a disabled service run again
+/names/NAME/...      /status, /goose, /duck, /hold and /handover as above, for one service
 )";
 
 }  // namespace

@@ -276,9 +276,8 @@ net::Response StatusEndpoints::confirmed_status(const Result& result) const {
   answer.valid_until = claim_ends(engine_, now);
   if (answer.valid_until) {
     answer.refresh = [] {
-      return response_of(
-          unavailable("no_quorum",
-                      "This node's lease as the goose expired before the response could be sent."));
+      return response_of(unavailable(
+          "no_quorum", "This node's leader lease expired before the response could be sent."));
     };
   }
   return answer;

@@ -27,7 +27,8 @@ void NameLog::update(const names::NameAgent& agent, Duration promise, Instant no
     if (!is_new && turn.is_alone && !before->second.is_alone) {
       log_.repeat(LogLevel::warn, "name_alone", "name " + name,
                   "the runner for " + name +
-                      " disconnected, so the service might still be running on this machine",
+                      " disconnected without confirming that the service had stopped; the service "
+                      "might still be running on this machine",
                   now);
     }
   }
@@ -38,7 +39,7 @@ void NameLog::log_arrival(const std::string& name, const names::NameAgent::Entry
                           Instant now) {
   const bool went_on = entry.offered == Instant{};  // no goose has given it to this start
   std::string what = " is on this machine now";
-  if (entry.late) what += " because no other machine is known to be running it";
+  if (entry.late) what += ", without a handover: no other machine is known to be running it";
   if (went_on) what = " is still on this machine: it kept running while the node was down";
   log_.repeat(LogLevel::info, "name_came", "name " + name, name + what, now);
 }

@@ -210,8 +210,8 @@ std::optional<std::string> RunnerServer::why_not(const net::LocalConnection& soc
   if (user && user == net::owner_of(file)) return std::nullopt;
   if (!user) {
     return "the node cannot identify the runner's user, so only root can run " + name +
-           " on this machine; to allow the owner of " + file +
-           " too, set PrivateUsers=no with `systemctl edit duckduckgoose`";
+           " on this machine; to let the owner of " + file +
+           " run it too, set PrivateUsers=no with `systemctl edit duckduckgoose`";
   }
   return "user " + std::to_string(*user) + " is not allowed to run service " + name +
          " on this machine; only root, the node's user and the owner of " + file + " can run it";

@@ -101,7 +101,7 @@ function drawCommands(state, all) {
     ...disabled.map((it) => [`Enable ${it}`, `duckduckgoose enable ${quoted(it)} ${node}`]),
     hasServices && ["Check all machines for problems", `duckduckgoose status --all ${node}`],
     state.voters > 1 && ["Make another machine the goose", `duckduckgoose handover ${node}`],
-    ["Add a machine (run this on it)", commandToAdd(state)],
+    ["Add a machine (run on the new machine)", commandToAdd(state)],
     ["Show the history from all machines", `duckduckgoose history --since 24h ${node}`],
     ["Show the status in a terminal", `duckduckgoose status ${node}`],
   ]));

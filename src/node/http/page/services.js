@@ -113,9 +113,11 @@ function judged(service) {
     failed.length > 0 && ["bad", "has", `a failed runner on ${listed(failed)}`,
                           others.find((it) => it.role === "failed").why],
     service.differs && ["bad", "is", "configured inconsistently",
-                        "the virtual IP, takeover delay or kind of service varies by machine"],
+                        "the virtual IP, takeover delay or service type (such as UNIT= or CMD=) " +
+                        "differs between machines"],
     phase !== "down" && spares.length === 0 && needsSpare && ["warn", "has", "no spare",
-      waiting.length > 0 ? "the cluster would lose its quorum if the active machine failed"
+      waiting.length > 0
+        ? "if the active machine failed, the cluster would lose its quorum and could not fail over"
         : "no other machine is ready to take over"],
   ].filter(Boolean);
   return { ...service, phase, status, look, others, spares, findings };

@@ -33,7 +33,7 @@ function survival(state) {
                         "fails, the cluster loses its quorum."]);
   }
   if (state.undone && state.goose) {
-    lines.push(["bad", "The workload is not fully running: the goose was started " +
+    lines.push(["bad", "Some or all of the workload is not running: the goose was started " +
                        `without ${listed(state.undone.map(optionOf))}, unlike other nodes.`]);
   }
   if (state.vip_trouble) lines.push(["bad", `Virtual IP problem: ${state.vip_trouble}.`]);
