@@ -99,7 +99,8 @@ void NodeInstance::join(const membership::AskTargets& ask) {
   const Settings& settings = context_.settings;
   const std::string unreachable = context_.is_secluded
                                       ? "this node is listening on " + settings.listen +
-                                            ", which other machines cannot reach; add --listen ::"
+                                            ", which other machines cannot reach; add --listen :: "
+                                            "to listen on all interfaces"
                                       : std::string{};
   identity_.founds(ask.bootstrap);
   membership::Discovery discovery{record().node, ask, settings.advertise};

@@ -59,13 +59,13 @@ RefusePeer other_cluster(const wire::Hello& mine, const wire::Hello& theirs) {
 /// There the other machine would only reach itself.
 RefusePeer leads_nowhere(const std::string& mine, const std::string& theirs) {
   constexpr std::string_view message =
-      "{} address is {}, which other machines cannot reach; add --advertise HOST:PORT {}";
+      "{} address is {}, which other machines cannot reach; add --advertise HOST:PORT on {}";
   if (is_loopback_address(mine)) {
-    return {.to_peer = fmt::format(message, "the peer's", mine, "there"),
-            .here = fmt::format(message, "this node's", mine, "here")};
+    return {.to_peer = fmt::format(message, "the peer's", mine, "the peer"),
+            .here = fmt::format(message, "this node's", mine, "this node")};
   }
-  return {.to_peer = fmt::format(message, "this node's", theirs, "here"),
-          .here = fmt::format(message, "the peer's", theirs, "there")};
+  return {.to_peer = fmt::format(message, "this node's", theirs, "this node"),
+          .here = fmt::format(message, "the peer's", theirs, "the peer")};
 }
 
 }  // namespace
@@ -110,8 +110,8 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart
         .code = Close::refused,
         .to_peer = "this address now belongs to a different node, with ID " + wire::to_text(id),
         .here =
-            "the peer is trying to reach an earlier node that had this node's address; this will "
-            "stop once the goose has replaced the earlier node",
+            "the peer is trying to reach the node that previously had this node's address; it will "
+            "stop trying once the goose has replaced the old node",
         .is_passing = true};
   }
   const bool joins = mine.cluster_id.has_value() != theirs.cluster_id.has_value();

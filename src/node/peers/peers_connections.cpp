@@ -105,7 +105,7 @@ void Peers::secrets_changed(const Names& names) {
   }
   if (!cut.empty()) {
     log_.warn("secret", "rejecting connections from " + duckduckgoose::joined(cut) +
-                            ": the secret in use there was removed from this node's secret file; "
+                            ": their secret has been removed from this node's secret file; "
                             "put the old secret back until every machine has the new one");
   }
   for (const auto& [serial, connection] : connections_) {

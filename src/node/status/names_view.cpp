@@ -292,7 +292,8 @@ wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::SharedN
   if (!why_nowhere.empty()) status.cause = why_nowhere;
   if (!entry.goose || !why_nowhere.empty()) return status;
   if (entry.goose->id == status.id) {
-    status.cause = "its command on " + status.address + " has just exited or has not started yet";
+    status.cause =
+        "the service's command on " + status.address + " has just exited or has not started yet";
     return status;
   }
   status.token = entry.token;

@@ -158,7 +158,7 @@ std::string too_old_text(const StatusInputs& facts) {
   }
   if (too_old.empty()) return {};
   return "; upgrade " + facts.names.names_of(too_old) +
-         ": an older voter adds no fault tolerance while a service is disabled";
+         ", because voters on an older version add no fault tolerance while a service is disabled";
 }
 
 /// What happens to the cluster if whole hosts fail.
