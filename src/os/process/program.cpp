@@ -132,13 +132,13 @@ std::string split_path_in(const std::string& text) {
 /// Says why a shell will not run a script, because the shell itself only says "not found".
 void explain(const std::string& text) {
   if (text.contains('\r')) {
-    say("a shell command has Windows line endings, which the shell treats as part of the command; "
-        "save the file that defines the command with Unix line endings");
+    say("a command contains a carriage return, which the shell does not treat as a line ending; "
+        "convert the file that defines it from Windows line endings to Unix line endings");
   }
   if (const std::string path = split_path_in(text); !path.empty()) {
     say(message_of(path,
-                   "contains a space, so the shell splits it into separate words; quoting the "
-                   "whole setting does not help, so use: exec \"" +
+                   "contains a space, so the shell splits it into separate words; quotes around "
+                   "the entire command do not prevent this, so change the command to: exec \"" +
                        path + "\"" + text.substr(path.size())));
   }
   for (const std::string& word : programs_in(text)) {
