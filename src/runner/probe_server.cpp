@@ -57,7 +57,7 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   const auto gauge = [&](const wire::Metric& metric, bool value) {
     out.gauge(metric).add(value, {{"name", name_}});
   };
-  out.gauge("duckduckgoose_build_info", "Version of the running binary; always 1.")
+  out.gauge("duckduckgoose_build_info", "Always 1; the label holds the DuckDuckGoose version.")
       .add(1, {{"version", store::program_version}});
   gauge(wire::name_is_goose, it.has_lease);
   gauge(wire::name_healthy, !it.has_trouble);

@@ -66,7 +66,7 @@ void RunnerProcess::start() {
   log_.info("start", "duckduckgoose " + std::string{store::program_version} +
                          " is starting the runner for service " + settings_.name);
   log_.info("containment",
-            "containment for child processes: " +
+            "process containment method (--contain) for the service's command and hooks: " +
                 std::string{os::to_text(settings_.job->programs.containment.level())});
   if (const auto port =
           settings_.external_store ? settings_.external_store->probe_port : std::nullopt) {
@@ -110,7 +110,10 @@ void RunnerProcess::begin() {
     start_socket_.emplace(loop_, settings_.start_socket, [this] { return may_start_unit(); });
     const std::string why = start_socket_->listen();
     if (!why.empty()) {
-      log_.warn("name", why + "; the unit can now start only if it has network access to the node");
+      log_.warn("name",
+                why +
+                    "; without this socket, the service's systemd unit can start only if it can "
+                    "reach the node over the network");
     }
   }
   if (!settings_.active_socket.empty()) {
@@ -179,7 +182,8 @@ supervise::LogVocabulary RunnerProcess::words() const {
           .nobody_else = "no other machine can take over " + name,
           .has_started = "its runner is starting",
           .was_late = "this machine could not renew its lease on " + name,
-          .last_hook = settings_.uses_library ? "the library's stop request" : settings_.last_hook};
+          .last_hook =
+              settings_.uses_library ? "the command's switch to standby" : settings_.last_hook};
 }
 
 std::vector<std::string> RunnerProcess::environment() const {

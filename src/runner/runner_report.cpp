@@ -59,18 +59,18 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
                                    Instant now) {
   using enum names::ServiceState;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
-  if (facts.is_stopping) return {aside, "its runner is stopping"};
+  if (facts.is_stopping) return {aside, "the runner is stopping"};
   const bool is_aside = supervisor.aside().refuses_lease(now);
   const std::string not_ready = why_not_ready(facts);
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
-  if (!supervisor.is_clean()) return {aside, "its runner " + facts.driver.cleanup_text()};
-  if (is_aside) return {aside, "the keeper (watchdog process) of its runner is not responding"};
+  if (!supervisor.is_clean()) return {aside, "the runner " + facts.driver.cleanup_text()};
+  if (is_aside) return {aside, "the runner's keeper (watchdog process) is not responding"};
   if (!not_ready.empty()) {
     return {aside, not_ready + supervise::output_hint(facts.ready_check->last_line())};
   }
   const supervise::RecentFailure failure = supervisor.aside().distrust();
   if (now >= failure.until) return {waiting};
-  return {waiting, "the service failed on this machine in the last 10 min: " + failure.why()};
+  return {waiting, "the runner saw the service fail in the last 10 min: " + failure.why()};
 }
 
 /// Why the runner is not healthy. Kubernetes then restarts its container, which people can see. A

@@ -204,7 +204,8 @@ std::string StoreLeaseSource::trouble() const {
   if (!poller_->are_writes_lost()) return {};
   const bool is_script = place.starts_with("script:");
   return place +
-         " is not updating the lease record, even though no other machine is writing to it" +
+         " is not saving this runner's updates to the lease record, even though no other machine "
+         "is writing to it" +
          (is_script ? "; test the script with `duckduckgoose try-elector " + place + "`" : "");
 }
 
