@@ -13,8 +13,8 @@ namespace duckduckgoose::store {
 namespace {
 
 constexpr std::string_view held_text =
-    "A state file was saved here. If the file `record` is missing, it has been lost.\n"
-    "In that case, run `duckduckgoose reset` so that this node can rejoin as a new node.\n";
+    "This directory should contain the node's state file, `record`. If that file is missing,\n"
+    "run `duckduckgoose reset` so that this node can rejoin as a new node.\n";
 constexpr std::string_view cordon_text =
     "This node is cordoned: it cannot be the goose until you run `duckduckgoose uncordon`.\n";
 
