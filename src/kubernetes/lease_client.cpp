@@ -114,7 +114,9 @@ void LeaseClient::create(const LeaseRecord& record, OnEnd on_end) {
               if (response->status == 201 || exists) return on_end(std::nullopt);
               if (response->status != 403) return on_end(error_of(*response, attempt("create")));
               ApiError error = missing();
-              error.message += ", or add the verbs update and create to this pod's Role";
+              error.message +=
+                  ", or add the `update` and `create` verbs to this pod's Role so that the pod can "
+                  "create the Lease";
               on_end(std::move(error));
             });
 }

@@ -25,7 +25,8 @@ void LeaseStore::read(OnRead on_read) {
   requests_.read([this, on_read = std::move(on_read)](auto result) {
     if (result && result->version.empty() && !may_create_) {
       result = std::unexpected{requests_.missing()};
-      result.error().message += ", or start a runner that can create it";
+      result.error().message +=
+          ", or start `duckduckgoose run` in a pod that is allowed to create the Lease";
     }
     if (!result) {
       note_failure(result.error());

@@ -149,10 +149,10 @@ Decision decide_start(const Record& record, const Start& start) {
   if (!start.init && !start.loopback_only) {
     return refuse(
         RefuseReason::settings,
-        "this node has no cluster, and does not create one automatically because other machines "
-        "can reach it; either run `duckduckgoose init` once on the first node and start the others "
-        "with --join HOST:PORT pointing to it, or start every node with the same --join A,B,C and "
-        "--expect 3");
+        "this node is not in a cluster yet, and it listens on a non-loopback address, so it "
+        "will not create one automatically; either run `duckduckgoose init` once on the first node "
+        "and start the others with --join HOST:PORT pointing to it, or start every node with the "
+        "same --join A,B,C and --expect 3");
   }
   return FoundAlone{name};
 }

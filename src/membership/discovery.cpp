@@ -63,7 +63,7 @@ Sorted sort(const Record::Node& me, const AskTargets& ask, const std::vector<Hea
       sorted.waits.push_back(with_reason(answer.target, "not in a cluster yet"));
       sorted.has_fresh = true;
     } else if (!is_joinable(me, answer.config)) {
-      sorted.waits.push_back(with_reason(answer.target, "its cluster has never had a goose"));
+      sorted.waits.push_back(with_reason(answer.target, "its cluster has not elected a goose yet"));
     } else if (is_abandoned(answer, ask.left, heard)) {
       sorted.waits.push_back(with_reason(answer.target, "its cluster has no voters left"));
     } else {
@@ -112,8 +112,8 @@ std::optional<std::string> why_not(const BootstrapConfig& ours, const Record::No
                                    const TargetAnswer& answer) {
   if (answer.node.id == me.id) return std::nullopt;
   if (answer.cluster.id != ClusterId{}) {
-    return answer.config.stamp.term == Term{} ? "its cluster has never had a goose"
-                                              : "its cluster has no voters left";
+    return answer.config.stamp.term == Term{} ? "already in a cluster that has never had a goose"
+                                              : "already in a cluster that has no voters left";
   }
   const std::optional<BootstrapConfig>& theirs = answer.bootstrap;
   if (!theirs) return "started without --expect " + std::to_string(ours.slots.size());
@@ -215,22 +215,22 @@ std::variant<std::vector<Founder>, std::string> Discovery::roster() const {
     for (const Founder& it : founders) {
       if (it.node.id != me_.id) seen.push_back(it.slot);
     }
-    return joined(missing) + (seen.empty() ? "" : "; found: " + joined(seen));
+    return "missing: " + joined(missing) + (seen.empty() ? "" : "; found: " + joined(seen));
   }
   std::ranges::sort(founders, {}, &Founder::slot);
   for (std::size_t i = 0; i < founders.size(); ++i) {
     for (std::size_t j = 0; j < i; ++j) {
       if (founders[i].node.id == founders[j].node.id)
-        return "one node, because " + founders[j].slot + " and " + founders[i].slot +
+        return founders[j].slot + " and " + founders[i].slot +
                " in --join point to the same node; list each node once";
     }
   }
   if (std::ranges::find(founders, me_.id, [](const Founder& it) { return it.node.id; }) ==
       founders.end())
-    return "this node's address in --join " + joined(bootstrap.slots) +
-           "; add it to the list or set --advertise";
+    return "none of the addresses in --join (" + joined(bootstrap.slots) +
+           ") points to this node; add its address to the list or set --advertise";
   if (std::ranges::none_of(founders, [](const Founder& it) { return it.node.may_lead; }))
-    return std::string{"a node that can be the goose (all of them are witnesses)"};
+    return std::string{"all the nodes in --join are witnesses, so none can become the goose"};
   return founders;
 }
 
@@ -273,7 +273,7 @@ Choice Discovery::decide() {
   auto found = roster();
   if (const auto* why = std::get_if<std::string>(&found)) {
     return AskAgain{"is waiting for all " + number + " nodes to create cluster " + ask_.cluster +
-                    " (it found no existing cluster to join); missing: " + *why};
+                    " (it found no existing cluster to join); " + *why};
   }
   auto& founders = std::get<std::vector<Founder>>(found);
   if (founders == before && !has_new_target_) {

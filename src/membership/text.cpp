@@ -98,10 +98,10 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
     case Why::dead_is_replaced:
       return silence + ", and another node can take its place";
     case Why::dead_are_many:
-      return silence + "; another voter is also down, and no nodes can replace them";
+      return silence + "; another voter is also down, and no replacement nodes are available";
     case Why::dead_leaves_even:
       return silence +
-             ", and no node can take its place; without it, the number of voters is odd again";
+             ", and no node can take its place; removing it restores an odd number of voters";
     case Why::host_is_fatal:
       return silence +
              ", and keeping it as a voter would reduce the number of host failures that the "
@@ -109,7 +109,7 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
     case Why::vote_moves:
       return move_text(quorum, id, names);
     case Why::address_is_new:
-      return "it is now responding there";
+      return "the node is now responding at the new address";
   }
   std::unreachable();
 }

@@ -177,8 +177,9 @@ void find_undone_work(const Evidence& it, Findings& found) {
               best->address};
   }
   found.add("work_undone", it.goose->name,
-            "is the goose but was started without settings that other nodes have (" +
-                wire::options_text(undone) + "), so the corresponding workload is not running",
+            "is the goose but is not running everything that other nodes are configured to run: it "
+            "was started without " +
+                wire::options_text(undone),
             remedy);
 }
 

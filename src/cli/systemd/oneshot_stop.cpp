@@ -48,7 +48,7 @@ std::string why_work_remains(const Unit& unit, const UnitProperties& state) {
   const bool is_runtime = value_of(state, "UnitFileState") == "masked-runtime";
   // For an instance, it might be the template that is masked.
   const std::string file = std::filesystem::path{value_of(state, "FragmentPath")}.filename();
-  return advice("is masked and skipped its ExecStop=",
+  return advice("is masked and its ExecStop= did not run",
                 fmt::format("run `systemctl unmask {}{}`", is_runtime ? "--runtime " : "",
                             file.ends_with("@.service") ? shell_word(file) : word));
 }

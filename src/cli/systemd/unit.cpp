@@ -62,8 +62,8 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
   if (has_delay) return {};
   return id +
          " has no long-running process, so failover must wait for its ExecStop= to finish; set "
-         "DUCK_TAKEOVER_DELAY (--takeover-delay) to longer than the unit takes to start and stop, "
-         "for example DUCK_TAKEOVER_DELAY=30s";
+         "DUCK_TAKEOVER_DELAY (--takeover-delay) to more than the time the unit takes to start and "
+         "stop, for example DUCK_TAKEOVER_DELAY=30s";
 }
 
 bool is_after(const UnitProperties& unit, const UnitProperties& other) {

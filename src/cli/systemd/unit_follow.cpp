@@ -178,7 +178,8 @@ class UnitFollower {
     if (it.may_run || !is_leaving_ || it.group.is_empty()) return;
     it.may_run = true;
     if (std::exchange(it.has_leftovers, true)) return;
-    print_error("waiting for the processes that " + it.unit.name + " left in its control group");
+    print_error("waiting for leftover processes in the control group of " + it.unit.name +
+                " to exit");
   }
 
   Duration poll_interval() {

@@ -74,7 +74,7 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
     std::string cluster = id.substr(postgresql.size(), id.rfind('.') - postgresql.size());
     if (const auto dash = cluster.find('-'); dash != std::string::npos) cluster[dash] = '/';
     return "is enabled by /etc/postgresql/" + cluster +
-           "/start.conf; change that file to `manual` and run `systemctl daemon-reload`";
+           "/start.conf; set the mode in that file to `manual` and run `systemctl daemon-reload`";
   }
   if (state == "enabled-runtime") {
     return fmt::format(
@@ -105,8 +105,8 @@ void add_notes_on_copies(const std::string& name, const UnitProperties& unit,
   for (const std::string& other : services_of(unit)) {
     if (other == name) continue;
     notes.push_back(fmt::format(
-        "{0} is also listed in the service {1}, so it would run twice if a runner for {1} started "
-        "on another machine; if {2}/{1} is a backup copy, move it elsewhere",
+        "{0} is also listed in {2}/{1}, so it could run on two machines at once if service {1} is "
+        "ever started; if that file is a backup copy, move it to another directory",
         value_of(unit, "Id"), other, os::names_folder));
   }
 }
@@ -153,8 +153,8 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   if (const std::string how = how_to_disable(unit, starters); !how.empty()) {
     notes.push_back(
         id + " " + how +
-        "; otherwise, the unit would start at boot and run on two machines at once if "
-        "duckduckgoose ever stopped managing it (after a typo in names.d, or an uninstall)");
+        "; otherwise, if duckduckgoose ever stops managing the unit (after a typo in names.d or an "
+        "uninstall), it will start at boot and run on two machines at once");
   }
   if (!others.empty()) {
     notes.push_back(
@@ -189,9 +189,8 @@ std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
            "add it back to UNIT=, or disable the service's runner";
   }
   if (is_oneshot(state) == unit.is_oneshot) return {};
-  return unit.name +
-         " has changed its Type= or RemainAfterExit=, which affects how it must be stopped; "
-         "restart the service's runner";
+  return "the Type= or RemainAfterExit= setting of " + unit.name +
+         " has changed, which affects how the unit must be stopped; restart the service's runner";
 }
 
 UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
