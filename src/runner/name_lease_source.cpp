@@ -289,9 +289,11 @@ std::vector<std::string> NameLeaseSource::variables() const {
     variables.push_back("DUCK_ID=" + wire::to_text(node_hello_->id));
     variables.push_back("DUCK_CLUSTER=" + node_hello_->cluster);
   }
-  variables.push_back("DUCK_CAUSE=" + (runner_.is_late()
-                                           ? "no other machine holds a lease on " + settings_.name
-                                           : "the previous machine released " + settings_.name));
+  // A lease that has expired is not always marked as late, so neither text can claim a release.
+  variables.push_back("DUCK_CAUSE=" +
+                      (runner_.is_late()
+                           ? "no other machine holds a lease on " + settings_.name
+                           : "the previous lease on " + settings_.name + " has ended"));
   return variables;
 }
 

@@ -99,6 +99,7 @@ class RestartPolicy {
   /// The failed checks in words: "failure 1 of 3 before failover". During a start the text adds how
   /// long checks may fail.
   [[nodiscard]] std::string failed_checks_text(Instant now) const {
+    if (failed_checks_ > checks_max_) return "it keeps failing";
     return "failure " + std::to_string(failed_checks_) + " of " + std::to_string(checks_max_) +
            (is_starting(now)
                 ? ", but there is no failover during the first " +
