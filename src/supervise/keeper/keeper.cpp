@@ -22,8 +22,8 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  return "; the limit for a stall is only " + to_text(leader_hang_timeout(last->promise)) +
-         "; to raise this limit, increase the election timeout (currently " +
+  return "; the timeout for a response is only " + to_text(leader_hang_timeout(last->promise)) +
+         "; to allow more time, increase the election timeout (currently " +
          to_text(last->promise) + ") with `duckduckgoose set promise`";
 }
 
