@@ -106,12 +106,12 @@ class Death(RunTest):
         first.process.kill()
         new = self.until_one_goose(rest)
         self.assert_dead(command, daemon)
-        self.assertIn(f"on-duck {first.address} lost its keeper\n", self.book.read_text())
+        cause = f"{first.address} lost its keeper (watchdog process)"
+        self.assertIn(f"on-duck {cause}\n", self.book.read_text())
         self.assertEqual(new.status()["cause_code"], "unguarded")
-        self.assertEqual(new.status()["cause"],
-                         f"{first.address} lost its keeper and handed over to {new.address}")
+        self.assertEqual(new.status()["cause"], f"{cause} and handed over to {new.address}")
         harness.until("the node has stopped", lambda: not processes.exists(node))
-        self.assert_says(first, "killed all processes of the goose")
+        self.assert_says(first, "this node killed all of the workload's processes")
 
     def test_of_the_keeper_when_killing_takes_longer_than_the_grace(self):
         self.goose_meets(lambda goose: goose.process.kill(), "--grace", "0ms")

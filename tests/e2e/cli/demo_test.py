@@ -85,7 +85,7 @@ class Demo(unittest.TestCase):
         gap = re.search(r"failover from node 1 to node (\d) took (\d+) ms\n$", out)
         self.assertIsNotNone(gap, out)
         self.assertIn(gap[1], "23")
-        self.assertIn("node 1 died and its keeper notified the voters", out)
+        self.assertIn("node 1 died and its keeper (watchdog process) notified the voters", out)
         self.assertNotIn("\x1b", out)
         pids = list(map(int, re.findall(r"\(PID (\d+)\)\n", out)))
         self.assertEqual(len(pids), 3, out)

@@ -39,7 +39,7 @@ class ElectorTest(RunTest):
         first = self.run_one(lease, options=options)
         pids = self.started()
         second = self.run_one(lease)
-        harness.until("it waits", lambda: "waiting for mail, which is on" in second.words())
+        self.assert_says(second, "waiting as a spare for mail, which is on")
         return first, second, pids
 
     def test_first_start_ever_takes_one_wait(self):
@@ -58,7 +58,7 @@ class ElectorTest(RunTest):
         self.assertEqual(first.wait(), 0, first.words())
         self.run_one(runner=first)
         pids = self.started(2)
-        harness.until("it waits", lambda: "waiting for mail, which is on" in first.words())
+        self.assert_says(first, "waiting as a spare for mail, which is on")
         kill(second.pid())
         self.started(3)
         self.assertFalse(any(map(alive, pids)))
@@ -120,7 +120,8 @@ class ElectorTest(RunTest):
     def test_warns_of_a_store_that_drops_each_write(self):
         self.store.drops_writes = True
         runner = self.run_one(SHORT)
-        self.assert_says(runner, "is not updating the lease record, even though no other machine")
+        self.assert_says(runner, "is not saving this runner's updates to the lease record, even "
+                                 "though no other machine")
         self.assertRegex(runner.words(), "level=warn.*duckduckgoose try-elector script:")
         self.store.drops_writes = False
         self.started()

@@ -115,7 +115,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
         for events in all_events:
             name, state = next(events)
             self.assertEqual((name, state["goose"]), ("state", None))
-            self.assertIn("No machine is running mail or waiting to run it", state["cause"])
+            self.assertIn("no machine is running mail or waiting to run it", state["cause"])
         for node in nodes[:2]:
             self.runners.append(fake_runner.FakeRunner(self.book, node, "mail"))
             harness.until("mail has a machine", lambda: self.book.holder("mail"))

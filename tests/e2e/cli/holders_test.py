@@ -58,7 +58,8 @@ class HoldersTest(fake_runner.FakeRunnersTest):
             dead.node.kill()
             found = self.holder(but=dead)
             self.assertNotEqual(found.node, dead.node)
-            self.assert_says(found.node, "because no other machine has claimed it")
+            self.assert_says(found.node,
+                             "without a handover: no other machine is known to be running it")
             dead.node.start(DUCK_PROMISE="2s")
             self.until_voters(nodes, 3)
             self.wait_for("mail", dead.node)

@@ -57,8 +57,9 @@ class Hooks(RunTest):
         fine = self.node().start("--on-goose", f"echo {script}; [ -e /bin/sh ]")
         self.assert_says(fine, "the on-goose hook succeeded")
         self.assertNotIn("Windows", fine.words())
-        self.assert_says(self.node().start("--on-goose", "true\r"),
-                         "a shell command has Windows line endings")
+        inline = self.node().start("--on-goose", "true\r")
+        self.assert_says(inline, "a command contains a carriage return")
+        self.assert_says(inline, "from Windows line endings to Unix line endings")
 
     def test_with_a_blank_in_their_path_are_explained(self):
         script = pathlib.Path(self.folder, "Media Server", "warm up")
@@ -66,7 +67,8 @@ class Hooks(RunTest):
         script.write_text("#!/bin/sh\n")
         script.chmod(0o755)
         node = self.node().start("--on-goose", f"{script} --now")
-        self.assert_says(node, f'are stripped); use: exec "{script}" --now')
+        self.assert_says(node, "contains a space, so the shell splits it")
+        self.assert_says(node, f'change the command to: exec "{script}" --now')
 
     def test_on_duck_runs_after_a_hold_and_before_a_handover(self):
         """No node becomes the goose before the hold is over."""
@@ -89,7 +91,8 @@ class Hooks(RunTest):
         os.kill(first.pid(), signal.SIGKILL)
         self.until_one_goose(rest)
         self.assertGreater(time.monotonic() - began, 2, "nothing was released early")
-        self.assert_says(first, "the on-duck hook failed (exit code 1); check this machine")
+        self.assert_says(first, "the on-duck hook failed (exit code 1), so the workload might not "
+                                "have stopped completely; check this machine")
 
     def test_on_goose_that_fails_makes_another_node_the_goose(self):
         hooks = ["--on-goose", self.hook('echo "up $DUCK_ID" >>$BOOK; [ ! -e $BOOK.fail ]')]
@@ -245,7 +248,7 @@ class OnDuck(RunTest):
         last = self.until_one_goose(nodes)
         code, out, err = last.command("handover")
         self.assertEqual(code, 1, out)
-        self.assertIn("all of them are standing aside", err)
+        self.assertRegex(err, "no eligible voter is reachable.* had a failure")
         last.kill()
         harness.until("no node is the goose, and each says why", lambda: have_failed(2) and not any(
                it.status()["goose"] for it in nodes if it.runs()))
@@ -303,7 +306,8 @@ class OnDuck(RunTest):
         node.process.kill()
         # The node waits 20 ms for the death of the hook. A busy machine may need longer.
         self.assert_says(node, "the on-duck hook failed (")
-        self.assertRegex(node.words(), r"failed \(it (was killed after 500 ms|could not be killed)")
+        self.assertRegex(node.words(),
+                         r"failed \(it (timed out and was killed after 500 ms|could not be killed)")
 
     def test_runs_at_the_start_after_keeper_and_node_were_killed(self):
         node = self.node().start(*self.hooks("echo down >>$BOOK"))

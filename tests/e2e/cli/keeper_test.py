@@ -107,7 +107,7 @@ class Keeper(harness.ClusterTest):
         old = self.goose_of(nodes)
         kill_node(old, signal.SIGSTOP)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
-        self.assert_says(old, "the goose is killed after a stall of 225ms")
+        self.assert_says(old, "the timeout for a response is only 225ms")
         self.assert_says(old, "`duckduckgoose set promise`")
 
     def test_does_not_kill_a_duck_that_is_stopped_for_a_while(self):
@@ -127,7 +127,7 @@ class Keeper(harness.ClusterTest):
         code, cause = self.cause_of(nodes, old)
         self.assertEqual(code, "unguarded", cause)
         harness.until("the node has ended", lambda: not processes.exists(node))
-        self.assert_says(old, "the keeper died")
+        self.assert_says(old, "the keeper (watchdog process) died")
 
     def test_that_is_stopped_makes_the_goose_hand_over(self):
         nodes = self.cluster(3)

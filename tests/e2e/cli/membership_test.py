@@ -17,7 +17,7 @@ class Remove(harness.ClusterTest):
         self.assertEqual(code, 0, err)
         self.assertEqual(out.splitlines(), [
             f"{nodes[4].address} has been removed.",
-            "The cluster now survives 1 failure (previously 2)."])
+            "The cluster now survives 1 failure (previously it could survive 2)."])
 
     def test_that_leaves_one_voter_must_be_confirmed(self):
         nodes = self.cluster(3)
@@ -36,7 +36,7 @@ class Remove(harness.ClusterTest):
         code, out, err = harness.call(*words, typed="default\n")
         self.assertEqual(code, 0, err)
         self.assertIn(f"survive 1 failure. Without {gone.address} it cannot survive any", out)
-        self.assertIn("now cannot survive any failure (previously 1)", out)
+        self.assertIn("now cannot survive any failure (previously it could survive 1)", out)
         self.until_voters([goose, asked], 1)
 
     def test_does_not_wait_for_ever_for_a_script(self):
@@ -285,7 +285,6 @@ class Members(harness.ClusterTest):
         self.assertEqual(code, 0)
         self.assertEqual(len(json.loads(out)["members"]), 4)
 
-
     def test_lists_all_also_if_the_asked_node_does_not_vote(self):
         first = self.first()
         self.assertEqual(first.command("set", "voters", "1")[0], 0)
@@ -346,7 +345,7 @@ class Set(harness.ClusterTest):
         for node in dead:
             node.kill()
         self.until_voters([node for node in nodes if node not in dead], 3)
-        self.assert_says(goose, "no nodes can replace them")
+        self.assert_says(goose, "no replacement nodes are available")
         for node in dead:
             node.start()
         self.until_voters(nodes, 5)

@@ -201,7 +201,7 @@ class Figures(harness.ClusterTest):
     def test_count_a_lost_lease(self):
         goose, *ducks = self.cluster(3, DUCK_PROMISE="1s")
         harness.until("it has renewed its lease", lambda: goose.status().get("lease_slack_ms"))
-        self.assertRegex(goose.command("status")[1], "lease .* \\(.* at worst\\)")
+        self.assertRegex(goose.command("status")[1], r"lease .* \(lowest in the last hour: .+\)")
         for duck in ducks:
             duck.kill()
         harness.until("it has lost its lease",

@@ -81,7 +81,7 @@ class ProbesTest(RunTest):
                 self.assertEqual(probe(runner, "/healthz")[0], 200)
                 self.assertEqual(probe(runner, "/readyz")[0], 503)
                 spare = self.runner()
-                until_probe(runner, "/readyz", 503, "for 1 min")
+                until_probe(runner, "/readyz", 503, "for up to 1 min")
                 self.assertEqual(probe(runner, "/healthz")[0], 200)
                 for it in runner, spare:
                     it.kill()

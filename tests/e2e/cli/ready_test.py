@@ -45,8 +45,8 @@ class Ready(ServiceTest):
                             "(DUCK_READY) is failing")
         self.file_of(self.c).touch()
         self.until_findings()
-        self.assertIn(f"{self.b.address} is standing aside: the readiness check (DUCK_READY) is "
-                      "failing",
+        self.assertIn(f"{self.b.address} is not available as a spare: the readiness check "
+                      "(DUCK_READY) is failing",
                       self.a.command("status", "--name", self.name)[1])
         # The holder keeps the service. Its old success does not count after the move.
         self.file_of(self.a).unlink()

@@ -64,7 +64,7 @@ class RecordCommandsTest(RunTest):
         check(0, "", "status", "--quiet")
         check(1, "b is not a spare", "handover", "b")
         second = self.run_one()
-        harness.until("it waits", lambda: "waiting for mail, which is on" in second.words())
+        self.assert_says(second, "waiting as a spare for mail, which is on")
         check(0, "mail is on", "handover")
         self.started(2)
         check(0, "handed over", "status")

@@ -84,7 +84,7 @@ class Recover(harness.ClusterTest):
         code, out, err = self.recover(left, "--confirm", "default")
         self.assertEqual(code, 0, err)
         for node in others:
-            self.assertIn(f"{node.address} (a new node that has no vote)", out)
+            self.assertIn(f"{node.address} (replaced by a new node, which cannot vote)", out)
         left.start()
         self.until_voters([left, *others], 3)
 
@@ -182,7 +182,7 @@ class Recover(harness.ClusterTest):
         observer = next(it for it in nodes if it.status()["role"] == "observer")
         self.end_all()
         self.assert_refused(self.recover(observer, "--confirm", "default"), harness.CONFIGURATION,
-                            "was not a voter", "If no such voter is left, reset all nodes")
+                            "was not a voter", "if there is none left, reset all nodes")
 
     def test_of_a_missing_directory_does_not_create_it(self):
         missing = f"{self.folder}/no/such"
@@ -205,7 +205,8 @@ class Recover(harness.ClusterTest):
         for node in others:
             node.log.unlink()
         others[0].start()
-        self.assert_ends(others[0], harness.CONFIGURATION, f"recovered on {left.address}", "reset")
+        self.assert_ends(others[0], harness.CONFIGURATION,
+                         f"recreated with `duckduckgoose recover` on {left.address}", "reset")
         for node in others:
             node.start(DUCK_JOIN=left.address)
         self.until_voters([left, *others], 3)

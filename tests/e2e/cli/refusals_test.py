@@ -62,8 +62,9 @@ class Start(harness.ClusterTest):
         for host in ("n1", "192.0.2.1", "[2001:db8::1]"):
             with self.subTest(host=host):
                 node = self.node().start("--join", f"localhost:1,{host}:4001")
-                self.assert_ends(node, harness.CONFIGURATION, f"{host}:4001 is not localhost",
-                                 "all addresses", "--insecure", "--listen localhost")
+                self.assert_ends(node, harness.CONFIGURATION, "a shared secret is required",
+                                 f"listen on all addresses to communicate with {host}:4001",
+                                 "--insecure", "--listen localhost")
 
     def test_beyond_loopback_works_with_init_and_insecure(self):
         node = self.node()
@@ -127,8 +128,8 @@ class Start(harness.ClusterTest):
             shutil.copy(first.data / name, second.data)
         second.start()
         harness.until("the first one is told", lambda: (
-               "rejected: the data directory is an old copy, or another process has the same ID"
-               in (first.status() or {}).get("cause", "")))
+               "rejected: the rejected node's data directory is an old copy, or another process "
+               "has the same ID" in (first.status() or {}).get("cause", "")))
         status = harness.until("the second one has its place", lambda: (
             (it := second.status()) and it["goose"] and it))
         self.assertEqual(status["id"], first.status()["id"])

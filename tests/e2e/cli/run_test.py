@@ -327,7 +327,7 @@ class End(RunTest):
 
         def is_last(node):
             others = (it.words() for it in nodes if it is not node)
-            return ("so this one is retrying" in node.words()
+            return ("so this node is retrying" in node.words()
                     and all("this node will remain a duck for 1 min" in it for it in others))
         last = harness.until("one is the last", lambda: next(filter(is_last, nodes), None))
         self.assertTrue(last.is_goose())
@@ -337,7 +337,7 @@ class End(RunTest):
                       status["cause"])
         code, out, err = last.command("handover")
         self.assertEqual(code, 1, out)
-        self.assertIn("all of them are standing aside", err)
+        self.assertRegex(err, "no eligible voter is reachable.* had a failure")
         self.assertTrue(last.is_goose(), "a handover to nobody costs no outage")
 
     # Not even root can kill this process here, because it belongs to another user.
@@ -356,6 +356,7 @@ class End(RunTest):
 
     def test_health_check_that_cannot_be_killed_has_failed(self):
         node = self.powerless("sleep", "1000", options=("--health", f"exec {self.UNDYING}"))
+
         def is_undying(pid):
             return os.stat(f"/proc/{pid}").st_uid == 65534
         check = harness.until("it runs", lambda: next(

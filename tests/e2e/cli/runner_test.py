@@ -183,9 +183,9 @@ class Death(RunnerTest):
             second.wait()
             third = self.runner()
         self.assert_says(third, "is waiting for leftover processes from a previous run")
-        self.assertNotIn(f"waiting for {self.name}", third.words())
+        self.assertNotIn(f"waiting as a spare for {self.name}", third.words())
         kill(command)
-        self.assert_says(third, f"waiting for {self.name}")
+        self.assert_says(third, f"waiting as a spare for {self.name}")
 
 
 class Node(RunnerTest):
@@ -217,7 +217,7 @@ class Service(RunnerTest):
             self.assertTrue(first.startswith("READY=1\nSTATUS=waiting for the local node"), first)
             self.assertIn("systemctl restart duckduckgoose", first)
             node = self.fake_node()
-            self.assertIn(f"STATUS=waiting for {self.name}", manager.recv(4096).decode())
+            self.assertIn(f"STATUS=waiting as a spare for {self.name}", manager.recv(4096).decode())
             node.give(1001)
             self.assertIn(f"{self.name} is on this machine", manager.recv(4096).decode())
 

@@ -203,11 +203,12 @@ class Rotation(SecretTest):
         heir = self.until_one_goose(others)
         self.assertRegex(heir.status()["cause"], f"goose, {goose.address}, did not respond for "
                                                  f".*: {heir.address} rejected {goose.address} "
-                                                 r"\(the peer's certificate was generated "
-                                                 "from a secret")
+                                                 r"\(the connection was authenticated with a "
+                                                 "shared secret that is no longer trusted")
         for node in others:
             harness.until("it warns", lambda log=node.words: re.search(
-                   f"rejecting connections from .*{goose.address}.* was removed from", log()))
+                   f"rejecting connections from .*{goose.address}.*: their secret has been removed",
+                   log()))
 
     def test_goes_on_when_the_file_is_half_written_or_gone(self):
         node = self.first(DUCK_SECRET_FILE=self.secret)

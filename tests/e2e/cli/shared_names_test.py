@@ -82,7 +82,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
             return harness.call("only", "--node", node.address, "--name", "report", *options, "--",
                                 "sh", "-c", 'echo "$DUCK_NAME $DUCK_TOKEN ${DUCK_TERM-none}"')
         self.assert_refused(only(first), harness.TRY_AGAIN, "did not run the command",
-                            "no machine is running or waiting for report")
+                            "no machine is running report or waiting to run it")
         self.wait_for("report", first, second)
         token = self.book.holder("report").token
         self.assertEqual(only(first), (0, f"report {token} none\n", ""))
@@ -131,7 +131,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         last, before = harness.until("the goose has seen it", lambda: len(rows()) == 2 and rows())
         self.assertRegex(last, rf"^{second.address} .* an operator moved the service from "
                                rf"{first.address}: a new disk$")
-        self.assertRegex(before, rf"^{first.address} .* the service was unassigned$")
+        self.assertRegex(before, rf"^{first.address} .* the service was not active on any machine$")
         self.assertEqual(self.goose.command("handover")[0], 0)
         harness.until("the next goose knows it", lambda: any(
                self.ask(it, "/names/mail/history")["tenures"] for it in self.nodes

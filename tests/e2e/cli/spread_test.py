@@ -47,7 +47,8 @@ class Spread(unittest.TestCase):
     def test_says_why_a_name_cannot_get_a_machine(self):
         why = "the goose b:4001 is of an older release"
         done, asked = self.spread([name("x", A, B), name("y", None, B, cause=why)])
-        self.assertEqual(done, (harness.TRY_AGAIN, "", f"duckduckgoose: {why}\n"))
+        error = f"duckduckgoose: no machine can take over y right now: {why}\n"
+        self.assertEqual(done, (harness.TRY_AGAIN, "", error))
         self.assertEqual(asked, ["/names"])
 
     def test_says_where_a_command_still_stops(self):

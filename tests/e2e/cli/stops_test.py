@@ -98,7 +98,8 @@ class Hangup(harness.ClusterTest):
                 for number in signal.SIGHUP, signal.SIGUSR1:
                     for pid in everybody:
                         os.kill(pid, number)
-                    self.assert_says(node, f"ignoring {number.name}: the node has no terminal")
+                    self.assert_says(node, f"ignoring {number.name}: this signal has no effect on "
+                                           "a node that runs without a terminal; use SIGTERM")
                 self.assertTrue(node.is_goose())
                 self.assertEqual(node.status()["token"], before["token"])
                 self.assertEqual((node.process.pid, *processes.children(node.process.pid)),

@@ -74,9 +74,9 @@ class Unfinished(unittest.TestCase):
 
     def test_says_where_a_name_or_the_goose_still_is(self):
         err = self.change("handover", "--name", "db")
-        self.assertIn("db is on localhost:1, where any running command must stop first", err)
+        self.assertIn("db is on localhost:1 and must stop there before it can move", err)
         self.assertIn(f"`duckduckgoose status --name db --node {self.node.address}`", err)
-        self.assertIn("The goose is localhost:1", self.change("handover"))
+        self.assertIn("The goose, localhost:1, must stop its workload", self.change("handover"))
 
     def test_says_where_the_end_of_another_change_is_seen(self):
         for words, look in ((["set", "promise", "2s"], "status --json"), (["cordon"], "status"),

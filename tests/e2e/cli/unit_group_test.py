@@ -119,7 +119,7 @@ class Follow(WithGroup):
         self.stack_has_processes(True)
         follow = self.stopping()
         self.units_are("inactive", "inactive")
-        self.assert_says(follow, "stack.service left in its control group")
+        self.assert_says(follow, "leftover processes in the control group of stack.service")
         self.goes_on(follow)
         self.stack_has_processes(False)
         self.assertEqual(follow.wait(), 0)
@@ -149,7 +149,7 @@ class Follow(WithGroup):
             follow.signal(signal.SIGTERM)
             self.goes_on(follow)
             self.units_are("active", "inactive")
-            self.assert_says(follow, "left in its control group")
+            self.assert_says(follow, "leftover processes in the control group of")
             self.goes_on(follow)
             if holds_up:
                 self.assertNotIn(STOP.format("web"), self.jobs())

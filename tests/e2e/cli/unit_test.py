@@ -475,10 +475,12 @@ class Runs(WithRunner):
         pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # as a reload does
         harness.until("the note goes", lambda: advice not in node.command(*survey)[1])
         self.unit_is("active", MainPID=os.getpid())
-        self.assert_says(runner, "is in a different control group")
+        self.assert_says(runner, "outside the unit's control group")
 
     def test_refuses_a_unit_that_it_cannot_guard(self) -> None:
-        for lines, more, why in (("", {"DropInPaths": ""}, "web.service is missing the drop-in"),
+        unguarded = ("web.service could start on machines where service web is not active, "
+                     "because its generated drop-in is missing")
+        for lines, more, why in (("", {"DropInPaths": ""}, unguarded),
                                  ("", {"Type": "oneshot"}, "has no long-running process"),
                                  ("DUCK_ELECTOR=script:/bin/true", {}, "requires a local node"),
                                  ("DUCK_WARM=yes", {}, "--warm cannot be combined with UNIT=")):

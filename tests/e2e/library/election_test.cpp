@@ -161,7 +161,7 @@ TEST(Election, says_why_there_is_no_turn) {
 TEST(Election, has_a_reason_before_the_node_has_answered) {
   FakeNode node{1000};
   Election mail{"mail", node.options()};
-  EXPECT_TRUE(mail.why().contains("wait with a timeout")) << mail.why();
+  EXPECT_TRUE(mail.why().contains("wait again with a non-zero timeout")) << mail.why();
 }
 
 TEST(Election, names_the_rule_that_a_name_or_an_option_breaks) {

@@ -188,7 +188,7 @@ class Waits(MemoryTest):
                 mail.wait()
             except RuntimeError as error:
                 print(error)
-            """), "join after fork\\(\\)$")
+            """), "join again after fork\\(\\)$")
 
     @unittest.skipUnless(importlib.util.find_spec("eventlet"), "there is no eventlet")
     def test_let_other_green_threads_run(self):

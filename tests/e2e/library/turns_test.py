@@ -135,7 +135,8 @@ class Turns(WorkersTest):
         other = self.start(self.machines[2], "follows")
         self.assertIn(f"goose {place} mail has been on {place} for ", other.until_line("goose"))
         beside = self.start(self.machines[1], "follows")
-        self.assertIn("another program on this machine", beside.until_line("goose"))
+        self.assertIn("another process on this machine is first in line",
+                      beside.until_line("goose"))
 
 
 if __name__ == "__main__":

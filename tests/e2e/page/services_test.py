@@ -68,7 +68,7 @@ class Services(ServicesTest):
             ({"machines": [B | {"state": "failed", "why": bad}]}, "warn",
              f"web has a failed runner on b: {bad}.", "spares: c runner failed: b"),
             ({"machines": [B | {"state": "aside", "why": bad}, C | {"state": "stopped"}]}, "warn",
-             "web has no spare", f"standing aside: b ({bad}) runner stopped: c"),
+             "web has no spare", f"not a spare: b ({bad}) runner stopped: c"),
         ):
             with self.subTest(changes):
                 self.show(service("mail"), service("web", **changes))
