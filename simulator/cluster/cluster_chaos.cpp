@@ -103,7 +103,7 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
   names_.emplace(cluster_, checker_, Prng{seed ^ 0x2545f491}, [this](const std::string& text) {
     cluster_.tell(text);
     // A machine that could not do the work waits for the name again after a minute.
-    if (text.find("event=name msg=\"waiting for ") != std::string::npos) return;
+    if (text.find("event=name msg=\"waiting as a spare for ") != std::string::npos) return;
     ++lines_;
     last_line_ = text;
   });

@@ -52,8 +52,8 @@ class Session final : public net::Responder::Sink {
     constexpr int refreshes_max = 3;
     for (int i = 0; answer.valid_until && net::Loop::now() >= *answer.valid_until; ++i) {
       if (!answer.refresh || i == refreshes_max) {
-        return net::problem_answer(503, "too_slow", "The lease ended before the answer was written",
-                                   "The answer is not true any more; try again.");
+        return net::problem_answer(503, "too_slow", "The response became stale before it was sent",
+                                   "The lease expired before it could be sent. Try again.");
       }
       const auto refresh = std::move(answer.refresh);
       answer = refresh();

@@ -61,8 +61,9 @@ TEST(FaultTolerance, of_a_removal) {
 }
 
 TEST(FaultTolerance, is_one_sentence) {
-  EXPECT_EQ(to_text({2, 1}), "The cluster now survives 1 failure (previously 2).");
-  EXPECT_EQ(to_text({1, 0}), "The cluster now cannot survive any failure (previously 1).");
+  EXPECT_EQ(to_text({2, 1}), "The cluster now survives 1 failure (previously it could survive 2).");
+  EXPECT_EQ(to_text({1, 0}),
+            "The cluster now cannot survive any failure (previously it could survive 1).");
   EXPECT_EQ(to_text({1, 1}), "The cluster still survives 1 failure.");
   EXPECT_EQ(to_text({0, 0}), "The cluster still cannot survive any failure.");
 }

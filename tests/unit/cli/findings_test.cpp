@@ -65,8 +65,8 @@ const std::vector<Trouble> troubles{
        of_c.token = Token{5};
        of_c.goose->id = c;
      },
-     "two_geese: c:4001 also claims to be the goose, but b:4001 has the higher token; check "
-     "whether a machine was cloned [on c] $ systemctl stop duckduckgoose"},
+     "two_geese: c:4001 also claims to be the goose, although b:4001 is the goose with the higher "
+     "fencing token; check whether a machine was cloned [on c] $ systemctl stop duckduckgoose"},
     {"no_goose_while_electing",
      [](auto& of_a, auto& of_b, auto& of_c) {
        for (auto* it : {&of_a, &of_b, &of_c}) no_goose(*it, "electing", "an election is under way");
@@ -96,8 +96,8 @@ const std::vector<Trouble> troubles{
      "no_goose: a:4001 sees no goose: 2 of 3 voters unreachable; if they never come back, do "
      "this"},
     {"work_undone", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.undone = {{"command"}}; },
-     "work_undone: b:4001 is the goose but was started without a command, so that workload is not "
-     "running $ duckduckgoose handover a:4001"},
+     "work_undone: b:4001 is the goose but is not running everything that other nodes are "
+     "configured to run: it was started without a command $ duckduckgoose handover a:4001"},
     {"vip_trouble",
      [](auto& /*a*/, auto& of_b, auto& /*c*/) {
        of_b.vip_trouble = "another machine has 10.0.0.5 too: remove the address there";
@@ -165,27 +165,28 @@ const std::vector<Trouble> troubles{
      "no_successor: a:4001 is cordoned, so no node can take over if the goose fails $ "
      "duckduckgoose uncordon a:4001"},
     {"short_lease", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.lease_slack_ms = 299; },
-     "short_lease: b:4001 nearly lost its lease in the last hour: it had only 299 ms left, with "
-     "an election timeout of 1.0 s $ "
-     "duckduckgoose set promise 2000ms"},
+     "short_lease: b:4001 nearly lost its lease in the last hour: it renewed the lease only 299 ms "
+     "before expiry; increase the election timeout (currently 1.0 s) $ duckduckgoose set promise "
+     "2000ms"},
     {"fatal_host",
      [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::FatalHost{"rack1", 2}; },
-     "fatal_host: rack1 has 2 of 3 votes: if it fails, the cluster loses quorum; start a node on "
+     "fatal_host: rack1 hosts 2 of the 3 voters, so losing it means losing quorum; start a node on "
      "another machine $ DUCK_JOIN=b:4001 duckduckgoose"},
     {"old_version", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.version = "0.1.10"; },
      "other_version: c:4001 runs version 0.1.10, but a:4001 runs 0.2.0 [on c] $ apt install "
      "./duckduckgoose_*.deb && systemctl restart duckduckgoose"},
     {"other_command",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.job = {{"command=77b0", "vip=10.0.0.5"}}; },
-     "other_job: c:4001 is configured differently from a:4001; compare the command [on c] $ "
-     "systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
+     "other_job: c:4001 is configured differently from a:4001; compare these settings: the command "
+     "[on c] $ systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
     {"no_job",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        of_c.job.reset();
        of_c.containment = "none";
      },
-     "other_job: c:4001 is configured differently from a:4001; compare the command, --vip "
-     "10.0.0.5 [on c] $ systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
+     "other_job: c:4001 is configured differently from a:4001; compare these settings: the "
+     "command, --vip 10.0.0.5 [on c] $ systemctl cat duckduckgoose; cat "
+     "/etc/default/duckduckgoose"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Findings, OneTrouble, testing::ValuesIn(troubles),
@@ -405,12 +406,11 @@ TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
   of_c.cluster_id = ClusterId{8};
   of_c.mode = wire::Mode::goose;
   answers.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
-  EXPECT_EQ(
-      texts_in(answers).front(),
-      "other_cluster: c:4001 is the goose of another cluster (default, ID 0000000000000008), so "
-      "it is running the workload at the same time as b:4001; stop that node, run `duckduckgoose "
-      "reset` on its machine, and start it again [on c] $ systemctl stop duckduckgoose; "
-      "duckduckgoose reset; systemctl start duckduckgoose");
+  EXPECT_EQ(texts_in(answers).front(),
+            "other_cluster: c:4001 is the goose of another cluster (default, ID 0000000000000008), "
+            "so it is running the workload at the same time as b:4001; stop c:4001, run "
+            "`duckduckgoose reset` on its machine, and start it again [on c] $ systemctl stop "
+            "duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
 }
 
 // The goose was cut off for a moment.

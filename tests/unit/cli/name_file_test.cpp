@@ -75,9 +75,10 @@ TEST(NameFile, says_what_to_write_for_a_setting_without_its_prefix) {
     EXPECT_TRUE(file && file->settings.empty() && file->warnings.size() == 1) << line;
     return file && !file->warnings.empty() ? file->warnings[0] : "";
   };
-  EXPECT_EQ(warning("VIP=10.0.0.7@eth0"),
-            "line 2 of names.d/mail: ignoring unknown setting VIP (did you mean DUCK_VIP?); set "
-            "environment variables for the command in its systemd unit");
+  EXPECT_EQ(
+      warning("VIP=10.0.0.7@eth0"),
+      "line 2 of names.d/mail: ignoring unknown setting VIP (did you mean DUCK_VIP?); to pass an "
+      "environment variable to the command, set it with `systemctl edit duckduckgoose@NAME`");
   for (const auto& [line, meant] : {std::pair{"export\tvip = 10.0.0.7", "did you mean DUCK_VIP?"},
                                     {"VPI=10.0.0.7", "did you mean DUCK_VIP?"},
                                     {"on-goose=true", "did you mean DUCK_ON_GOOSE?"},

@@ -20,8 +20,8 @@ TEST(RecordText, says_where_a_name_is_and_why) {
       {{.wait = 5s, .heir = "b.1", .why = "handed-over", .from = "a.1"},
        "mail is moving to b because a handed over"},
       {{.wait = 60s},
-       "the lease record for mail is new, so all machines wait 60 s in case the service is still "
-       "running somewhere"}};
+       "the lease record for mail is new, so all machines wait 60 s before starting the service, "
+       "in case it is still running somewhere"}};
   setenv("TZ", "UTC", 1);
   for (const Evidence& it : cases) {
     EXPECT_EQ(record_text("mail", {.version = "x", .record = it.record}), it.text);
@@ -33,8 +33,8 @@ TEST(RecordText, says_that_there_is_no_record) {
             "the store has no lease record for mail; the first `duckduckgoose run --elector` will "
             "create one");
   EXPECT_EQ(record_text("mail", {.version = "hello"}),
-            "the store has no lease record for mail (it contains other text instead); the first "
-            "`duckduckgoose run --elector` will create one");
+            "the store has no lease record for mail (the stored value is not a valid record); the "
+            "first `duckduckgoose run --elector` will create one");
 }
 
 }  // namespace

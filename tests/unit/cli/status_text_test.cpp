@@ -57,15 +57,16 @@ wire::Status example() {
 }
 
 TEST(StatusText, is_the_table_in_the_docs) {
-  EXPECT_THAT(status_lines(example(), plain),
-              ElementsAre("GOOSE  localhost:4001  term 7  token 1795478400123  for 48 s  "
-                          "lease 740 ms (702 ms at worst)   cluster default  "
-                          "3 of 3 voters, survives 1 failure",
-                          "because localhost:4002 was stopped by its operator and handed over",
-                          "  NODE            ID        ROLE   VOTER  HEARD  VERSION",
-                          "* localhost:4001  9f3c1a7b  goose  yes    -      0.1.0",
-                          "  localhost:4002  b1b2c3d4  duck   yes    12 ms  0.1.0",
-                          "  localhost:4003  c1b2c3d4  duck   yes    9 ms   0.1.0"));
+  EXPECT_THAT(
+      status_lines(example(), plain),
+      ElementsAre(
+          "GOOSE  localhost:4001  term 7  token 1795478400123  for 48 s  lease 740 ms (lowest in "
+          "the last hour: 702 ms)   cluster default  3 of 3 voters, survives 1 failure",
+          "because localhost:4002 was stopped by its operator and handed over",
+          "  NODE            ID        ROLE   VOTER  HEARD  VERSION",
+          "* localhost:4001  9f3c1a7b  goose  yes    -      0.1.0",
+          "  localhost:4002  b1b2c3d4  duck   yes    12 ms  0.1.0",
+          "  localhost:4003  c1b2c3d4  duck   yes    9 ms   0.1.0"));
 }
 
 TEST(StatusText, shortens_only_the_cause_of_a_handover) {
@@ -142,7 +143,7 @@ TEST(StatusText, warns_of_work_that_nobody_does_and_of_a_host_with_most_votes) {
   const auto lines = status_lines(status, plain);
   EXPECT_EQ(lines[2],
             "the workload is not running: the goose, localhost:4001, was started without a "
-            "command, --vip 10.0.0.5, --on-duck");
+            "command, --vip 10.0.0.5, --on-duck, which other nodes are configured with");
   EXPECT_EQ(lines[3], "10.0.0.4 has 2 of 3 votes: if it fails, the cluster loses quorum");
   status.fatal_host->better_voters = 1;
   EXPECT_THAT(

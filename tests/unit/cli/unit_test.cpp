@@ -62,7 +62,9 @@ TEST(Unit, has_processes) {
       refusal_of({{"Id", "postgresql.service"},
                   {"Type", "oneshot"},
                   {"ConsistsOf", "other.service postgresql@15-main.service"}});
-  EXPECT_TRUE(refusal.ends_with("; use UNIT=postgresql@15-main.service")) << refusal;
+  EXPECT_TRUE(
+      refusal.ends_with("; use one of its instances, such as UNIT=postgresql@15-main.service"))
+      << refusal;
   EXPECT_NE(refusal_of({{"Type", "oneshot"}}).find("use CMD="), std::string::npos);
   EXPECT_NE(refusal_of({{"RemainAfterExit", "yes"}}).find("use CMD="), std::string::npos);
 }
@@ -151,8 +153,8 @@ TEST(UnitNotes, say_how_to_disable_the_unit) {
   EXPECT_EQ(it.note({{"UnitFileState", "enabled"}}),
             "web.service is enabled; run `systemctl disable --now web.service`");
   EXPECT_EQ(it.note({{"Id", "postgresql@15-my-db.service"}, {"UnitFileState", "enabled-runtime"}}),
-            "postgresql@15-my-db.service is enabled by /etc/postgresql/15/my-db/start.conf; change "
-            "that file to `manual` and run `systemctl daemon-reload`");
+            "postgresql@15-my-db.service is enabled by /etc/postgresql/15/my-db/start.conf; set "
+            "the mode in that file to `manual` and run `systemctl daemon-reload`");
   EXPECT_TRUE(it.note({{"UnitFileState", "enabled-runtime"}, {"WantedBy", "vpn.service"}})
                   .contains("for vpn.service by a symlink in /run/systemd"));
 }
@@ -207,7 +209,7 @@ TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type) {
   const UnitProperties state{{"LoadState", "loaded"}, {"DropInPaths", "/" + drop_in_of("web")}};
   EXPECT_EQ(trouble_of_unit(Unit::of_words("web.service", "/web.service"), state), "");
   EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "oneshot:/web.service"), state)
-                  .ends_with("restart this runner"));
+                  .ends_with("restart the service's runner"));
 }
 
 TEST(UnitNotes, tell_of_a_main_process_in_another_group) {
@@ -217,7 +219,7 @@ TEST(UnitNotes, tell_of_a_main_process_in_another_group) {
   EXPECT_EQ(note_on_main_process(web, "0::/system.slice/web.service/workers\n"), "");
   EXPECT_NE(note_on_main_process(web, "0::/system.slice/my-web.service\n"), "");
   const std::string note = note_on_main_process(web, "0::/user.slice/session-3.scope\n");
-  EXPECT_TRUE(note.contains("(session-3.scope)") && note.contains("PAMName=")) << note;
+  EXPECT_TRUE(note.contains("is in session-3.scope, outside") && note.contains("PAMName=")) << note;
 }
 
 }  // namespace

@@ -105,8 +105,9 @@ TEST_F(Scripts, know_how_much_time_they_have) {
 TEST_F(Scripts, give_no_answer_if_they_fail) {
   start(R"(echo holder=; printf 'no such table\nLINE 1: x\n        ^\n' >&2; exit 3)");
   EXPECT_FALSE(read());
-  EXPECT_EQ(said_.back(),
-            "the script failed to read the lease record: exit code 3: no such table LINE 1: x ^");
+  EXPECT_EQ(
+      said_.back(),
+      "the elector script failed to read the lease record: exit code 3: no such table LINE 1: x ^");
   swap("");
   EXPECT_EQ(said_.size(), 2U);
 }
@@ -123,17 +124,17 @@ TEST_F(Scripts, give_no_answer_if_they_print_too_much) {
        {"head -c 501 /dev/zero | tr '\\0' x", "head -c 3 /dev/zero", "seq 1000000"}) {
     start(text);
     EXPECT_FALSE(read()) << text;
-    EXPECT_EQ(said_.back(), "the script's output is not a valid lease record");
+    EXPECT_EQ(said_.back(), "the elector script's output is not a valid lease record");
   }
 }
 
 TEST_F(Scripts, are_killed_after_their_time_with_all_that_they_have_started) {
   start("setsid sleep 1000 & echo $! >$F/daemon; while :; do echo x; done", 200ms);
   EXPECT_FALSE(read());
-  EXPECT_EQ(
-      said_.back(),
-      "the script failed to read the lease record: it took longer than 200ms and was killed; "
-      "either the store is slow, or the script is using the wrong address, port or certificate");
+  EXPECT_EQ(said_.back(),
+            "the elector script failed to read the lease record: it took longer than 200ms and was "
+            "killed; either the store is slow, or the script is using the wrong address, port or "
+            "certificate");
   EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
 }
 
@@ -172,7 +173,8 @@ TEST_F(Scripts, tell_if_nobody_runs_them_any_more) {
   loop_.run();
   EXPECT_FALSE(read());
   EXPECT_EQ(said_.back(),
-            "the script failed to read the lease record: its helper process is not responding");
+            "the elector script failed to read the lease record: the helper process that runs the "
+            "script is not responding");
 }
 
 }  // namespace

@@ -125,9 +125,9 @@ TEST(Start, founds_alone_on_loopback_or_when_told_to) {
       {"beyond loopback",
        fresh_record(),
        {.loopback_only = false},
-       "settings: a node that other machines can reach does not create a cluster automatically; "
-       "either run `duckduckgoose init` once on the first node and start the others with --join "
-       "HOST:PORT"},
+       "settings: this node is not in a cluster yet, and it listens on a non-loopback address, so "
+       "it will not create one automatically; either run `duckduckgoose init` once on the first "
+       "node and start the others with --join HOST:PORT"},
       {"init", fresh_record(), {.loopback_only = false, .init = true}, "found default"},
       {"init and join",
        fresh_record(),

@@ -93,8 +93,9 @@ TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
 // The exception is a cluster that never had a leader and does not name this node.
 TEST(Join, does_not_join_a_never_led_cluster_that_does_not_name_it) {
   TargetAnswer never_led = member("a:1", 1, {Term{0}, 1});
-  EXPECT_EQ(choice_of({never_led}),
-            "again: is waiting to join cluster pond: a:1 (its cluster has never had a goose)");
+  EXPECT_EQ(
+      choice_of({never_led}),
+      "again: is waiting to join cluster pond: a:1 (its cluster has not elected a goose yet)");
   EXPECT_EQ(choice_of({never_led, in_cluster(member("b:1", 2), "pond", ClusterId{98})}),
             "joining cluster pond through b:1");
   never_led.config.members.push_back({NodeId{7}, "g:1", true});
@@ -245,21 +246,22 @@ TEST(Founding, says_which_nodes_are_missing_and_why) {
   smaller.limits.voters = 3;
   TargetAnswer never_led = member("b:1", 2, {Term{0}, 1});
   const std::pair<Heard, const char*> cases[]{
-      {TargetSilent{"b:1", "refused"}, "b:1 (refused); found: a:1"},
-      {TargetSilent{"b:1", "upgrade it first", true}, "b:1 (upgrade it first); found: a:1"},
-      {fresh("b:1", 2), "b:1 (started without --expect 3); found: a:1"},
-      {founder("b:1", 2, others_told), "b:1 (different --join: a:1, h:1, g:1); found: a:1"},
-      {founder("b:1", 2, slower), "b:1 (different --promise); found: a:1"},
-      {founder("b:1", 2, smaller), "b:1 (different cluster settings); found: a:1"},
-      {never_led, "b:1 (its cluster has never had a goose); found: a:1"},
-      {founder("b:1", 1),
-       "one node, because a:1 and b:1 in --join point to the same node; list each node once"}};
+      {TargetSilent{"b:1", "refused"}, "missing: b:1 (refused); found: a:1"},
+      {TargetSilent{"b:1", "upgrade it first", true},
+       "missing: b:1 (upgrade it first); found: a:1"},
+      {fresh("b:1", 2), "missing: b:1 (started without --expect 3); found: a:1"},
+      {founder("b:1", 2, others_told),
+       "missing: b:1 (different --join: a:1, h:1, g:1); found: a:1"},
+      {founder("b:1", 2, slower), "missing: b:1 (different --promise); found: a:1"},
+      {founder("b:1", 2, smaller), "missing: b:1 (different cluster settings); found: a:1"},
+      {never_led, "missing: b:1 (already in a cluster that has never had a goose); found: a:1"},
+      {founder("b:1", 1), "a:1 and b:1 in --join point to the same node; list each node once"}};
   for (const auto& [heard, why] : cases) {
     Discovery search = founding();
     for (int round = 0; round < 3; ++round) {
       EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), heard, founder("g:1", 7)})),
-                "again: is waiting for all 3 nodes to create cluster pond, or for an existing "
-                "cluster to join; missing: " +
+                "again: is waiting for all 3 nodes to create cluster pond (it found no existing "
+                "cluster to join); " +
                     std::string{why});
     }
   }
@@ -280,9 +282,10 @@ TEST(Founding, waits_for_a_silent_slot_where_it_needs_its_own_to_join) {
   Discovery search = founding();
   EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through b:1");
   search.find_own_slot();
-  EXPECT_EQ(word_of(decide(search, silent)),
-            "again: is looking for its own address in --join before joining cluster pond; cannot "
-            "reach g:1 (no such name); to skip this search, add --advertise HOST:PORT");
+  EXPECT_EQ(
+      word_of(decide(search, silent)),
+      "again: has not joined cluster pond yet because it is checking which --join address is its "
+      "own, and cannot reach g:1 (no such name); to skip this check, add --advertise HOST:PORT");
   EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), member("b:1", 2), founder("g:1", 7)})),
             "joining cluster pond through b:1");
 }
@@ -295,7 +298,8 @@ TEST(Founding, joins_without_its_slot_after_some_rounds) {
   search.find_own_slot();
   for (unsigned round = 0; round < Discovery::rounds_without_slot_max; ++round) {
     EXPECT_THAT(word_of(decide(search, silent)),
-                testing::StartsWith("again: is looking for its own address"));
+                testing::StartsWith("again: has not joined cluster pond yet because it is checking "
+                                    "which --join address is its own"));
   }
   EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through b:1");
 }
@@ -315,9 +319,9 @@ TEST(Founding, takes_part_only_with_a_slot_of_its_own) {
   Discovery search = founding();
   for (int round = 0; round < 3; ++round) {
     EXPECT_EQ(word_of(decide(search, without)),
-              "again: is waiting for all 3 nodes to create cluster pond, or for an existing "
-              "cluster to join; missing: this node's address in --join a:1, b:1, g:1; add it to "
-              "the list or set --advertise");
+              "again: is waiting for all 3 nodes to create cluster pond (it found no existing "
+              "cluster to join); none of the addresses in --join (a:1, b:1, g:1) points to this "
+              "node; add its address to the list or set --advertise");
   }
   EXPECT_FALSE(search.own_slot());
 }
@@ -351,7 +355,8 @@ TEST(Founding, needs_a_node_that_may_lead) {
   std::vector<Heard> all{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
   for (Heard& it : all) std::get<TargetAnswer>(it).node.may_lead = false;
   Discovery search{witness, {"pond", trio.slots, trio}};
-  EXPECT_THAT(word_of(decide(search, all)), HasSubstr("all of them are witnesses"));
+  EXPECT_THAT(word_of(decide(search, all)),
+              HasSubstr("all the nodes in --join are witnesses, so none can become the goose"));
 }
 
 TEST(Discovery, counts_one_answer_of_each_target_in_a_round) {

@@ -398,11 +398,15 @@ TEST(Reconciliation, says_why) {
     return to_text(reconcile(made.config, made.leader_view).value(), made.config, made.leader_view,
                    Numbers{});
   };
-  EXPECT_EQ(line({"", "1", "2 3", ""}),
-            "promoting 2 to voter: two more nodes are available, for a total of 3 voters");
-  EXPECT_EQ(line({"", "1 2", "3", ""}), "promoting 3 to voter: 2 voters cannot survive a failure");
+  EXPECT_EQ(
+      line({"", "1", "2 3", ""}),
+      "promoting 2 to voter: two more nodes are available, so the cluster is growing to 3 voters");
+  EXPECT_EQ(line({"", "1 2", "3", ""}),
+            "promoting 3 to voter: the number of voters should be odd (2 voters cannot survive a "
+            "failure)");
   EXPECT_EQ(line({"", "1 2 3 4", "", ""}),
-            "demoting 4 to observer: 4 voters cannot survive more failures than 3 can");
+            "demoting 4 to observer: the number of voters should be odd (4 voters cannot survive "
+            "more failures than 3 can)");
   EXPECT_EQ(line({"", "1 2 3~31s", "4", ""}),
             "removing 3: unreachable for 31s, and another node can take its place");
   EXPECT_EQ(

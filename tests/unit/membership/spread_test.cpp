@@ -212,12 +212,13 @@ TEST(Reconciliation, says_why_a_vote_moves) {
                    Numbers{});
   };
   EXPECT_EQ(line("1/a 2/a 3/b", "4/c"),
-            "promoting 4 to voter: it replaces 2, whose host has more voters than other hosts");
+            "promoting 4 to voter: it replaces 2 to spread the voters more evenly across failure "
+            "domains");
   EXPECT_EQ(line("1 2 3-", "4"),
             "promoting 4 to voter: it replaces 3, which cannot run the workload");
   EXPECT_EQ(line("1/a 2/b 3/c~2min 4/d 5/d", ""),
-            "removing 3: unreachable for 120s, and with fewer voters the cluster can survive more "
-            "host failures");
+            "removing 3: unreachable for 120s, and keeping it as a voter would reduce the number "
+            "of host failures that the cluster can survive");
 }
 
 }  // namespace

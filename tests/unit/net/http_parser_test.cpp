@@ -99,7 +99,8 @@ TEST(RequestParser, names_the_limit_that_was_passed) {
   const auto taken = parser.put("GET / HTTP/1.1\r\nX: " + std::string(1024, 'x') + "\r\n\r\n");
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().status, 431U);
-  EXPECT_EQ(taken.error().detail, "The request header must not exceed 1024 bytes.");
+  EXPECT_EQ(taken.error().detail,
+            "The total size of the request headers must not exceed 1024 bytes.");
 }
 
 TEST(RequestParser, refuses_an_announced_body_before_it_comes) {

@@ -82,7 +82,7 @@ TEST(FailedSave, is_the_cause_in_status_until_the_node_ends) {
     cluster.world().run_once();
   }
   EXPECT_EQ(last.cause_code, "disk_failed");
-  EXPECT_EQ(last.cause, "the state file could not be saved: " + cluster.ended("a")->message);
+  EXPECT_EQ(last.cause, "disk error: " + cluster.ended("a")->message);
 }
 
 }  // namespace

@@ -50,10 +50,9 @@ TEST(Greeting, refuses_a_node_that_looks_for_another_one) {
   lost.to = NodeId{9};
   EXPECT_THAT(refusal(greet(hello(1), lost)).to_peer,
               HasSubstr("now belongs to a different node, with ID 0000000000000001"));
-  EXPECT_EQ(
-      refusal(greet(hello(1), lost)).here,
-      "the peer expects the node that previously had this address; waiting for the goose to "
-      "replace that node");
+  EXPECT_EQ(refusal(greet(hello(1), lost)).here,
+            "the peer is trying to reach the node that previously had this node's address; it will "
+            "stop trying once the goose has replaced the old node");
   lost.to = NodeId{1};
   EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), lost)));
 }
@@ -72,10 +71,10 @@ TEST(Greeting, refuses_to_join_two_machines_under_a_loopback_address) {
   for (const char* loopback : {"localhost:4001", "127.0.0.1:4001", "[::1]:4001"}) {
     const wire::Hello lost = at(loopback, fresh);
     const std::string rest = " address is " + std::string{loopback} +
-                             ", which other machines cannot reach; add --advertise HOST:PORT ";
-    EXPECT_EQ(refusal(greet(member, lost, true)).here, "the peer's" + rest + "there");
-    EXPECT_EQ(refusal(greet(member, lost, true)).to_peer, "this node's" + rest + "here");
-    EXPECT_EQ(refusal(greet(lost, member, true)).here, "this node's" + rest + "here");
+                             ", which other machines cannot reach; add --advertise HOST:PORT on ";
+    EXPECT_EQ(refusal(greet(member, lost, true)).here, "the peer's" + rest + "the peer");
+    EXPECT_EQ(refusal(greet(member, lost, true)).to_peer, "this node's" + rest + "this node");
+    EXPECT_EQ(refusal(greet(lost, member, true)).here, "this node's" + rest + "this node");
     const wire::Hello founder = at(loopback, member);
     EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(founder, fresh, true)));
     EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(fresh, founder, true)));

@@ -142,7 +142,7 @@ TEST_F(NodeWithKeeper, stops_when_its_keeper_is_dead) {
   cluster.world().lines.at(keeper).end();
   ASSERT_TRUE(cluster.until([this] { return cluster.ended("a").has_value(); }));
   EXPECT_EQ(cluster.ended("a")->exit_code, exit_code::try_again);
-  EXPECT_THAT(cluster.log("a"), HasSubstr("the keeper died"));
+  EXPECT_THAT(cluster.log("a"), HasSubstr("the keeper (watchdog process) died"));
 }
 
 // The keeper stops the command shortly before the end of the lease that it knows, so a renewal that

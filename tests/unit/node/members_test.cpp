@@ -184,7 +184,7 @@ TEST(Invitation, is_refused_for_nodes_that_cannot_join) {
   const auto removed =
       cluster.ask("a", "POST", "/members", R"({"address":")" + cluster["c"].address() + R"("})");
   EXPECT_EQ(removed.status, 409U) << removed.body;
-  EXPECT_THAT(removed.body, HasSubstr("`duckduckgoose reset` there"));
+  EXPECT_THAT(removed.body, HasSubstr("`duckduckgoose reset` on that machine"));
 }
 
 // Upkeep drops a voter that is silent for long. The node takes a new id by itself when it comes

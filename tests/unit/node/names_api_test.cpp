@@ -176,7 +176,8 @@ TEST_F(SharedNames, that_no_machine_takes_are_shown_with_the_reason_where_they_h
     const auto all = names("b").names;
     return all.size() == 1 && all.front().cause && !all.front().goose;
   }));
-  EXPECT_EQ(names("b").names.front().cause, cluster["b"].address() + ": its on-duck hook fails");
+  EXPECT_EQ(names("b").names.front().cause,
+            "on " + cluster["b"].address() + ", its on-duck hook fails");
   EXPECT_THAT(status("b", "mail").cause, HasSubstr("its on-duck hook fails"));
   EXPECT_FALSE(status("b", "mail").goose);
 }

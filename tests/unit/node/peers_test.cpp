@@ -178,7 +178,7 @@ TEST_F(OneNode, ends_the_links_on_which_it_was_fresh_when_it_joins) {
   owner.fresh = false;
   peers.joined();
   ASSERT_TRUE(until([&] { return other.is_over; }));
-  EXPECT_EQ(other.end, "the peer has joined a cluster since this connection was opened");
+  EXPECT_EQ(other.end, "the peer has just joined a cluster and needs a new connection");
 }
 
 TEST_F(OneNode, ends_its_calls_to_a_peer_that_has_restarted) {
@@ -313,9 +313,9 @@ TEST_F(OneNode, reports_why_the_newer_of_two_links_ended) {
     }
     older.link.close(std::to_underlying(Close::replaced), "duplicate connection");
     ASSERT_TRUE(until([&] { return owner.losses.size() == lost + 1; }));
-    EXPECT_THAT(owner.losses.back(),
-                HasSubstr(has_ended ? "the cable is out"
-                                    : "a newer connection to the peer failed"));
+    EXPECT_THAT(
+        owner.losses.back(),
+        HasSubstr(has_ended ? "the cable is out" : "a newer connection to the peer failed"));
   }
 }
 

@@ -94,7 +94,7 @@ TEST(Reporter, explains_in_few_lines_that_the_data_are_old) {
   }
   const std::size_t before = cluster.log("a").size();
   cluster.start_as("old", cluster.settings("backup"));
-  const std::string why = "the data directory is an old copy";
+  const std::string why = "the rejected node's data directory is an old copy";
   ASSERT_TRUE(cluster.until([&] { return cluster.log("old").contains(why); }));
   cluster.run_for(4s);
   // For each of two other nodes two sentences at once, and then one after 1, 2 and 4 s.

@@ -122,9 +122,8 @@ TEST(Start, logs_the_data_directory_the_settings_and_the_cluster) {
   ASSERT_TRUE(cluster.until([&] { return cluster.status("c").voters == 3U; }));
   for (const char* name : {"a", "b", "c"}) cluster.kill(name);
   cluster.restart("c");
-  EXPECT_THAT(
-      cluster.log("c"),
-      HasSubstr("rejoining cluster default: a quorum needs 1 more of these voters: localhost:"));
+  EXPECT_THAT(cluster.log("c"), HasSubstr("rejoining cluster default; to form a quorum, this node "
+                                          "must reach 1 of the other voters (localhost:"));
   EXPECT_THAT(cluster.log("c"), Not(HasSubstr("reset"))) << "an operator might type it in a hurry";
 }
 

@@ -167,7 +167,7 @@ TEST(Strangers, that_were_greeted_before_it_joined_are_not_linked) {
   cluster.restart("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   early.say(wire::encode(member));
-  EXPECT_THAT(early.end(), HasSubstr("the peer has joined a cluster since"));
+  EXPECT_THAT(early.end(), HasSubstr("the peer has just joined a cluster"));
 }
 
 TEST(Strangers, of_another_cluster_are_refused_with_a_reason) {
@@ -307,7 +307,7 @@ TEST(Strangers, at_the_address_of_a_lost_voter_are_dialled_after_growing_waits) 
   // Each line says how many lines were left out before it.
   const std::string& log = cluster.log("new");
   int refused = 0;
-  const std::string refusal = "expects the node that previously had this address";
+  const std::string refusal = "to reach the node that previously had this node's address";
   for (auto at = log.find(refusal); at != std::string::npos; at = log.find(refusal, at + 1)) {
     ++refused;
     const auto count = log.find(" (", at);
@@ -378,7 +378,7 @@ TEST(Strangers, with_an_old_copy_of_the_data_are_refused) {
   cluster.kill("old");
   cluster.restart(
       "old");  // now it has more starts than the others have seen, but still fewer saves
-  const std::string why = ": the data directory is an old copy";
+  const std::string why = ": the rejected node's data directory is an old copy";
   ASSERT_TRUE(cluster.until([&] { return cluster.log("old").contains(why); }));
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a" || cluster.goose() == "b"; }));
   EXPECT_GE(cluster.status(cluster.goose()).term->value, term->value);

@@ -113,8 +113,8 @@ TEST_F(WorkOfGoose, moves_from_a_broken_machine_after_ten_seconds) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(3, job({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s)) << "it has 10 s";
-  EXPECT_THAT(log, HasSubstr("exit code 1; failure 1 of 3, but failures are tolerated for the "
-                             "first 10 s (--start-timeout)"));
+  EXPECT_THAT(log, HasSubstr("exit code 1; failure 1 of 3, but there is no failover during the "
+                             "first 10 s after startup (--start-timeout)"));
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 2s));
 }
 
@@ -154,7 +154,7 @@ TEST_F(WorkOfGoose, moves_when_others_come_after_it_was_alone_with_failing_check
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(1, job({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until(
-      [this] { return log.contains("no other node can be the goose, so this one is retrying"); },
+      [this] { return log.contains("no other node can be the goose, so this node is retrying"); },
       20s));
   start(2, job({"command"}, "", "", "check"));
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 20s));
@@ -178,8 +178,8 @@ TEST_F(WorkOfGoose, waits_for_a_slow_on_goose_hook_in_the_end) {
 
 /// `systemctl stop` is such a hook: the service still stops when the hook is killed.
 const std::string killed_hook =
-    "killed after 8 s, so whatever it was stopping might still be running; increase "
-    "DUCK_STOP_TIMEOUT";
+    "timed out and was killed after 8 s, so whatever it was stopping might still be running; "
+    "increase DUCK_STOP_TIMEOUT";
 
 TEST_F(WorkOfGoose, says_what_may_still_run_if_an_on_duck_hook_was_killed) {
   bool is_over = false;
@@ -196,7 +196,10 @@ TEST_F(WorkOfGoose, says_so_also_if_the_node_is_dead) {
   behaviour["down"] = [this](const Program&) { return ends(true, starts["up"] > 0 ? 20s : 1ms); };
   start(3, job({}, "up", "down", ""));
   cluster.kill(0);
-  const auto says_it = [this] { return log.contains(killed_hook + "); check this machine"); };
+  const auto says_it = [this] {
+    return log.contains(killed_hook +
+                        "), so the workload might not have stopped completely; check this machine");
+  };
   EXPECT_TRUE(cluster.run_until(says_it, 30s));
 }
 

@@ -35,8 +35,9 @@ TEST(Text, of_messages) {
   EXPECT_EQ(line({}, VoteReply{false, Term{1}, Round{3}, Ballot::vote_is_given}),
             "n2 -> n1 term 1 config 1.1 vote in term 1: the vote is given");
   EXPECT_EQ(line({.to = NodeId{}}, Notice{}), "n2 -> all term 1 config 1.1 notice: nobody leads");
-  EXPECT_EQ(line({}, Rejected{Refusal::old_copy}),
-            "n2 -> n1 term 1 config 1.1 rejects: the data directory is an old copy");
+  EXPECT_EQ(
+      line({}, Rejected{Refusal::old_copy}),
+      "n2 -> n1 term 1 config 1.1 rejects: the rejected node's data directory is an old copy");
 }
 
 TEST(Text, of_causes) {

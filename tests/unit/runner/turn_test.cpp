@@ -82,7 +82,7 @@ TEST(Turn, ends_if_another_machine_takes_the_name_of_a_command_that_fails) {
   EXPECT_LT(it.until_said("last resort 7"), 100ms);
   it.until([&] {
     return it.trouble ==
-           "this machine will not run mail for 1 min, because its command failed repeatedly";
+           "this machine will not run mail for up to 1 min, because its command failed repeatedly";
   });
   EXPECT_GT(it.until_said("waits 7"), 59s);
 }
@@ -239,7 +239,7 @@ TEST(Turn, tells_the_command_whose_it_is) {
     EXPECT_EQ(it.variables["ID"], "0000000000000007");
     EXPECT_EQ(it.variables["CLUSTER"], "default");
     EXPECT_EQ(it.variables["CAUSE"], is_late ? "no other machine holds a lease on mail"
-                                             : "the previous machine released mail");
+                                             : "the previous lease on mail has ended");
   }
 }
 

@@ -92,7 +92,7 @@ TEST_F(Pods, are_not_ready_while_their_old_nodes_count) {
   ASSERT_TRUE(cluster.run_until(follows, 20s)) << log;
   const net::Response answer = readiness(lost);
   EXPECT_EQ(answer.status, 503U);
-  const std::string why = "is waiting for the goose to replace voter";
+  const std::string why = "is waiting to replace the node that previously ran on this host";
   EXPECT_NE(answer.body.find(why), std::string::npos) << answer.body;
   EXPECT_NE(cluster.status(lost).cause.find(why), std::string::npos) << cluster.status(lost).cause;
   ASSERT_TRUE(cluster.run_until([&] { return readiness(lost).status == 200; }, 18s)) << log;

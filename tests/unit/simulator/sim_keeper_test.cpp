@@ -145,7 +145,7 @@ TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is
   EXPECT_EQ(std::ranges::count(it.programs, old + " on-duck starts"), 1);
   it.expect_cleaned_up_first(old);
   EXPECT_TRUE(it.cluster.status(it.goose).healthy);
-  EXPECT_THAT(log, Not(HasSubstr("the keeper has not reacted")));
+  EXPECT_THAT(log, Not(HasSubstr("the keeper (watchdog process) has not done so")));
 }
 
 // n2 answers late, and n3 answers in time. So the lease is longer as soon as n3 has a vote, too. If

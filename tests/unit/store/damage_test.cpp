@@ -139,7 +139,8 @@ TEST(Damage, by_losing_the_record_is_refused) {
   EXPECT_EQ(loaded.error().kind, StoreErrorKind::vanished);
   EXPECT_THAT(loaded.error().message,
               StartsWith("the state file /var/lib/duck/record is missing, and the node cannot "
-                         "start safely without it (record.held shows"));
+                         "start safely without it (the marker file /var/lib/duck/record.held shows "
+                         "that it used to exist); if you moved the state file, move it back"));
 }
 
 TEST(Damage, is_not_done_by_a_save_that_was_cut_off) {

@@ -231,8 +231,8 @@ TEST_F(OnDisk, a_save_into_a_directory_that_was_removed_fails) {
   ASSERT_FALSE(saved);
   EXPECT_EQ(saved.error().message,
             "cannot save the state file, so the node must stop: open of " + data_ +
-                "/record.new failed: No such file or directory; check whether it was deleted or "
-                "its disk is not mounted, then restart the node");
+                "/record.new failed: No such file or directory; check that the data directory "
+                "still exists and its disk is mounted, then restart the node");
 }
 
 TEST_F(OnDisk, a_file_in_the_place_of_the_directory_is_refused) {

@@ -32,17 +32,18 @@ TEST(Cause, a_handover_names_its_reason) {
             "handover: B was stopped by its operator and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::handover)), "handover: B handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::removed)),
-            "removed: B had to leave the cluster and handed over to A");
+            "removed: B was leaving the cluster and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::unhealthy)),
             "unhealthy: B failed its health check and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::command_failed)),
-            "command_failed: B had a command, hook or virtual IP failure and handed over to A");
+            "command_failed: B reported a failure of its command, hook or virtual IP and handed "
+            "over to A");
   EXPECT_EQ(told(handover(ReleaseReason::command_ended)),
             "handover: B finished its command and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::keeper_silent)),
-            "unguarded: B got no response from its keeper and handed over to A");
+            "unguarded: B got no response from its keeper (watchdog process) and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::keeper_dead)),
-            "unguarded: B lost its keeper and handed over to A");
+            "unguarded: B lost its keeper (watchdog process) and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::lease_ran_low)),
             "lease_ran_low: B could not renew its lease in time and handed over to A");
 }
@@ -101,7 +102,8 @@ TEST(Cause, other_reasons) {
                   .previous = b,
                   .release = ReleaseReason::dead,
                   .electors = {a, c}}),
-            "proof_of_death: B died and its keeper notified the voters; A was elected by A and C");
+            "proof_of_death: B died and its keeper (watchdog process) notified the voters; A was "
+            "elected by A and C");
   EXPECT_EQ(
       told({.code = CauseCode::newer_term, .previous = b, .electors = {a, c}}),
       "newer_term: B stepped down when another node started an election; A was elected by A and C");
@@ -134,17 +136,18 @@ TEST(NoGoose, says_how_long_a_promise_still_binds) {
       told(Promised{.left = 700ms, .restarted_ago = Duration{300ms}}),
       "promised: this node restarted 300 ms ago and must wait another 700 ms before it can vote");
   EXPECT_EQ(told(Promised{.left = 700ms, .to = "B"}),
-            "promised: this node has promised its vote to B for another 700 ms");
+            "promised: this node is waiting to hear from B; it can vote for a new goose in 700 ms, "
+            "when the election timeout expires");
 }
 
 TEST(NoGoose, other_reasons) {
-  EXPECT_EQ(told(ForeignCluster{"localhost:4002", "default", ClusterId{1}, ClusterId{2}}),
-            "foreign_cluster: localhost:4002 belongs to a different cluster that is also named "
-            "default (ID 0000000000000001), while this node's cluster has ID 0000000000000002; "
-            "stop the nodes of the unwanted cluster, reset them, and start them again");
+  EXPECT_EQ(
+      told(ForeignCluster{"localhost:4002", "default", ClusterId{1}, ClusterId{2}}),
+      "foreign_cluster: localhost:4002 belongs to a different cluster that is also named default "
+      "(ID 0000000000000001), while this node's cluster has ID 0000000000000002; stop the nodes of "
+      "the unwanted cluster, run `duckduckgoose reset` on each, and start them again");
   EXPECT_EQ(told(DiskFailed{"fsync of record.new: No space left on device"}),
-            "disk_failed: the state file could not be saved: fsync of record.new: No space left on "
-            "device");
+            "disk_failed: disk error: fsync of record.new: No space left on device");
   EXPECT_EQ(told(StandingAside{42s, "its command fails again and again"}),
             "standing_aside: this node will not become the goose for another 42 s because its "
             "command fails again and again; no other node has taken over");

@@ -194,7 +194,7 @@ TEST(FrameRefusals, a_stamp_that_is_not_the_configurations) {
   EXPECT_EQ(reason_for(with(encode(message_with(Rejected{Refusal::clone}, true)),
                             "\"stamp\":{\"term\":7,\"version\":4}",
                             "\"stamp\":{\"term\":7,\"version\":5}")),
-            "stamp and config refer to different configurations");
+            "the keys stamp and config refer to different configurations");
 }
 
 TEST(FrameRefusals, promises_that_are_too_short_or_too_long) {
