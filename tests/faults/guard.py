@@ -109,7 +109,7 @@ class Guard(AddressTest):
     def test_that_the_kernel_refuses_only_later_keeps_the_address_away(self):
         self.own_table(SHARED[0])
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
-        self.assert_says(host, f"the kernel no longer accepts the nftables rules for {SHARED[0]}")
+        self.assert_says(host, f"cannot install the nftables rules for the virtual IP {SHARED[0]}")
         self.assertNotIn(SHARED[0], text_of("ip -n duck1 address"))
 
     def test_of_a_duck_lets_it_reach_the_address_on_another_machine(self):

@@ -96,8 +96,9 @@ class Case:
         self.start()
         self.until_lines(MOVED[:1])
         self.begin_move()
-        self.a.until_printed(["...init.service left in its control group"],
-                             "journalctl --unit=duckduckgoose@init --output=cat")
+        self.a.until_printed(
+            ["...waiting for leftover processes in the control group of init.service to exit"],
+            "journalctl --unit=duckduckgoose@init --output=cat")
         self.switch("hold", "end", False)
         self.until_lines(MOVED)
 

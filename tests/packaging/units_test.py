@@ -74,7 +74,8 @@ class Units(machines.MachinesTest):
         self.write("shop.service", f"[Service]\nUser=daemon\nPAMName=login\n{SLEEP}")
         self.until_note("pulls in", False)
         self.place("shop").run("systemctl restart shop")
-        self.until_note("the main process of shop.service is in a different control group")
+        self.until_note("the main process of shop.service is in ")
+        self.until_note(", outside the unit's control group")
         self.on_each("systemctl disable --now duckduckgoose@shop")
 
     def starts_without_a_network_in_a_second_cluster(self) -> None:

@@ -369,9 +369,12 @@ class WithTakeoverDelay(Upgrade):
     def check_readiness_and_confirmed_stop(self):
         unready, ready = (it for it in self.machines.values() if it is not self.holder())
         unready.run("touch /run/unready")
-        # The old and the new version word this line differently.
-        ready.until_printed([f"{unready.name}:4001 ...stand... aside: ...DUCK_READY... fail..."],
-                            "duckduckgoose status --name group")
+        # The command words the state and the runner words the reason. Each can be old or new.
+        line = re.compile(
+            rf"(?m)^ *{unready.name}:4001 (stands aside|is not available as a spare): "
+            r"(its DUCK_READY fails|the readiness check \(DUCK_READY\) is failing)")
+        harness.until(f"{ready.name} prints {line.pattern}",
+                      lambda: line.search(ready.call("duckduckgoose status --name group")[1]))
         handover = "duckduckgoose handover --name group"
         self.assertEqual(ready.call(f"{handover} --to {unready.name}")[0], 1)
         self.move(handover)
