@@ -32,7 +32,9 @@ Instant clock_at(bool is_fast, std::size_t step, int steps_of_promise) {
 }
 
 HolderMachines::Index HolderMachines::begin(std::size_t place, bool is_fast) {
-  HolderMachine machine{.place = static_cast<std::uint8_t>(place), .is_fast = is_fast};
+  HolderMachine machine{.place = static_cast<std::uint8_t>(place),
+                        .is_fast = is_fast,
+                        .is_unguarded = world_.unguarded == place && !world_.loses_guard};
   start(machine, clock_at(is_fast, 0));
   return keep(std::move(machine));
 }
@@ -56,7 +58,7 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
     machine.agent.reset();
     machine.is_linked.fill(false);
     const auto until = machine.runners.front().until();
-    if (event.kind == Kind::die && until && world_.unguarded == machine.place)
+    if (event.kind == Kind::die && until && machine.is_unguarded)
       machine.vip_until = *until + holder_promise;
     if (event.kind == Kind::die) machine.runners = {};
   } else if (event.kind == Kind::start) {
@@ -65,6 +67,11 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
     link(machine, now, event.detail);
   } else if (event.kind == Kind::end) {
     stop(machine.runners.at(event.detail));
+  } else if (event.kind == Kind::lose_guard) {
+    machine.agent->leave(now, line_of(machine, 0));
+    machine.runners.front() = {};
+    machine.is_unguarded = true;
+    link(machine, now, 0);
   }
   talk(machine, now);
   const Step result{keep(std::move(machine)), question};
@@ -88,7 +95,7 @@ void HolderMachines::start(HolderMachine& machine, Instant now) const {
 void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t name) const {
   machine.is_linked.at(name) =
       machine.agent->come(now, line_of(machine, name), holder_name(name), names::priority_default,
-                          world_.delay * fast_step, world_.unguarded == machine.place);
+                          world_.delay * fast_step, machine.is_unguarded);
 }
 
 void HolderMachines::talk(HolderMachine& machine, Instant now) const {
@@ -120,7 +127,7 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
 HolderMachines::Index HolderMachines::keep(HolderMachine machine) {
   const std::uint64_t print =
       print_of(machine.place, machine.is_fast, machine.starts, machine.agent, machine.runners,
-               machine.is_linked, machine.vip_until);
+               machine.is_linked, machine.is_unguarded, machine.vip_until);
   return kept_.keep(std::move(machine), print);
 }
 

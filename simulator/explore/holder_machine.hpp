@@ -54,6 +54,7 @@ class Kept {
 struct HolderMachine {
   std::uint8_t place = 0;
   bool is_fast = false;
+  bool is_unguarded = false;
   std::uint8_t starts = 0;
   std::optional<names::NameAgent> agent{};  ///< The node's NameAgent. None: the node does not run.
   std::array<names::RunnerLease, holder_names_max> runners{};
@@ -74,7 +75,7 @@ class HolderMachines {
 
   /// An event at one machine. `detail` is a name, a term or a message.
   struct Event {
-    enum class Kind : std::uint8_t { time, read, ask, crash, die, start, link, end };
+    enum class Kind : std::uint8_t { time, read, ask, crash, die, start, link, end, lose_guard };
     Kind kind = Kind::time;
     Index detail = 0;
   };

@@ -39,6 +39,7 @@ HolderSearch::HolderSearch(const HolderWorld& world)
       pass(first, true);
       deliver_all(first);
     }
+    if (world.loses_guard) move_machine(first, *world.unguarded, {HolderEvent::Kind::lose_guard});
     first.left = world.limits;
     add(first);
   }
@@ -75,7 +76,7 @@ void HolderSearch::go_on_from(Index index) {
     }
     if (is_up && left.crashes > 0) try_move(index, Kind::crash, place);
     // With an unguarded machine, only its death while it has the virtual IP is of interest.
-    const bool may_die = !world_.unguarded || (world_.unguarded == place && machine.runs(0));
+    const bool may_die = !world_.unguarded || (machine.is_unguarded && machine.runs(0));
     if (may_die && left.machines > 0) try_move(index, Kind::die, place);
     if (!is_up) try_move(index, Kind::start, place);
     for (std::size_t name = 0; name < world_.names; ++name) {

@@ -60,6 +60,8 @@ struct HolderWorld {
   std::optional<std::uint8_t> older{};
   /// The machine whose virtual IP has no guard, and so lingers if the machine dies.
   std::optional<std::uint8_t> unguarded{};
+  /// That machine's last request was for a guarded runner, which has just been replaced.
+  bool loses_guard = false;
   bool comes_late = false;  ///< At the start n2 leads, and n1 has not asked for any name.
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();

@@ -101,6 +101,12 @@ const std::vector<HolderWorld>& holder_worlds() {
        .was_longer = true,
        .has_witness = true,
        .is_prompt = true},
+      {.name = "names_witness_shorter_cap",
+       .limits = {.time = 12, .questions = 1, .elections = 1, .renewals = 2},
+       .was_longer = true,
+       .has_witness = true,
+       .is_prompt = true,
+       .steps_of_promise = 4},
       {.name = "names_witness_delay",
        .limits = {.time = 7, .questions = 3, .elections = 1, .renewals = 3},
        .delay = 2,
@@ -142,6 +148,13 @@ const std::vector<HolderWorld>& holder_worlds() {
        .is_prompt = true,
        .unguarded = 0,
        .comes_late = true},
+      {.name = "names_witness_lost_guard",
+       .limits =
+           {.time = 5, .questions = 2, .elections = 1, .machines = 1, .ends = 1, .renewals = 1},
+       .has_witness = true,
+       .is_prompt = true,
+       .unguarded = 0,
+       .loses_guard = true},
   };
   return worlds;
 }

@@ -8,11 +8,24 @@ namespace duckduckgoose::names {
 
 /// A heartbeat that is not cautious also vouches for the time before it, which a restarted voter
 /// knows nothing about: no grant made before it lasts longer than two promises from now.
-void GrantWitness::on_heartbeat(Term term, Round round, bool cautious, Instant promised_until) {
+///
+/// The reply to an outdated heartbeat acknowledges a configuration whose heartbeats this node might
+/// have missed. The goose can then change the voters again, and leave out all that it has warned.
+void GrantWitness::on_heartbeat(Term term, Round round, bool cautious, Instant promised_until,
+                                bool is_outdated) {
   promised_until_ = std::max(promised_until_, promised_until);
-  if (std::pair{term, round} < newest_) return;
-  newest_ = {term, round};
-  is_cautious_ = cautious;
+  if (std::pair{term, round} >= newest_) {
+    newest_ = {term, round};
+    is_cautious_ = cautious;
+  }
+  if (is_outdated) is_cautious_ = true;
+}
+
+/// This counts from now, not from the last round: if the flag has only just been cleared, an
+/// unlimited grant might be younger than that round.
+void GrantWitness::on_leading(Instant now, Duration promise, Term term, bool cautious,
+                              Instant lease_end) {
+  on_heartbeat(term, Round{}, cautious, std::max(lease_end, now + promise));
 }
 
 void GrantWitness::on_vote(Instant promised_until) {

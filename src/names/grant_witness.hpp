@@ -16,9 +16,13 @@ namespace duckduckgoose::names {
 /// new goose can bound all earlier grants without having seen any of them.
 class GrantWitness {
  public:
-  /// Records a heartbeat that this node has acknowledged or sent. It binds this node until
+  /// Records a heartbeat that this node has acknowledged. It binds this node until
   /// `promised_until`. A heartbeat from an older goose counts as `cautious` (rule N15).
-  void on_heartbeat(Term term, Round round, bool cautious, Instant promised_until);
+  /// `is_outdated`: this node already has a newer configuration than the heartbeat.
+  void on_heartbeat(Term term, Round round, bool cautious, Instant promised_until,
+                    bool is_outdated = false);
+  /// Records that this node is the goose at `now`, and so is part of every quorum that it counts.
+  void on_leading(Instant now, Duration promise, Term term, bool cautious, Instant lease_end);
   /// Records a vote. Call grants_left() first, because the vote backs no earlier grant.
   void on_vote(Instant promised_until);
 

@@ -263,7 +263,8 @@ void NodeInstance::received(Message message, const wire::AboutNames& about_names
   const auto* const heartbeat = std::get_if<Heartbeat>(&message.body);
   const auto round = heartbeat != nullptr ? std::optional{heartbeat->round} : std::nullopt;
   const auto why = engine_.step(Received{std::move(message)}).refusal_of(from.id);
-  if (!why && round) name_exchange_.heard_heartbeat(from, term, *round, about_names.cautious);
+  if (!why && round)
+    name_exchange_.heard_heartbeat(from, term, *round, stamp, about_names.cautious);
   if (why) peers_.refused(from, *why);
   // It may be looking for the voters at addresses or names that lead nowhere now.
   if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.linked(from.id);

@@ -211,13 +211,10 @@ NameExchange::NodeState NameExchange::node_state() const {
 
 /// The core makes many steps a second, and most of them change nothing here.
 void NameExchange::stepped() {
-  // The goose is part of every quorum that it counts, so it witnesses its own heartbeats too.
   if (const Leader* const leader = engine_.raft().leader(); leader != nullptr && allocator_) {
-    // This counts from now, not from the last round: if the flag has only just been cleared, an
-    // unlimited grant might be younger than that round.
     const Instant now = net::Loop::now();
-    witness_.on_heartbeat(leader->tenure.term, Round{}, allocator_->is_cautious(now),
-                          std::max(*engine_.raft().lease_end(), now + engine_.config().promise));
+    witness_.on_leading(now, engine_.config().promise, leader->tenure.term,
+                        allocator_->is_cautious(now), *engine_.raft().lease_end());
   }
   if (is_active() && node_state() != seen_) update();
 }
@@ -358,11 +355,13 @@ void NameExchange::before_step(const Message& message, const wire::AboutNames& a
   witness_.on_elector(net::Loop::now(), term, message.from.id, about_names.grants_left);
 }
 
-void NameExchange::heard_heartbeat(const Incarnation& from, Term term, Round round, bool cautious) {
+void NameExchange::heard_heartbeat(const Incarnation& from, Term term, Round round,
+                                   ConfigVersion stamp, bool cautious) {
   const auto* const follower = std::get_if<Follower>(&engine_.raft().role());
   if (follower == nullptr || follower->leader != from || engine_.record().term != term) return;
   witness_.on_heartbeat(term, round, cautious || is_older(from.id),
-                        engine_.raft().barred_until().value_or(net::Loop::now()));
+                        engine_.raft().barred_until().value_or(net::Loop::now()),
+                        stamp < engine_.config().stamp);
 }
 
 bool NameExchange::is_older(NodeId peer) const {

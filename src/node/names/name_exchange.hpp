@@ -98,7 +98,8 @@ class NameExchange {
   /// To be called before the core gets `message`, which might be the vote that elects this node.
   void before_step(const Message& message, const wire::AboutNames& about_names);
   /// To be called after the core has processed a heartbeat.
-  void heard_heartbeat(const Incarnation& from, Term term, Round round, bool cautious);
+  void heard_heartbeat(const Incarnation& from, Term term, Round round, ConfigVersion stamp,
+                       bool cautious);
   /// A request or a response about names has come from another node.
   void received(const Incarnation& from, const wire::AboutNames& about_names,
                 names::Transport transport);

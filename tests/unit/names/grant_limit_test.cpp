@@ -102,6 +102,25 @@ TEST(GrantWitness, reports_from_its_last_promise_unless_the_newest_heartbeat_was
   EXPECT_FALSE(witness.grants_left(at(3s), promise));
 }
 
+TEST(GrantWitness, cannot_tell_after_it_has_acknowledged_an_outdated_heartbeat) {
+  GrantWitness witness;
+  witness.on_heartbeat(term, Round{2}, false, at(1s));
+  witness.on_heartbeat(term, Round{1}, false, at(1s), true);
+  EXPECT_FALSE(witness.grants_left(at(1s), promise));
+  witness.on_heartbeat(term, Round{3}, false, at(1s), true);
+  EXPECT_FALSE(witness.grants_left(at(1s), promise));
+  witness.on_heartbeat(term, Round{4}, false, at(1s));
+  EXPECT_TRUE(witness.grants_left(at(1s), promise));
+}
+
+TEST(GrantWitness, former_goose_covers_an_unlimited_grant_that_is_younger_than_its_last_round) {
+  GrantWitness witness;
+  witness.on_leading(at(0s), promise, term, true, at(980ms));  // its last round
+  const Instant grant_end = at(500ms) + grant_of(promise);
+  witness.on_leading(at(600ms), promise, term, false, at(980ms));
+  EXPECT_GE(witness.grants_left(at(1s), promise), grant_end - at(1s));
+}
+
 TEST(GrantWitness, new_goose_takes_the_latest_report_and_needs_one_from_each_elector) {
   const std::array electors{NodeId{1}, NodeId{2}};
   GrantWitness witness;
