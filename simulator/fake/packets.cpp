@@ -52,6 +52,7 @@ bool Packets::send(std::string_view packet) {
 }
 
 // Simulated programs have no output, so there is nothing to watch.
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the real constructor keeps the callback
 ReadWatch::ReadWatch(Loop& /*loop*/, int /*fd*/, std::function<void()> /*on_readable*/) {}
 ReadWatch::~ReadWatch() = default;
 
