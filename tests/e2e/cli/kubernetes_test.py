@@ -377,7 +377,7 @@ class NoShellTest(PodTest):
     def test_check_that_cannot_start_names_the_cause(self):
         sleep = shutil.copy(shutil.which("sleep"), self.folder)
         for check, why in (("no-curl -fs localhost", r'cannot find program \"no-curl\"'),
-                           ("true | true", "which `true | true` needs")):
+                           ("true | true", "`true | true` needs a shell")):
             runner = self.pod_without_shell("--health", check, "--", sleep, "1000")
             harness.until(why, lambda it=runner, text=why: text in it.words())
             runner.process.terminate()

@@ -174,7 +174,7 @@ class Survey(SurveyTest):
         self.until_voters([first, self.joined(first, DUCK_HOST="rack1"),
                            self.joined(first, DUCK_HOST="rack2")], 3)
         answer = self.until_found(first, "fatal_host")
-        self.assertIn("rack1 has 2 of 3 votes", answer["findings"][0]["what"])
+        self.assertIn("rack1 hosts 2 of the 3 voters", answer["findings"][0]["what"])
 
     def test_finds_work_that_nobody_does(self):
         first = self.first()

@@ -36,7 +36,7 @@ class Page(PageTest):
         harness.until("it answers", node.status)
         self.look_at(node)
         self.until_shown("There is no goose", f"{node.address} reports: ",
-                         f"{second.address} (refused)", "This page is read-only",
+                         f"{second.address} (connection refused)", "This page is read-only",
                          without=["Machines", "History"])
         self.assertEqual(self.browser.errors(), [])
 

@@ -135,7 +135,7 @@ TEST_F(OnDisk, removing_the_lock_file_frees_nothing) {
   fs::remove(data_ + "/lock");
   const auto second = open();
   ASSERT_FALSE(second);
-  EXPECT_THAT(second.error().message, HasSubstr("is in use by another process: "));
+  EXPECT_THAT(second.error().message, HasSubstr("is in use by another process; "));
 }
 
 // On a network file system, other machines only see the lock on the file.
@@ -169,7 +169,7 @@ TEST_F(OnDisk, the_directory_of_another_process_is_free_once_that_is_dead) {
   close(ready[0]);
   close(ready[1]);
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().message, HasSubstr("by process " + std::to_string(child) + ": "));
+  EXPECT_THAT(refused.error().message, HasSubstr("by process " + std::to_string(child) + "; "));
   EXPECT_TRUE(open());
 }
 
