@@ -37,7 +37,7 @@ RefusePeer no_common_version(const wire::Hello& mine, const wire::Hello& theirs)
   const std::string their_range = range_of(theirs);
   return {.code = Close::protocol_error,
           .to_peer = fmt::format(
-              "{}the peer speaks {}, this node speaks {}; upgrade {} to support {}", no_common,
+              "{}the peer speaks {}, this node speaks {}; upgrade {} to speak {}", no_common,
               my_range, their_range, mine_is_older ? "the peer" : "this node", bridge),
           .here = fmt::format("{}the peer{} speaks {}, this node{} speaks {}; first upgrade {} to "
                               "a release that supports {}",

@@ -110,14 +110,14 @@ TEST(Greeting, refuses_a_protocol_that_it_does_not_speak) {
             "speaks 1; first upgrade this node to a release that supports both 1 and 2");
   EXPECT_EQ(at_old.to_peer,
             "no common protocol version: the peer speaks 1, this node speaks 8 to 9; upgrade the "
-            "peer to support both 1 and 2");
+            "peer to speak both 1 and 2");
   const RefusePeer at_newer = refusal(greet(newer, old));
   EXPECT_EQ(at_newer.here,
             "no common protocol version: the peer (0.3.1) speaks 1, this node (0.9.0) speaks 8 "
             "to 9; first upgrade the peer to a release that supports both 1 and 2");
   EXPECT_EQ(at_newer.to_peer,
             "no common protocol version: the peer speaks 8 to 9, this node speaks 1; upgrade "
-            "this node to support both 1 and 2");
+            "this node to speak both 1 and 2");
 }
 
 // A close frame has room for a reason of 123 bytes (RFC 6455 5.5.1). The rest would be cut off.
