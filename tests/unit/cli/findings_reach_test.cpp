@@ -66,12 +66,11 @@ TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
 TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
   Answers answers = asked_on_a(NoAnswer::silent, "is not responding");
   test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
-  EXPECT_THAT(
-      told(answers),
-      ElementsAre("b:4001 is connected to the local node, but this machine cannot open new "
-                  "connections to it (TCP port 4001) or to any other node; check the local "
-                  "firewall first, then the remote ones; the same applies to c:4001 "
-                  "$ nft list ruleset"));
+  EXPECT_THAT(told(answers),
+              ElementsAre("b:4001 is connected to the local node, but this machine cannot open new "
+                          "connections to it (TCP port 4001) or to any other node; check the local "
+                          "firewall first, then the remote ones; the same applies to c:4001 "
+                          "$ nft list ruleset"));
 }
 
 TEST(Findings, suggest_no_command_that_would_start_a_node_without_its_data) {

@@ -54,16 +54,19 @@ TEST(FrameRefusals, every_truncation_of_every_frame) {
 TEST(FrameRefusals, every_required_key_of_every_frame) {
   // Changes the first letter of a required key. The key is then unknown and ignored, so the
   // required one is missing.
-  const std::vector<std::string> optional{"cluster_id", "to",      "proof",   "config",    "goose",
-                                          "previous",   "release", "refused", "successor", "leader",
-                                          "founding",   "names",   "as",      "list",      "token",
-                                          "priority",   "late",    "end",     "aside"};
+  const std::vector<std::string> optional{
+      "cluster_id", "to",       "proof",     "config",   "goose",    "previous",
+      "release",    "refused",  "successor", "leader",   "founding", "names",
+      "as",         "list",     "token",     "priority", "late",     "end",
+      "aside",      "disabled", "because",   "delay_us", "cautious", "grants_left_us"};
   for (const std::string& frame : example_frames()) {
     for (auto at = frame.find("\":"); at != std::string::npos; at = frame.find("\":", at + 1)) {
       const auto begin = frame.rfind('"', at - 1) + 1;
       const std::string key = frame.substr(begin, at - begin);
       const bool in_body_text = begin >= 2 && frame[begin - 2] == '\\';
       if (in_body_text || std::ranges::find(optional, key) != optional.end()) continue;
+      // Only a response about names can omit the promise.
+      if (key == "promise_us" && frame.rfind("\"yours\"", at) != std::string::npos) continue;
       std::string broken = frame;
       broken[begin] = '?';
       ASSERT_NE(reason_for(broken).find(key + ": missing required key"), std::string::npos)

@@ -104,7 +104,7 @@ TEST(Status, leaves_out_unknown_values_and_writes_no_goose_as_null) {
             R"({"mode":"duck","peers":[],"id":"9f3c1a7be204d856","cluster":"default",)"
             R"("address":"localhost:4001","goose":null,"members":[],"cause":"","cause_code":"",)"
             R"("sequence":0,"healthy":true,"draining":false,"guarded":false,"insecure":false,)"
-            R"("protocol":{"min":1,"max":1},"version":"","starts":0})");
+            R"("protocol":{"min":1,"max":2},"version":"","starts":0})");
 }
 
 TEST(Status, has_the_answers_to_hold_and_confirm_last) {
