@@ -116,7 +116,10 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
     if (error && may_repeat_) return connect();
     may_repeat_ = false;
     end_ += bytes;
-    if (!stream_->trouble().empty()) return fail(DialError::Kind::not_a_peer, stream_->trouble());
+    if (!stream_->trouble().empty()) {
+      return fail(stream_->is_cut_off() ? DialError::Kind::cut_off : DialError::Kind::not_a_peer,
+                  stream_->trouble());
+    }
     if (error) {
       const auto complete = parser_.put_end();
       if (complete) return succeed();

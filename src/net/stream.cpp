@@ -159,6 +159,7 @@ void Stream::secure(FairScheduler& scheduler, FairScheduler::Rank rank,
 trust::Caller Stream::caller() const { return impl_->caller; }
 const std::string& Stream::trouble() const { return impl_->trouble; }
 bool Stream::has_other_secret() const { return impl_->has_other_secret; }
+bool Stream::is_cut_off() const { return impl_->tls && impl_->tls->is_cut_off(); }
 Socket& Stream::socket() { return impl_->socket; }
 Stream::executor_type Stream::get_executor() { return impl_->socket.get_executor(); }
 

@@ -84,6 +84,8 @@ class Stream {
   /// True if TLS has failed, in the handshake or later, because the two sides have different
   /// secrets.
   [[nodiscard]] bool has_other_secret() const;
+  /// True if the cause of trouble() is that the underlying connection was closed or broke.
+  [[nodiscard]] bool is_cut_off() const;
 
   [[nodiscard]] Socket& socket();
   [[nodiscard]] executor_type get_executor();

@@ -239,4 +239,6 @@ Caller Tls::caller() const {
 
 bool Tls::has_other_secret() const { return impl_->has_other_secret; }
 
+bool Tls::is_cut_off() const { return impl_->ended || impl_->error != 0; }
+
 }  // namespace duckduckgoose::trust

@@ -93,6 +93,8 @@ class Tls {
 
   /// True if a call has failed because one side does not trust the secret of the other.
   [[nodiscard]] bool has_other_secret() const;
+  /// True if the underlying connection was closed or broke, as opposed to an error in TLS itself.
+  [[nodiscard]] bool is_cut_off() const;
 
   struct Impl;
 

@@ -6,6 +6,9 @@
 #include <array>
 #include <atomic>
 #include <functional>
+#include <future>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -301,6 +304,25 @@ TEST(TlsExchange, works_like_a_plain_one) {
   EXPECT_EQ(refused.error().kind, DialError::Kind::not_a_peer);
   EXPECT_THAT(refused.error().text(), HasSubstr("another secret"));
   EXPECT_TRUE(refused.error().has_other_secret);
+}
+
+TEST(TlsExchange, is_cut_off_if_the_server_dies_before_it_answers) {
+  std::promise<void> asked;
+  std::optional<TlsServer> server;
+  server.emplace([&asked, unanswered = std::make_shared<std::optional<Responder>>()](
+                     const Request&, Responder responder) {
+    unanswered->emplace(std::move(responder));
+    asked.set_value();
+  });
+  const std::string address = "localhost:" + std::to_string(server->port());
+  auto reply = std::async(std::launch::async, [&] {
+    return exchange({.address = address, .target = "/x", .credentials = &node_credentials()}, 60s);
+  });
+  ASSERT_EQ(asked.get_future().wait_for(60s), std::future_status::ready);
+  server.reset();
+  const auto lost = reply.get();
+  ASSERT_FALSE(lost);
+  EXPECT_EQ(lost.error().kind, DialError::Kind::cut_off) << lost.error().text();
 }
 
 // In TLS 1.3 the client learns this only when it reads the answer.
