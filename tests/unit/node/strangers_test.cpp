@@ -238,6 +238,46 @@ TEST(Strangers, cannot_claim_the_death_of_the_goose) {
   EXPECT_EQ(cluster.ask(goose, "GET", "/status?confirm=quorum").status, 200U);
 }
 
+/// Takes the place of a goose that has died, sends a duck one more heartbeat, and then asks for its
+/// vote. Returns whether that vote says when the earlier grants end.
+bool vote_reports_grants(bool is_heartbeat_outdated) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  EXPECT_EQ(cluster.goose(), "a");
+  wire::Hello hello = Stranger{cluster, "a"}.theirs();
+  const Term term = *cluster.status("a").term;
+  cluster.kill("b");
+  cluster.kill("a");
+  Stranger goose{cluster, "c"};
+  hello.to.reset();
+  hello.link = 1'000;
+  goose.say(wire::encode(hello));
+  const ConfigVersion current = *cluster.status("c").config;
+  Message message{.cluster = *hello.cluster_id,
+                  .from = hello.incarnation,
+                  .to = cluster["c"].id(),
+                  .saves = hello.saves,
+                  .term = term,
+                  .stamp = current,
+                  .body = Heartbeat{.round = Round{1'000'000}, .promise = promise_default}};
+  if (is_heartbeat_outdated) --message.stamp.version;
+  goose.say(wire::encode(message));
+  EXPECT_TRUE(goose.hears(R"("round":1000000)"));
+  cluster.run_for(2 * promise_default);
+  message.stamp = current;
+  message.term = Term{1'000};
+  message.body = VoteRequest{.asked = message.term, .round = Round{1}, .promise = promise_default};
+  goose.say(wire::encode(message));
+  EXPECT_TRUE(goose.hears(R"("ballot":"granted")"));
+  return goose.has_heard("grants_left_us");
+}
+
+// docs/protocol.md, rule N15.
+TEST(Strangers, get_no_report_on_grants_after_an_outdated_heartbeat) {
+  EXPECT_TRUE(vote_reports_grants(false));
+  EXPECT_FALSE(vote_reports_grants(true));
+}
+
 // There is a highest term. If a node could raise the term by as much as it wants, there would soon
 // be no term left for an election.
 TEST(Strangers, cannot_use_up_the_terms) {
