@@ -41,7 +41,7 @@ class Restart(UnitRunnerTest):
 
 
 class ShortRun(UnitRunnerTest):
-    def start_permitted(self, lines: str = "") -> Runner:
+    def start_permitted(self, lines: str) -> Runner:
         """Starts a runner whose unit passes the guard, and exits before anybody sees it run."""
         (self.home / "own-group").write_text("0::/system.slice/web.service\n")
         self.on("start", shlex.join([
@@ -55,9 +55,6 @@ class ShortRun(UnitRunnerTest):
     def test_is_a_failure_if_another_condition_follows_the_guard(self) -> None:
         self.unit_is("inactive", ExecCondition=LOADED["ExecCondition"] + "\nExecCondition=false")
         self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), harness.TRY_AGAIN)
-
-    def test_counts_as_a_failed_start_if_the_unit_is_to_stay(self) -> None:
-        self.assert_says(self.start_permitted(), "no other machine can take over web")
 
 
 class FailedStop(UnitRunnerTest):

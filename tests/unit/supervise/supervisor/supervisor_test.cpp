@@ -104,6 +104,23 @@ TEST_F(Supervised, command_that_keeps_failing_is_running_only_when_it_has_stayed
   EXPECT_TRUE(supervisor.is_healthy(in.now));
 }
 
+TEST_F(Supervised, unit_that_keeps_exiting_immediately_is_offered_to_other_machines) {
+  settings.unit = "web.service";
+  get_lease();
+  in.lease->until += 1h;
+  step(Timer::start);
+  step(ProgramExited{.part = ProgramKind::on_goose});
+  const auto succeeds_after = [this](Duration uptime) {
+    in.now += uptime;
+    const Effects effects = step(ProgramExited{.part = ProgramKind::command});
+    step(Timer::start);
+    return effects.offer;
+  };
+  for (int run = 0; run < RestartPolicy::failures_max; ++run) EXPECT_FALSE(succeeds_after(2s));
+  for (int run = 1; run < RestartPolicy::failures_max; ++run) EXPECT_FALSE(succeeds_after(10ms));
+  EXPECT_EQ(succeeds_after(10ms), GiveUpCause::crash_loop);
+}
+
 /// A job that consists only of a health check, like HOLD=yes.
 class Checked : public Supervised {
  protected:
