@@ -49,16 +49,20 @@ void KeeperChannel::keep_alive() {
   if (!socket_ || !is_goose_) return;
   const keeper::Beat beat = listener_.beat();
   if (!beat.lease_end || beat.promise != promise_) return this->beat();
-  const bool is_renewed = *beat.lease_end != os::Liveness::get(liveness_->lease_end);
-  if (is_renewed || net::Loop::now() >= keep_alive_after_) show_liveness(beat);
+  const Instant now = net::Loop::now();
+  if (now >= keep_alive_after_) return show_liveness(beat);
+  // The timer stays as it is: it is in step with the heartbeats, and so shares their wake-ups.
+  if (*beat.lease_end != os::Liveness::get(liveness_->lease_end)) share_lease(now, *beat.lease_end);
+}
+
+void KeeperChannel::share_lease(Instant now, Instant lease_end) {
+  os::Liveness::set(liveness_->lease_end, lease_end);
+  os::Liveness::set(liveness_->goose, now);
 }
 
 void KeeperChannel::show_liveness(const keeper::Beat& beat) {
   const Instant now = net::Loop::now();
-  if (beat.lease_end) {
-    os::Liveness::set(liveness_->lease_end, *beat.lease_end);
-    os::Liveness::set(liveness_->goose, now);
-  }
+  if (beat.lease_end) share_lease(now, *beat.lease_end);
   check_keeper(now, beat);
   const bool polls_often = is_goose_ || silent_;
   const Duration delay = polls_often ? keeper::beat_every(promise_) : keeper::beat_every_as_duck;
