@@ -17,10 +17,15 @@ foreach(program duckduckgoose duckduckgoose-static)
   endif()
 endforeach()
 
-# All but cli, which has options of its own, are compiled alike.
 ddg_precompile(ddg_raft)
 foreach(layer base membership names os processes store disk wire trust http net log elector
-    elector_script keeper_core keeper keeper_process supervise kubernetes node runner)
+    keeper_core keeper keeper_process supervise node)
   ddg_precompile(ddg_${layer} FROM ddg_raft)
 endforeach()
-ddg_precompile(ddg_cli)
+
+# These layers mostly wait for other processes, so they are optimised for size. That option needs
+# its own precompiled headers.
+foreach(layer elector_script kubernetes runner cli)
+  target_compile_options(ddg_${layer} PRIVATE $<$<CONFIG:Release>:-Os>)
+  ddg_precompile(ddg_${layer})
+endforeach()

@@ -6,8 +6,6 @@ target_link_libraries(ddg_cli
     ddg_os ddg_net ddg_wire
     ddg_disk ddg_store ddg_trust ddg_raft
   PRIVATE CLI11::CLI11)
-# Nothing here is in a hurry: small before fast.
-target_compile_options(ddg_cli PRIVATE $<$<CONFIG:Release>:-Os>)
 
 add_executable(duckduckgoose main.cpp)
 target_link_libraries(duckduckgoose PRIVATE ddg_cli)
