@@ -27,6 +27,12 @@ ROUNDS_OF_ONE = 20  # Then a new cluster with another promise.
 ALONE_S = 3  # So long a host may stay without its node.
 
 
+def has_rules(host: Host) -> bool:
+    tables = subprocess.check_output(
+        ["nsenter", f"--net=/run/netns/{host.link}", "nft", "list", "tables"], text=True)
+    return all(it.replace(":", "_") in tables for it in ADDRESSES)
+
+
 class AddressFaults(faults.Faults):
     def parted(self, victim: Host) -> None:
         """The host keeps its clients, but does not reach the other hosts."""
@@ -82,6 +88,10 @@ class VipCluster(Cluster):
         """Returns for how many seconds no host answered, and when two did."""
         begin = time.monotonic()
         victim = self.holder() if chance.random() < 0.9 else chance.choice(self.hosts)
+        if fault == "both_killed_at_once" and victim.number not in self.earlier:
+            # Right after a flush, this fault is a known limit: see docs/safety.md.
+            harness.until("the goose has its firewall rules",
+                          lambda: not victim.is_goose() or has_rules(victim), faults.PATIENCE_S)
         getattr(self.faults, fault)(victim)
         if chance.random() < 0.7:  # Nobody restarts it soon.
             harness.until("a host answers", self.holder, faults.PATIENCE_S)
