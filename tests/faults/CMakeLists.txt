@@ -46,7 +46,9 @@ if(NOT DDG_SANITIZE)
   set_tests_properties(faults.service_address_rounds PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.afternoon afternoon.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --events 10)
-  set_tests_properties(faults.afternoon PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
+  # Its 30 nodes have only seconds to restart the worker, so they need the machine to themselves.
+  set_tests_properties(faults.afternoon PROPERTIES RUN_SERIAL TRUE
+    SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.only only_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --failovers 5)
 endif()
