@@ -1,7 +1,7 @@
 #pragma once
 
-#include <algorithm>
 #include <array>
+#include <cstddef>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -37,6 +37,15 @@ struct StateRow {
   unsigned successors = 0;  ///< One bit for each state.
 };
 
+/// Whether row i of the table describes state i, and every successor has a row.
+template <typename State, std::size_t Size>
+consteval bool is_indexed_by_state(const std::array<StateRow<State>, Size>& table) {
+  for (std::size_t i = 0; i < Size; ++i) {
+    if (std::size_t(table.at(i).state) != i || table.at(i).successors >> Size != 0) return false;
+  }
+  return true;
+}
+
 /// Holds the state of a machine, and checks each change against the machine's table. `States` has:
 ///
 /// - `State`: an enum whose first enumerator is the initial state;
@@ -47,6 +56,7 @@ template <typename States>
 class StateMachine {
  public:
   using State = States::State;
+  static_assert(is_indexed_by_state(States::table), "list every state, in the order of the enum");
 
   [[nodiscard]] State get() const { return state_; }
   [[nodiscard]] bool is(auto... states) const { return ((state_ == states) || ...); }
@@ -59,7 +69,6 @@ class StateMachine {
   }
 
   [[nodiscard]] static Transition describe(State from, State to) {
-    static_assert(std::ranges::is_sorted(States::table, {}, &StateRow<State>::state));
     const auto& row = States::table.at(unsigned(from));
     return {States::machine, row.name, States::table.at(unsigned(to)).name,
             (row.successors & (1U << unsigned(to))) != 0};

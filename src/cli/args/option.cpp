@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 namespace duckduckgoose::cli {
 namespace {
@@ -179,6 +178,14 @@ constexpr auto table = std::to_array<OptionSpec>({
      "-h"},
 });
 
+consteval bool has_one_row_per_option() {
+  for (int i = 0; i < int(Opt::count); ++i) {
+    if (std::ranges::count(table, Opt(i), &OptionSpec::opt) != 1) return false;
+  }
+  return true;
+}
+static_assert(has_one_row_per_option());
+
 constexpr auto of_the_node = std::to_array<Opt>(
     {Opt::port,      Opt::listen,     Opt::join,      Opt::expect,        Opt::alone,
      Opt::cluster,   Opt::advertise,  Opt::data,      Opt::promise,       Opt::witness,
@@ -203,11 +210,7 @@ constexpr auto verbatim = std::to_array<Opt>(
 
 std::span<const OptionSpec> all_options() { return table; }
 
-const OptionSpec& spec_of(Opt opt) {
-  const auto* const found = std::ranges::find(table, opt, &OptionSpec::opt);
-  if (found == table.end()) std::unreachable();
-  return *found;
-}
+const OptionSpec& spec_of(Opt opt) { return *std::ranges::find(table, opt, &OptionSpec::opt); }
 
 std::span<const Opt> node_options() { return of_the_node; }
 

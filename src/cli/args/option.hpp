@@ -73,6 +73,7 @@ enum class Opt : std::uint8_t {
   nodes,
   show_once,
   help,
+  count,  ///< Not an option: the number of options. It must stay last.
 };
 
 /// The description of one option. The parser, the help and the completions are made from the table
