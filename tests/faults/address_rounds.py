@@ -16,11 +16,10 @@ import random
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 
 from tests.faults.cluster import Cluster, Host, restart_exited
-from tests.support import faults, harness, namespaces, vip_probe
+from tests.support import faults, harness, namespaces, scratch, vip_probe
 
 ADDRESSES = ("10.0.0.100", "fd00::100")
 ROUNDS_OF_ONE = 20  # Then a new cluster with another promise.
@@ -116,7 +115,7 @@ def play(options: argparse.Namespace) -> int:
     rows = collections.defaultdict(list)
     wrong = 0
     for first in range(0, options.rounds, ROUNDS_OF_ONE):
-        with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+        with scratch.folder() as folder:
             promise_ms = chance.choice([int(it) for it in options.promises.split(",")])
             cluster = VipCluster(folder, chance, promise_ms, options.earlier)
             try:

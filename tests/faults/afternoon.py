@@ -20,11 +20,10 @@ import random
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 
 from tests.faults import commands, hosts
-from tests.support import faults, harness, namespaces, processes, vip_probe
+from tests.support import faults, harness, namespaces, processes, scratch, vip_probe
 
 WORK, WATCH, MORE = "abc", "de", 25
 ADDRESS = "10.0.0.100"
@@ -365,7 +364,7 @@ def main():
     parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
-    with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+    with scratch.folder() as folder:
         if options.logs:
             options.logs.mkdir(exist_ok=True)
         place = str(options.logs or folder)

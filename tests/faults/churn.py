@@ -22,10 +22,9 @@ import random
 import shutil
 import signal
 import sys
-import tempfile
 import time
 
-from tests.support import faults, harness, watch
+from tests.support import faults, harness, scratch, watch
 
 PROMISE_S = 0.4
 UNPROVEN_S = 1.5 * PROMISE_S  # Until the client hears the next goose.
@@ -192,7 +191,7 @@ def main():
     parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
-    with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+    with scratch.folder() as folder:
         if options.logs:
             options.logs.mkdir(exist_ok=True)
         group, client = play(options, str(options.logs or folder))

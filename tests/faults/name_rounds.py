@@ -16,13 +16,12 @@ import pathlib
 import random
 import signal
 import sys
-import tempfile
 import time
 from collections.abc import Callable
 
 from tests.faults import commands, runs
 from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
-from tests.support import faults, harness, namespaces, processes
+from tests.support import faults, harness, namespaces, processes, scratch
 
 PROMISE_S = 1
 BEHAVIOURS = ("plain", "ignores_term", "forks", "daemonizes", "new_group", "executes")
@@ -240,7 +239,7 @@ def play_as_told(parser: argparse.ArgumentParser,
     options = parser.parse_args()
     namespaces.enter()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its processes
-    with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+    with scratch.folder() as folder:
         try:
             return 1 if play_all(options, folder) else 0
         finally:

@@ -12,12 +12,11 @@ import random
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
 from tests.faults import commands
-from tests.support import faults, harness, processes
+from tests.support import faults, harness, processes, scratch
 
 PERIOD_S = 0.1
 PROMISE_S = 0.3
@@ -123,7 +122,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
     chance = random.Random(options.seed)
     done = wrong = 0
-    with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+    with scratch.folder() as folder:
         try:
             failovers = Failovers(folder, options.worker, chance)
             for fault in faults.deck(chance, faults.names(faults.Faults)):

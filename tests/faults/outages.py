@@ -13,11 +13,10 @@ import dataclasses
 import itertools
 import signal
 import sys
-import tempfile
 import time
 
 from tests.faults.cluster import Cluster
-from tests.support import harness, namespaces
+from tests.support import harness, namespaces, scratch
 
 NUMBERS = (1, 2, 3)
 BLOCKED, FORWARDING = 0, 3  # bridge(8): the state of a port.
@@ -146,7 +145,7 @@ def main():
     print("| promise | cut off | for | known there after | a goose after | all follow it after |")
     print("|---|---|---|---|---|---|")
     for promise_ms in options.promises:
-        with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+        with scratch.folder() as folder:
             late += play(folder, promise_ms, options)
     print(f"outages: {late} too late")
     return 1 if late else 0

@@ -9,9 +9,8 @@ all the time. The last line has the numbers. Exit code 1: the answers contradict
 
 import random
 import sys
-import tempfile
 
-from tests.support import faults, harness, history, pollers
+from tests.support import faults, harness, history, pollers, scratch
 
 PATIENCE_S = 60  # For all nodes to be linked again.
 
@@ -68,7 +67,7 @@ def main():
     holds = geese = 0
     while played < options.rounds and not wrong:
         seed = options.seed + played
-        with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+        with scratch.folder() as folder:
             rounds = Rounds(folder, seed)
             try:
                 for _ in range(min(rounds_of_one, options.rounds - played)):

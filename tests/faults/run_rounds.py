@@ -16,11 +16,10 @@ import random
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 
 from tests.faults import apart_runs, commands, locks, runs, stores
-from tests.support import faults, harness, namespaces, processes
+from tests.support import faults, harness, namespaces, processes, scratch
 
 ROUNDS_OF_ONE = 25  # Then a new cluster with another promise.
 
@@ -115,7 +114,7 @@ def play(options, table):
                      faults.deck(chance, commands.BEHAVIOURS)))
     starts = beats = wrong = 0
     for first in range(0, options.rounds, ROUNDS_OF_ONE):
-        with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+        with scratch.folder() as folder:
             try:
                 rounds = Rounds(folder, system, options, chance)
                 for hand in hands[first:first + ROUNDS_OF_ONE]:

@@ -18,13 +18,12 @@ import shutil
 import signal
 import statistics
 import sys
-import tempfile
 import time
 
 from tests.faults import commands
 from tests.faults.address_rounds import ADDRESSES, ROUNDS_OF_ONE
 from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
-from tests.support import faults, harness, namespaces, processes, vip_probe
+from tests.support import faults, harness, namespaces, processes, scratch, vip_probe
 
 NAME = "web"
 PROMISE_MS = 1000
@@ -148,7 +147,7 @@ def play(options: argparse.Namespace) -> int:
     downtimes = collections.defaultdict(list)
     wrong = 0
     for first in range(0, options.rounds, ROUNDS_OF_ONE):
-        with tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True) as folder:
+        with scratch.folder() as folder:
             cluster = ServiceCluster(folder, chance, options)
             try:
                 for number in range(first, min(first + ROUNDS_OF_ONE, options.rounds)):

@@ -21,7 +21,7 @@ import subprocess
 import sys
 
 from tests.lint.readme import readme
-from tests.support import debian, harness, namespaces, pages, processes
+from tests.support import debian, harness, namespaces, pages, processes, scratch
 
 PACKAGES = pathlib.Path(harness.PROGRAM).resolve()  # The first argument is a folder in these tests.
 # The disks are mounted here, in the namespace of the test. Not in the folder of the test, because
@@ -156,7 +156,10 @@ class Machine:
     def end(self):
         self.cut_power()
         self.console.close()
-        namespaces.do(f"umount --recursive {DISKS / self.name}")
+        try:
+            scratch.check_logs(self.disk / "var/log/journal")  # Short messages are not compressed.
+        finally:
+            namespaces.do(f"umount --recursive {DISKS / self.name}")
 
 
 class MachinesTest(harness.ClusterTest):

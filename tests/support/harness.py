@@ -16,11 +16,11 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 import urllib.request
 
+from . import scratch
 from .processes import child_named, exists
 
 PATH_POSITIONS = set()  # The positions in sys.argv that main() does not pass on to unittest.
@@ -64,6 +64,7 @@ def call(*words, env=None, timeout=LIMIT, typed="", **more):
     """Runs one command until it ends. Returns exit code, stdout and stderr."""
     done = subprocess.run([PROGRAM, *map(str, words)], env=env or environment(), text=True,
                           input=typed, capture_output=True, timeout=timeout, **more)
+    scratch.check_output(done.stderr.encode(errors="replace"), words)
     return done.returncode, done.stdout, done.stderr
 
 
@@ -198,9 +199,7 @@ class ClusterTest(unittest.TestCase):
     logs_text = ""  # The logs of the nodes, printed if the test fails.
 
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True)
-        self.addCleanup(folder.cleanup)
-        self.folder = folder.name
+        self.folder = self.enterContext(scratch.folder())
         self.nodes = []
         self.addCleanup(self.end_all)
 

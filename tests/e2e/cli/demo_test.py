@@ -9,18 +9,15 @@ import re
 import signal
 import struct
 import subprocess
-import tempfile
 import termios
 import unittest
 
-from tests.support import harness, processes
+from tests.support import harness, processes, scratch
 
 
 class Demo(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="ddg-test-", ignore_cleanup_errors=True)
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        self.folder = pathlib.Path(self.enterContext(scratch.folder()))
         self.env = harness.environment(TMPDIR=self.folder, TERM="xterm")
         self.printed = ""
 

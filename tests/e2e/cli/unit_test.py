@@ -10,9 +10,8 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import tempfile
 
-from tests.support import harness, sandbox
+from tests.support import harness, sandbox, scratch
 from tests.support.runner_fixture import Runner
 
 # Each line of `calls` begins with the state of the group at the time of the call.
@@ -328,7 +327,7 @@ class WithRunner(WithScript):
 
     @classmethod
     def setUpClass(cls) -> None:
-        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ddg-test-"))
+        folder = cls.enterClassContext(scratch.folder())
         cls.goose = harness.Node(folder, harness.free_port()).start(DUCK_PROMISE="3s")
         cls.addClassCleanup(cls.goose.kill)
 

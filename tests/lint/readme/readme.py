@@ -27,6 +27,8 @@ import sys
 import tempfile
 import time
 
+from tests.support.scratch import check_logs
+
 SECONDS = 60
 PAUSE = 0.2
 LAST_TRY = 10  # Seconds for a try that begins just before the time is over.
@@ -195,6 +197,7 @@ def run(readme, folder, program):
                 shell.run(block)
         finally:
             shell.close()
+        check_logs(scratch)
     return len(blocks)
 
 
