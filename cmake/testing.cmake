@@ -5,11 +5,9 @@ add_custom_target(quick_tests DEPENDS duckduckgoose duckduckgoose-sim duckduckgo
 # there are many tests and they need not be fast. The headers are parsed once for all of them.
 function(ddg_use_googletest name)
   if(NOT TARGET ddg_googletest)
-    set(empty ${PROJECT_BINARY_DIR}/googletest.cpp)
-    file(CONFIGURE OUTPUT ${empty} CONTENT "")
-    add_library(ddg_googletest OBJECT ${empty})
+    add_library(ddg_googletest OBJECT ${ddg_test_main})
     target_compile_options(ddg_googletest PUBLIC -O0)
-    target_link_libraries(ddg_googletest PUBLIC GTest::gmock GTest::gtest_main)
+    target_link_libraries(ddg_googletest PUBLIC GTest::gmock GTest::gtest)
     target_precompile_headers(ddg_googletest PRIVATE
       <gmock/gmock.h> <gtest/gtest.h> ${ddg_common_headers})
   endif()
@@ -48,7 +46,7 @@ function(ddg_run_tests program name)
     math(EXPR index "${shard} - 1")
     add_test(NAME ${name}.${shard}
       COMMAND ${program} --gtest_brief=1 --gtest_filter=${arg_FILTER})
-    set_tests_properties(${name}.${shard} PROPERTIES TIMEOUT 600 LABELS quick
+    set_tests_properties(${name}.${shard} PROPERTIES TIMEOUT 600 LABELS quick SKIP_RETURN_CODE 77
       ENVIRONMENT "GTEST_TOTAL_SHARDS=8;GTEST_SHARD_INDEX=${index};${arg_ENVIRONMENT}")
   endforeach()
 endfunction()
@@ -69,7 +67,7 @@ function(ddg_add_python_test name script)
   endif()
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B -m ${module} ${arg_ARGS})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL}
-    ENVIRONMENT "PYTHONPATH=${path}")
+    SKIP_RETURN_CODE 77 ENVIRONMENT "PYTHONPATH=${path}")
 endfunction()
 
 # ddg_add_process_test(NAME SCRIPT ...), with the arguments of ddg_add_python_test

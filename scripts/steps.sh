@@ -8,6 +8,7 @@ started=$SECONDS
 passed=0
 failed=0
 failed_steps=()
+skips=() # One line for each skipped test: tests/support/skips.py explains how tests report them.
 
 # Adds the results of a step, and shows the output of a failed one:
 # count STEP PASSED FAILED SECONDS LOG
@@ -22,17 +23,22 @@ count() {
   fi
 }
 
-# Runs one command that passes or fails as a whole: step NAME COMMAND...
+# Counts a step that passes, fails or is skipped as a whole: count_step NAME EXIT-CODE SECONDS
+count_step() {
+  local log=$logs/$1.log before=${#skips[@]} is_skipped
+  mapfile -t -O "$before" skips < <(sed -n "s/^SKIPPED /$1 /p" "$log")
+  is_skipped=$(($2 == 77 && ${#skips[@]} > before))
+  count "$1" $(($2 == 0)) $(($2 != 0 && !is_skipped)) "$3" "$log"
+  return "$2"
+}
+
+# Runs one command and counts it: step NAME COMMAND...
 step() {
-  local name=$1 log=$logs/$1.log begin=$SECONDS
+  local name=$1 begin=$SECONDS status=0
   shift
   say "$name ..."
-  if "$@" >"$log" 2>&1; then
-    count "$name" 1 0 $((SECONDS - begin)) "$log"
-  else
-    count "$name" 0 1 $((SECONDS - begin)) "$log"
-    return 1
-  fi
+  "$@" >"$logs/$name.log" 2>&1 || status=$?
+  count_step "$name" "$status" $((SECONDS - begin))
 }
 
 # Runs steps one after the other in the background. Each is given as "NAME COMMAND ARGUMENT...".
@@ -64,31 +70,25 @@ finish() {
   say "$1 ..."
   read -r -u "$finished" name status seconds
   [[ $name == "$1" ]] || die "waited for the step $1, and $name ended"
-  count "$name" $((status == 0)) $((status != 0)) "$seconds" "$logs/$name.log"
-  return "$status"
+  count_step "$name" "$status" "$seconds"
 }
-
-# The number behind NAME= in the head of a JUnit file: attribute NAME FILE
-attribute() { sed -nE "/<testsuite/,/>/ s/.*\b$1=\"([0-9]+)\".*/\1/p" "$2" | head -n 1; }
 
 # Runs the tests of one build and counts each of them: tests PRESET [CTEST-ARGUMENT...]
 tests() {
   local preset=$1 log=$logs/tests-$1.log results=$PWD/build/$1/results.xml begin=$SECONDS
-  local status=0 all bad skipped good
+  local status=0 good bad
   shift
   say "tests of $preset ..."
   rm -f "$results"
   # More tests than cores, because they mostly wait.
   ctest --preset "$preset" --parallel $((4 * $(nproc))) --no-tests=error \
-    --output-junit "$results" "$@" >"$log" 2>&1 || status=$?
+    --output-junit "$results" --test-output-size-passed 10000000 "$@" >"$log" 2>&1 || status=$?
   if [[ ! -s $results ]]; then
     count "tests of $preset" 0 1 $((SECONDS - begin)) "$log"
     return
   fi
-  all=$(attribute tests "$results")
-  bad=$(attribute failures "$results")
-  skipped=$(($(attribute skipped "$results") + $(attribute disabled "$results")))
-  good=$((all - bad - skipped))
+  python3 -B scripts/tally.py "$results" >"$results.tally"
+  { read -r good bad && mapfile -t -O "${#skips[@]}" skips; } <"$results.tally"
   # ctest fails without a failed test if there is no test, or if it cannot start one.
   if ((status != 0 && bad == 0)); then bad=1; fi
   count "tests of $preset" "$good" "$bad" $((SECONDS - begin)) "$log"
@@ -123,9 +123,35 @@ worlds() {
   return "$status"
 }
 
-# Prints the result as the last line. Fails if a test failed.
+# Turns every skip that matches no pattern in this file into a failure: forbid_skips_except FILE
+forbid_skips_except() {
+  local skip pattern patterns allowed=()
+  mapfile -t patterns < <(grep -vE '^(#|$)' "$1")
+  for skip in "${skips[@]}"; do
+    for pattern in "${patterns[@]}"; do
+      # shellcheck disable=SC2053  # The pattern has wildcards.
+      if [[ $skip == $pattern ]]; then
+        allowed+=("$skip")
+        continue 2
+      fi
+    done
+    say "failed, because $1 does not allow this skip: $skip"
+    failed=$((failed + 1))
+    failed_steps+=("${skip%% *}")
+  done
+  skips=("${allowed[@]}")
+}
+
+# Lists the skipped tests, and prints the result as the last line. Fails if a test failed.
 conclude() {
+  local result="$passed passed, $failed failed"
   say "all in $((SECONDS - started)) s${failed_steps[*]:+; failed: ${failed_steps[*]}}"
-  echo "$passed passed, $failed failed"
+  if ((${#skips[@]} > 0)); then
+    printf 'skipped: %s\n' "${skips[@]}" | sort >&2
+    say 'To run a skipped test, provide what it needs and run this command again: use sudo for' \
+      "root, and \`scripts/bootstrap nightly\` to install the missing programs."
+    result+=", ${#skips[@]} skipped"
+  fi
+  echo "$result"
   ((failed == 0))
 }

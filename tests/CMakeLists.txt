@@ -2,6 +2,8 @@ find_package(GTest 1.12 REQUIRED)
 # The Python of the system comes first, because the modules of its packages belong to it.
 find_program(Python3_EXECUTABLE python3 HINTS /usr/bin REQUIRED)
 
+cmake_path(APPEND CMAKE_CURRENT_SOURCE_DIR support/main.cpp OUTPUT_VARIABLE ddg_test_main)
+
 file(GLOB present CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   */CMakeLists.txt e2e/*/CMakeLists.txt lint/*/CMakeLists.txt
   unit/*/CMakeLists.txt unit/supervise/*/CMakeLists.txt)

@@ -15,40 +15,29 @@ if(NOT DDG_SANITIZE)
   ddg_add_process_test(faults.address_rounds address_rounds.py LABEL slow
     ARGS ${program} --rounds 16 --late 10)
   ddg_add_process_test(faults.store_addresses store_addresses.py LABEL slow ARGS ${program})
-  set_tests_properties(faults.store_addresses PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.link_state link_state.py LABEL slow ARGS ${program})
-  set_tests_properties(faults.link_state PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.flood flood.py LABEL slow ARGS ${program})
-  set_tests_properties(faults.addresses faults.guard faults.address_rounds faults.hosts
-    PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   # After an outage of 8 s TCP alone would need some 5 s more.
   ddg_add_process_test(faults.outages outages.py LABEL slow ARGS ${program} --seconds 8 --cut all,goose,duck
     --late 3)
-  set_tests_properties(faults.outages PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   # For how much of the time there is a goose depends on the machine. scripts/nightly demands 99 %.
   ddg_add_process_test(faults.churn churn.py LABEL slow ARGS ${program} --seconds 20 --share 0)
   foreach(level pidns cgroup pid1 sweep)
     ddg_add_process_test(faults.run_${level} run_rounds.py LABEL slow
       ARGS ${program} $<TARGET_FILE:worker> --rounds 14 --contain ${level})
-    set_tests_properties(faults.run_${level} PROPERTIES SKIP_REGULAR_EXPRESSION "^skipped: ")
   endforeach()
   ddg_add_process_test(faults.run_apart run_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --rounds 14 --apart)
-  set_tests_properties(faults.run_apart PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.run_store run_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --rounds 16 --store --contain pidns)
-  set_tests_properties(faults.run_store PROPERTIES SKIP_REGULAR_EXPRESSION "^skipped: ")
   ddg_add_process_test(faults.names name_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --rounds 8 --names 4)
-  set_tests_properties(faults.names PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.service_address_rounds service_address_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --rounds 6)
-  set_tests_properties(faults.service_address_rounds PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
   ddg_add_process_test(faults.afternoon afternoon.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --events 10)
   # Its 30 nodes have only seconds to restart the worker, so they need the machine to themselves.
-  set_tests_properties(faults.afternoon PROPERTIES RUN_SERIAL TRUE
-    SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
+  set_tests_properties(faults.afternoon PROPERTIES RUN_SERIAL TRUE)
   ddg_add_process_test(faults.only only_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --failovers 5)
 endif()

@@ -19,7 +19,7 @@ import sys
 import time
 
 from tests.faults import apart_runs, commands, locks, runs, stores
-from tests.support import faults, harness, namespaces, processes, scratch
+from tests.support import faults, harness, namespaces, processes, scratch, skips
 
 ROUNDS_OF_ONE = 25  # Then a new cluster with another promise.
 
@@ -146,8 +146,7 @@ def main():
     try:
         starts, beats, wrong = play(options, table)
     except runs.NotHere as why:
-        print(f"skipped: {why}")
-        return 0
+        skips.skip_all(why)
     print(table)
     print(f"commands{f' in {options.contain}' if options.contain else ''}: {options.rounds} rounds "
           f"from seed {options.seed} in {time.monotonic() - begun:.0f} s, {starts} starts, "

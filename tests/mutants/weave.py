@@ -121,7 +121,7 @@ def print_tests(mutants, listing):
             command, sign = test_of(mutant, killer, listing)
             print(f"add_test(NAME {name} COMMAND {command})")
             print(f"set_tests_properties({name} PROPERTIES ENVIRONMENT DUCK_MUTANT={mutant.name}"
-                  f" {sign} TIMEOUT 600 LABELS quick)")
+                  f" {sign} TIMEOUT 600 LABELS quick SKIP_RETURN_CODE 77)")
 
 
 def print_process_tests(mutants, listing):
@@ -131,7 +131,8 @@ def print_process_tests(mutants, listing):
     for script, tests in itertools.groupby(killers, lambda it: it.split()[0]):
         name = f"mutants.none.{script.removesuffix('_test.py')}"
         print(f"add_test(NAME {name} COMMAND {process_test(listing, list(tests))})")
-        print(f"set_tests_properties({name} PROPERTIES TIMEOUT 600 LABELS quick)")
+        print(f"set_tests_properties({name} PROPERTIES TIMEOUT 600 LABELS quick"
+              " SKIP_RETURN_CODE 77)")
 
 
 def find(mutant, source, where):

@@ -18,10 +18,9 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 
 from tests.lint.readme import readme
-from tests.support import debian, harness, namespaces, pages, processes, scratch
+from tests.support import debian, harness, namespaces, pages, processes, scratch, skips
 
 PACKAGES = pathlib.Path(harness.PROGRAM).resolve()  # The first argument is a folder in these tests.
 # The disks are mounted here, in the namespace of the test. Not in the folder of the test, because
@@ -458,8 +457,7 @@ class Services(NamesTest):
 
 def main(test=MachinesTest):
     """Runs the tests of the calling file, whose machines have the programs of `test`."""
-    if os.geteuid() != 0:
-        sys.exit("the machines of this test need root")
+    skips.need_namespaces()
     debian.root_with(*test.programs)  # In the namespaces of the test apt reaches no source.
     namespaces.enter()
     namespaces.do(f"mount -t tmpfs none {DISKS}")

@@ -15,6 +15,8 @@ import sys
 import tempfile
 import unittest
 
+from tests.support import skips
+
 ROOT = pathlib.Path(sys.argv.pop(1)).resolve()
 COPIED = ("scripts", "cmake", "library", "packaging", "docs", ".clang-tidy", "CMakeLists.txt",
           "CMakePresets.json", "LICENSE", "README.md", "CHANGELOG.md", "SECURITY.md", "examples")
@@ -185,4 +187,4 @@ class Clone(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-from . import ROOT, harness
+from . import ROOT, harness, skips
 
 PROGRAMS = "etcd", "kube-apiserver", "kubectl"
 MANIFESTS = [ROOT / f"packaging/kubernetes-{it}.yml" for it in ("account", "service")]
@@ -32,8 +32,7 @@ def enter():
                         "--channel=conda-forge", "kubernetes-server=1.34",
                         "kubernetes-client=1.34"], check=True)
     if missing():
-        print(f"skipped: there is no {' and no '.join(missing())}")
-        sys.exit()
+        skips.skip_all(f"needs {' and '.join(missing())}")
     if os.environ.get("KUBERNETES_SERVICE_HOST") != ADDRESS:
         os.environ |= {"KUBERNETES_SERVICE_HOST": ADDRESS, "KUBERNETES_SERVICE_PORT": PORT}
         os.execvp("unshare", ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child",

@@ -20,7 +20,7 @@ import time
 import unittest
 import urllib.request
 
-from . import scratch
+from . import scratch, skips
 from .processes import child_named, exists
 
 PATH_POSITIONS = set()  # The positions in sys.argv that main() does not pass on to unittest.
@@ -334,5 +334,4 @@ def parser(docstring):
 def main():
     # When ctest ends a test, the test must end its nodes.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    unittest.main(argv=[it for at, it in enumerate(sys.argv) if at not in PATH_POSITIONS],
-                  verbosity=2)
+    skips.main([it for at, it in enumerate(sys.argv) if at not in PATH_POSITIONS])

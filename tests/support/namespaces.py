@@ -7,6 +7,8 @@ import os
 import subprocess
 import sys
 
+from . import skips
+
 INSIDE = "ROUNDS_INSIDE"
 PORT = 4001
 
@@ -22,6 +24,7 @@ def enter(count=3):
     hardware address is its number, for vip_probe.py.
     """
     if INSIDE not in os.environ:
+        skips.need_namespaces()
         os.environ[INSIDE] = "yes"
         os.execvp("unshare", ["unshare", "--net", "--mount", *sys.orig_argv])
     # The other two have the sockets and the notes of runners. A node of another test may have the

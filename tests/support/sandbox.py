@@ -1,10 +1,9 @@
 """A /run, an /etc and a loopback of its own for a test that changes them. Needs root."""
 
 import os
-import subprocess
 import sys
 
-from . import harness
+from . import harness, skips
 
 INSIDE = "OWN_MACHINE_INSIDE"
 SETUP = """
@@ -15,12 +14,10 @@ mkdir -p /etc/duckduckgoose/names.d && exec "$0" "$@"
 
 
 def main():
-    """Runs the tests of the calling file there. Where that is not possible, none is run."""
+    """Runs the tests of the calling file there. Where that is not possible, they are skipped."""
     if INSIDE not in os.environ:
+        skips.need_namespaces()
         ways = ["unshare", "--net", "--mount", "--propagation", "private"]
-        if os.geteuid() != 0 or subprocess.run([*ways, "true"], check=False).returncode != 0:
-            print("skipped: this needs root, and namespaces")
-            return
         os.environ[INSIDE] = "yes"
         os.execvp(ways[0], [*ways, "sh", "-c", SETUP, *sys.orig_argv])
     harness.main()

@@ -13,7 +13,6 @@ foreach(script IN LISTS scripts)
     ARGS $<TARGET_FILE:duckduckgoose>)
 endforeach()
 set_tests_properties(cli.run PROPERTIES COST 200)  # takes longest, so it starts first
-set_tests_properties(cli.access PROPERTIES SKIP_REGULAR_EXPRESSION "^unshare: unshare failed")
 
 ddg_add_process_test(cli.service service_test.py LABEL slow ARGS $<TARGET_FILE:duckduckgoose>
   ${PROJECT_SOURCE_DIR}/packaging/duckduckgoose.service)

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import threading
 
-from tests.support import harness
+from tests.support import harness, skips
 from tests.support.secret_fixture import UNAUTHORISED, SecretTest
 
 ELSEWHERE = "192.0.2.77"
@@ -27,6 +27,7 @@ def enter():
     """Starts this test again with its own network and its own copy of /etc."""
     if INSIDE in os.environ:
         return
+    skips.need_namespaces()
     os.environ[INSIDE] = "yes"
     setup = (f"ip link set lo up && ip address add {ELSEWHERE}/32 dev lo && "
              "mount -t tmpfs none /mnt && cp -a /etc/. /mnt && mount --bind /mnt /etc && "

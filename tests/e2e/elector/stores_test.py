@@ -17,7 +17,7 @@ import threading
 import time
 import unittest
 
-from tests.support import ROOT, harness, postgres
+from tests.support import ROOT, harness, postgres, skips
 from tests.support.fake_store import held_record
 
 SCRIPTS = ROOT / "examples" / "electors"
@@ -280,4 +280,4 @@ class S3(Store, Server):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

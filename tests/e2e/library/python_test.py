@@ -18,7 +18,7 @@ import threading
 import time
 import unittest
 
-from tests.support import ROOT
+from tests.support import ROOT, skips
 from tests.support.fake_socket_node import FakeSocketNode
 
 LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
@@ -253,4 +253,4 @@ class Errors(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    skips.main()

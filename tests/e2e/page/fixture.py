@@ -1,10 +1,9 @@
 """What the tests of the web UI share: a real Chromium, and fake nodes that serve the real page."""
 
-import sys
 import tempfile
 import urllib.request
 
-from tests.support import browser, harness
+from tests.support import browser, harness, skips
 from tests.support.fake_page_node import FakePageNode
 
 
@@ -61,6 +60,5 @@ class PageTest(harness.ClusterTest):
 
 def main():
     if browser.program() is None:
-        print("chromium is not installed: `scripts/bootstrap nightly` does it")
-        sys.exit(0)
+        skips.skip_all("needs Chromium")
     harness.main()
