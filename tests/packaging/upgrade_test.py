@@ -3,7 +3,7 @@ commit say, with all their drop-ins. Then they are upgraded to the package of to
 runs, and taken back.
 
 usage: upgrade_test.py FOLDER-OF-THE-PACKAGE CLASS; needs what machines.py needs, and the commit of
-that class
+that class. ctest runs the classes that start from the newest release, and scripts/nightly the rest.
 
 All services tell this test 50 times a second that they run. So it knows where each of them ran, and
 for how long it was away.
@@ -20,7 +20,7 @@ import time
 
 from tests.packaging import machines
 from tests.released import building
-from tests.support import debian, harness, pages
+from tests.support import harness, pages, skips
 
 HOME = "10.0.0.254", 4000  # Where the test hears the services.
 SERVICE = f"""#!/bin/bash
@@ -411,9 +411,17 @@ class WithTakeoverDelay(Upgrade):
         self.assertEqual(visits, [machine for machine, _ in itertools.groupby(starts)])
 
 
+class ServicesFromNewest(WithEachKindOfService):
+    commit = building.NEWEST
+
+
+class GroupFromNewest(WithTakeoverDelay):
+    commit = building.NEWEST
+
+
 if __name__ == "__main__":
-    chosen = {it.__name__: it for it in Upgrade.__subclasses__()}[sys.argv[2]]
-    debian.mirror()  # This ends the test on a newer Debian, where the old commits do not compile.
-    chosen.packages = building.packaged(building.full_name_of(chosen.commit))
-    pages.DOCS = chosen.packages.parents[2] / "docs"
+    chosen = globals()[sys.argv[2]]
+    skips.need_namespaces()
+    earlier = building.packaged(chosen.commit)
+    chosen.packages, pages.DOCS = earlier / "package", earlier / "docs"
     machines.main()

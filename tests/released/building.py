@@ -1,10 +1,16 @@
-"""Builds the program of an earlier commit, from the history of this repository."""
+"""Builds the program of an earlier commit, from the history of this repository.
 
+Run as a script, it builds the package of the newest released commit, unless that is cached.
+"""
+
+import fcntl
 import os
+import shutil
 import subprocess
-import sys
 
-from tests.support import ROOT
+from tests.support import CACHE, ROOT, debian, skips
+
+NEWEST = "63b6baf8e0fed97cf3c9e33016fe88bbce20d6ff"  # The newest released commit.
 
 
 def git(*words, **more):
@@ -14,14 +20,14 @@ def git(*words, **more):
 def full_name_of(commit):
     """The 40 digits of the commit. A clone without history gets this one commit from `origin`."""
     if git("rev-parse", "--git-dir").returncode != 0:
-        sys.exit(f"{ROOT} is no clone of the repository, so it has no commit {commit} to build")
+        skips.skip_all(f"needs a git clone, to build commit {commit}")
     if git("cat-file", "-e", f"{commit}^{{commit}}").returncode != 0:
         print(f"this clone has no commit {commit}: fetching it", flush=True)
         fetched = git("fetch", "--quiet", "--no-tags", "--depth=1", "origin", commit, text=True,
                       env=os.environ | {"GIT_TERMINAL_PROMPT": "0"})
         if fetched.returncode != 0:
-            sys.exit(f"this clone has no commit {commit}, and git cannot fetch it: "
-                     f"{fetched.stderr.strip()}\nType `git fetch --unshallow`, and try again")
+            skips.skip_all(f"needs commit {commit}, which git cannot fetch: "
+                           f"{fetched.stderr.strip()}; run `git fetch --unshallow`")
     return git("rev-parse", f"{commit}^{{commit}}", text=True).stdout.strip()
 
 
@@ -42,11 +48,23 @@ def built(commit, *targets):
 
 
 def packaged(commit):
-    """Makes the package as that commit did, once, and returns the folder that has it."""
-    folder = sources_of(commit)
-    packages = folder / "build" / "release" / "package"
-    if not packages.exists():
-        # Other tests run beside this build, and installed packages are not its business.
-        subprocess.run(["nice", "scripts/package"], cwd=folder, check=True,
+    """A folder with the commit's `package` and `docs`. It is built once for all clones."""
+    debian.mirror()  # This skips the test on a newer Debian, where the old commits do not compile.
+    done = CACHE / "released" / commit
+    done.parent.mkdir(parents=True, exist_ok=True)
+    with open(done.with_suffix(".lock"), "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if done.exists():
+            return done
+        sources = sources_of(full_name_of(commit))
+        subprocess.run(["scripts/package"], cwd=sources, check=True,
                        env=os.environ | {"DDG_SKIP_BOOTSTRAP": "1"})
-    return packages
+        partial = done.with_suffix(".partial")
+        shutil.rmtree(partial, ignore_errors=True)
+        shutil.copytree(sources / "build/release/package", partial / "package")
+        shutil.copytree(sources / "docs", partial / "docs")
+        return partial.rename(done)
+
+
+if __name__ == "__main__":
+    print(packaged(NEWEST))

@@ -8,16 +8,15 @@ packages or the space back.
 import fcntl
 import hashlib
 import os
-import pathlib
 import re
 import subprocess
 import sys
 
+from . import CACHE, skips
 from .processes import output_of
 
 SUITE = "bookworm"
-CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
-                     "duckduckgoose/debian")
+ROOTS = CACHE / "debian"
 # Each machine has these packages.
 USUAL = ("systemd-sysv", "dbus", "libpam-systemd", "iproute2", "procps", "cron", "curl", "jq",
          "haproxy", "python3")
@@ -62,7 +61,7 @@ def mirror():
     if not sources():  # An image of a container comes without the lists of apt.
         subprocess.run(["apt-get", "-qq", "update"], check=False)
     found = [uri for uri, suite, _ in sources() if suite == SUITE]
-    return found[0] if found else sys.exit(f"apt has no source of Debian {SUITE} on this system")
+    return found[0] if found else skips.skip_all(f"needs an apt source for Debian {SUITE}")
 
 
 def proxies():
@@ -87,10 +86,10 @@ def kept(script, *words, environment=dict):
     processes, and they hold the lock as well. So nothing is mounted below the folder of an
     interrupted run, and nothing writes there, when the next run removes it.
     """
-    done = CACHE / hashlib.sha256(repr((script, words)).encode()).hexdigest()[:16]
+    done = ROOTS / hashlib.sha256(repr((script, words)).encode()).hexdigest()[:16]
     if done.exists():
         return done
-    CACHE.mkdir(mode=0o700, parents=True, exist_ok=True)  # It has programs with the setuid bit.
+    ROOTS.mkdir(mode=0o700, parents=True, exist_ok=True)  # It has programs with the setuid bit.
     partial, log = done.with_suffix(".partial"), done.with_suffix(".log")
     with open(done.with_suffix(".lock"), "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
