@@ -3,6 +3,7 @@
 # goes to stderr and to build/logs/. Only the result goes to stdout.
 
 logs=build/logs
+label=
 mkdir -p "$logs"
 started=$SECONDS
 passed=0
@@ -42,12 +43,12 @@ step() {
 }
 
 # Runs steps one after the other in the background. Each is given as "NAME COMMAND ARGUMENT...".
-# finish() waits for them. These steps compute and the tests beside them mostly wait, so these run
-# with a low priority.
+# finish() waits for them. These steps compute and the tests beside them mostly wait, so these get
+# only the processor time that nothing else wants.
 begin_beside() {
   set -m # Their own process group can be killed at once.
   coproc steps {
-    renice -n 10 "$BASHPID" >/dev/null
+    chrt --idle --pid 0 "$BASHPID" || renice -n 19 "$BASHPID" >/dev/null
     export DDG_SKIP_BOOTSTRAP=1 # Here sudo could ask nobody for a password.
     local words step begin status
     for words in "$@"; do
@@ -73,25 +74,25 @@ finish() {
   count_step "$name" "$status" "$seconds"
 }
 
-# Runs the tests of one build and counts each of them: tests PRESET [CTEST-ARGUMENT...]
+# Runs the tests of one build and counts each: [label=LABEL] tests PRESET [CTEST-ARGUMENT...]
 tests() {
-  local preset=$1 log=$logs/tests-$1.log results=$PWD/build/$1/results.xml begin=$SECONDS
-  local status=0 good bad
+  local preset=$1 name=tests-$1${label:+-$label} begin=$SECONDS status=0 good=0 bad=0
+  local log=$logs/$name.log results=$PWD/$logs/$name.xml
   shift
-  say "tests of $preset ..."
+  say "$name ..."
   rm -f "$results"
-  # More tests than cores, because they mostly wait.
-  ctest --preset "$preset" --parallel $((4 * $(nproc))) --no-tests=error \
-    --output-junit "$results" --test-output-size-passed 10000000 "$@" >"$log" 2>&1 || status=$?
-  if [[ ! -s $results ]]; then
-    count "tests of $preset" 0 1 $((SECONDS - begin)) "$log"
-    return
+  # More tests than cores by default, because many of them mostly wait.
+  ctest --preset "$preset" --parallel $((4 * $(nproc))) ${label:+--label-regex "$label"} \
+    --no-tests=error --output-junit "$results" --test-output-size-passed 10000000 "$@" \
+    >"$log" 2>&1 || status=$?
+  if python3 -B scripts/tally.py "$results" >"$results.tally" 2>>"$log"; then
+    { read -r good bad && mapfile -t -O "${#skips[@]}" skips; } <"$results.tally"
+  else
+    status=1
   fi
-  python3 -B scripts/tally.py "$results" >"$results.tally"
-  { read -r good bad && mapfile -t -O "${#skips[@]}" skips; } <"$results.tally"
   # ctest fails without a failed test if there is no test, or if it cannot start one.
   if ((status != 0 && bad == 0)); then bad=1; fi
-  count "tests of $preset" "$good" "$bad" $((SECONDS - begin)) "$log"
+  count "$name" "$good" "$bad" $((SECONDS - begin)) "$log"
 }
 
 # Prints the links of /proc by which a process runs a program of the build, or works in its folder.
@@ -125,13 +126,13 @@ worlds() {
 
 # Turns every skip that matches no pattern in this file into a failure: forbid_skips_except FILE
 forbid_skips_except() {
-  local skip pattern patterns allowed=()
+  local skip pattern patterns kept=()
   mapfile -t patterns < <(grep -vE '^(#|$)' "$1")
   for skip in "${skips[@]}"; do
     for pattern in "${patterns[@]}"; do
       # shellcheck disable=SC2053  # The pattern has wildcards.
       if [[ $skip == $pattern ]]; then
-        allowed+=("$skip")
+        kept+=("$skip")
         continue 2
       fi
     done
@@ -139,7 +140,7 @@ forbid_skips_except() {
     failed=$((failed + 1))
     failed_steps+=("${skip%% *}")
   done
-  skips=("${allowed[@]}")
+  skips=("${kept[@]}")
 }
 
 # Lists the skipped tests, and prints the result as the last line. Fails if a test failed.

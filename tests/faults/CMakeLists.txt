@@ -7,7 +7,7 @@ endforeach()
 if(NOT DDG_SANITIZE)
   set(program $<TARGET_FILE:duckduckgoose>)
   add_executable(worker worker.cpp)
-  ddg_add_process_test(faults.rounds rounds.py LABEL slow ARGS ${program} --rounds 100)
+  ddg_add_process_test(faults.rounds rounds.py LONG LABEL slow ARGS ${program} --rounds 100)
   ddg_add_process_test(faults.sizes sizes.py LABEL slow ARGS ${program})
   ddg_add_process_test(faults.hosts hosts.py LABEL slow ARGS ${program})
   ddg_add_process_test(faults.addresses addresses.py LABEL slow ARGS ${program})
@@ -16,9 +16,9 @@ if(NOT DDG_SANITIZE)
     ARGS ${program} --rounds 16 --late 10)
   ddg_add_process_test(faults.store_addresses store_addresses.py LABEL slow ARGS ${program})
   ddg_add_process_test(faults.link_state link_state.py LABEL slow ARGS ${program})
-  ddg_add_process_test(faults.flood flood.py LABEL slow ARGS ${program})
+  ddg_add_process_test(faults.flood flood.py LONG LABEL slow ARGS ${program})
   # After an outage of 8 s TCP alone would need some 5 s more.
-  ddg_add_process_test(faults.outages outages.py LABEL slow ARGS ${program} --seconds 8 --cut all,goose,duck
+  ddg_add_process_test(faults.outages outages.py TIMED LABEL slow ARGS ${program} --seconds 8 --cut all,goose,duck
     --late 3)
   # For how much of the time there is a goose depends on the machine. scripts/nightly demands 99 %.
   ddg_add_process_test(faults.churn churn.py LABEL slow ARGS ${program} --seconds 20 --share 0)
@@ -34,7 +34,7 @@ if(NOT DDG_SANITIZE)
     ARGS ${program} $<TARGET_FILE:worker> --rounds 8 --names 4)
   ddg_add_process_test(faults.service_address_rounds service_address_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --rounds 6)
-  ddg_add_process_test(faults.afternoon afternoon.py LABEL slow
+  ddg_add_process_test(faults.afternoon afternoon.py TIMED LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --events 10)
   # Its 30 nodes have only seconds to restart the worker, so they need the machine to themselves.
   set_tests_properties(faults.afternoon PROPERTIES RUN_SERIAL TRUE)

@@ -3,31 +3,32 @@ if(DDG_SANITIZE)
   return()
 endif()
 
-ddg_add_process_test(packaging.order order_test.py LABEL slow ARGS ${PROJECT_SOURCE_DIR})
+ddg_add_process_test(packaging.order order_test.py LONG LABEL slow ARGS ${PROJECT_SOURCE_DIR})
 ddg_add_process_test(packaging.manual manual_test.py ARGS $<TARGET_FILE:duckduckgoose>)
 
 set(folder ${PROJECT_BINARY_DIR}/package)
 add_test(NAME packaging.make COMMAND ${PROJECT_SOURCE_DIR}/scripts/package --built)
-set_tests_properties(packaging.make PROPERTIES TIMEOUT 600 LABELS slow FIXTURES_SETUP packages)
+set_tests_properties(packaging.make PROPERTIES TIMEOUT 600 LABELS "slow;process" COST 300
+  FIXTURES_SETUP packages)
 ddg_add_process_test(packaging.package package_test.py LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose> ${folder})
 ddg_add_process_test(packaging.installed installed_test.py LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose> ${folder})
-ddg_add_process_test(packaging.machines machines.py LABEL slow ARGS ${folder})
+ddg_add_process_test(packaging.machines machines.py LONG LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.recipes recipes.py LABEL slow ARGS ${folder})
-ddg_add_process_test(packaging.units units_test.py LABEL slow ARGS ${folder})
-ddg_add_process_test(packaging.groups groups_test.py LABEL slow ARGS ${folder})
-ddg_add_process_test(packaging.oneshot oneshot_test.py LABEL slow ARGS ${folder})
+ddg_add_process_test(packaging.units units_test.py LONG LABEL slow ARGS ${folder})
+ddg_add_process_test(packaging.groups groups_test.py LONG LABEL slow ARGS ${folder})
+ddg_add_process_test(packaging.oneshot oneshot_test.py LONG LABEL slow ARGS ${folder})
 # scripts/test builds the earlier package before it starts the tests.
-ddg_add_process_test(packaging.upgrade_services upgrade_test.py LABEL slow
+ddg_add_process_test(packaging.upgrade_services upgrade_test.py TIMED LABEL slow
   ARGS ${folder} ServicesFromNewest)
-ddg_add_process_test(packaging.upgrade_delay upgrade_test.py LABEL slow
+ddg_add_process_test(packaging.upgrade_delay upgrade_test.py TIMED LABEL slow
   ARGS ${folder} GroupFromNewest)
 set(with_machines packaging.machines packaging.recipes packaging.units packaging.groups
   packaging.oneshot packaging.upgrade_services packaging.upgrade_delay)
 set_tests_properties(packaging.package packaging.installed ${with_machines}
   PROPERTIES FIXTURES_REQUIRED packages)
-ddg_add_process_test(packaging.static static_test.py LABEL slow
+ddg_add_process_test(packaging.static static_test.py LONG LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose-static>)
 
 ddg_add_process_test(packaging.library library_test.py LABEL slow ARGS ${folder})

@@ -39,9 +39,17 @@ int main(int /*count*/, char** words) {
   return std::printf("duckduckgoose 0.1.0 %s\\n", words[1]) < 0 ? 1 : 0;
 }
 """,
+    "tests/__init__.py": "",
+    "tests/released/building.py": "",
     "tests/CMakeLists.txt": """
 find_package(GTest 1.12 REQUIRED)
 add_test(NAME whole COMMAND duckduckgoose whole)
+if(DDG_ALL_TESTS AND NOT DDG_SANITIZE STREQUAL "thread")
+  foreach(label process timed)
+    add_test(NAME ${label} COMMAND duckduckgoose ${label})
+    set_tests_properties(${label} PROPERTIES LABELS "slow;${label}")
+  endforeach()
+endif()
 if(DDG_UNIT_TESTS)
   add_test(NAME part COMMAND duckduckgoose part)
 endif()
@@ -50,11 +58,17 @@ foreach(name library_tests net_tests real_node_tests os_tests trust_tests)
 endforeach()
 """,
 }
-# The steps bootstrap, clang-tidy, chaos, nodes with and without names, stores, and leftovers, three
-# builds, and the tests of dev, release and tsan.
-ALL_PASSED = f"{7 + 3 + (2 + 1 + 2)} passed, 0 failed"
+# The steps bootstrap, earlier-package, clang-tidy, chaos, nodes with and without names, stores, and
+# leftovers, three builds, and the tests of dev, release and tsan.
+ALL_PASSED = f"{8 + 3 + (4 + 3 + 2)} passed, 0 failed"
 # The steps bootstrap and leftovers, one build, and the tests with those of parts.
 QUICK_PASSED = f"{2 + 1 + 2} passed, 0 failed"
+SKIPPING = """
+add_test(NAME some COMMAND echo "SKIPPED Clients.test_go: needs Go")
+add_test(NAME none COMMAND sh -c "echo 'SKIPPED *: needs root' && exit 77")
+add_test(NAME silent COMMAND sh -c "exit 77")
+set_tests_properties(none silent PROPERTIES SKIP_RETURN_CODE 77)
+"""
 OTHER_SETTINGS = ("-DDDG_TESTS=OFF", "-DDDG_UNIT_TESTS=ON", "-DDDG_SANITIZE=address",
                   "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS=-DLEFT_BEHIND")
 
@@ -100,7 +114,7 @@ class Clone(unittest.TestCase):
 
     def build(self):
         self.run_it("scripts/build")
-        self.assertIn("out of 1\n", self.call("ctest", "--preset", "release").stdout)
+        self.assertIn("out of 3\n", self.call("ctest", "--preset", "release").stdout)
 
     def configure_by_hand(self):
         """Leaves a cache with which no step would work."""
@@ -124,7 +138,7 @@ class Clone(unittest.TestCase):
         self.run_it("cmake", "--preset", "release", "-DDDG_UNIT_TESTS=ON", "-DDDG_SANITIZE=address")
         self.run_it("cmake", "--preset", "release")
         self.run_it("cmake", "--build", "--preset", "release")
-        self.assertIn("out of 1\n", self.call("ctest", "--preset", "release").stdout)
+        self.assertIn("out of 3\n", self.call("ctest", "--preset", "release").stdout)
 
     def test_warning_stops_only_our_own_build(self):
         with open(self.root / "src/main.cpp", "a", encoding="ascii") as source:
@@ -159,6 +173,16 @@ class Clone(unittest.TestCase):
         self.run_demo()
         self.root = self.root.rename(self.root.with_name("another folder"))
         self.run_demo()
+
+    def test_reports_skips_and_fails_on_one_that_is_not_allowed(self):
+        with open(self.root / "tests/CMakeLists.txt", "a", encoding="ascii") as tests:
+            tests.write(SKIPPING)
+        done = self.call("scripts/test")
+        self.assertEqual((done.returncode, done.stdout), (0, "6 passed, 0 failed, 3 skipped\n"))
+        self.assertIn("skipped: none *: needs root\n", done.stderr)
+        (self.root / "tests/allowed_skips.txt").write_text("# A comment.\nsome *: needs Go\n")
+        done = self.call("scripts/test", "--strict")
+        self.assertEqual((done.returncode, done.stdout), (1, "6 passed, 2 failed, 1 skipped\n"))
 
     def test_counts_missing_tests_as_one_failure(self):
         self.run_demo()

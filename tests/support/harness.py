@@ -70,14 +70,16 @@ def call(*words, env=None, timeout=LIMIT, typed="", **more):
 
 def until(what, check, seconds=LIMIT):
     """Calls `check` until its result is true, and returns that. Fails if the time is over."""
-    end = time.monotonic() + seconds
+    began = time.monotonic()
     while True:
         answer = check()
         if answer:
             return answer
-        if time.monotonic() > end:
+        waited = time.monotonic() - began
+        if waited > seconds:
             raise AssertionError(f"not in {seconds} s: {what}")
-        time.sleep(PAUSE)
+        # Many checks start a process, so polling would otherwise keep the machine busy.
+        time.sleep(min(max(PAUSE, waited / 10), 5 * PAUSE))
 
 
 def free_port():

@@ -1,18 +1,30 @@
 # Tests with real processes. Each has a folder and ports of its own. The sanitizers make the start of
 # a process slow, so only a few of these tests are quick.
-set(quick completion demo founding help main_job members names only unit unit_group)
+set(quick completion demo founding help main_job members only unit unit_group)
+set(long cordon death hooks kubernetes membership probes recover run states takeover)
+set(timed keeper left_behind survey)
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
-list(FILTER scripts EXCLUDE REGEX "/(endless_loop|service|slow_save|slow_sweep)_test")  # see below
+list(FILTER scripts EXCLUDE REGEX "/(endless_loop|names|service|slow_save|slow_sweep)_test")  # see below
 foreach(script IN LISTS scripts)
   string(REGEX REPLACE ".*/(.*)_test.py" "\\1" name ${script})
   set(label slow)
   if(name IN_LIST quick)
     set(label quick)
   endif()
-  ddg_add_process_test(cli.${name} ${name}_test.py LABEL ${label}
+  set(kind)
+  if(name IN_LIST long)
+    set(kind LONG)
+  elseif(name IN_LIST timed)
+    set(kind TIMED)
+  endif()
+  ddg_add_process_test(cli.${name} ${name}_test.py ${kind} LABEL ${label}
     ARGS $<TARGET_FILE:duckduckgoose>)
 endforeach()
-set_tests_properties(cli.run PROPERTIES COST 200)  # takes longest, so it starts first
+
+# Each class waits for DNS timeouts, so they run side by side.
+ddg_add_process_test(cli.names names_test.py TIMED ARGS $<TARGET_FILE:duckduckgoose> Names)
+ddg_add_process_test(cli.names_dead_server names_test.py TIMED
+  ARGS $<TARGET_FILE:duckduckgoose> DeadNameServer)
 
 ddg_add_process_test(cli.service service_test.py LABEL slow ARGS $<TARGET_FILE:duckduckgoose>
   ${PROJECT_SOURCE_DIR}/packaging/duckduckgoose.service)

@@ -6,7 +6,6 @@ import shutil
 import socket
 import stat
 import threading
-import unittest
 
 from tests.support import harness
 
@@ -161,11 +160,12 @@ class Start(harness.ClusterTest):
         node.start()
         self.assert_ends(node, harness.CONFIGURATION, node.data)
 
-    @unittest.skipIf(os.geteuid() == 0, "root may write anywhere")
     def test_in_a_directory_that_cannot_be_written(self):
         node = self.node()
         node.data.mkdir()
         os.chmod(node.data, stat.S_IRUSR | stat.S_IXUSR)
+        if os.geteuid() == 0:  # With this capability, root can write anywhere.
+            node.wrapper = ("setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override")
         node.start()
         self.assert_ends(node, harness.DISK, node.data)
 

@@ -10,8 +10,8 @@ ddg_add_process_test(library.project project_test.py LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose_library>)
 ddg_add_process_test(library.python python_test.py ARGS $<TARGET_FILE:duckduckgoose_library>)
 foreach(name examples programs turns)
-  ddg_add_process_test(library.${name} ${name}_test.py LABEL slow
+  ddg_add_process_test(library.${name} ${name}_test.py LONG LABEL slow
     ARGS $<TARGET_FILE:duckduckgoose> $<TARGET_FILE:duckduckgoose_library>)
 endforeach()
-ddg_add_process_test(library.warm warm_test.py LABEL slow ARGS $<TARGET_FILE:duckduckgoose>)
+ddg_add_process_test(library.warm warm_test.py LONG LABEL slow ARGS $<TARGET_FILE:duckduckgoose>)
 ddg_add_process_test(library.pip pip_test.py LABEL slow)
