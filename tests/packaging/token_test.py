@@ -1,5 +1,6 @@
 """The recipe for PostgreSQL of docs/recipes.md: does its trigger refuse each write of an old goose,
-and does it let the new one write soon?
+and does it let the new one write soon? Does it do so for each service, also while it replaces the
+trigger that had only one sequence?
 
 usage: token_test.py; needs root and Debian's package postgresql
 """
@@ -17,6 +18,47 @@ MANY = 20  # Writers of the old goose. One of them is always in a transaction.
 WRITE = "INSERT INTO bill VALUES (1)"
 BUSY = f"BEGIN;\n{WRITE};\n\\sleep 200 ms\nCOMMIT;\n"
 LONG_ANSWER = "COPY (SELECT repeat('x', 1000) FROM generate_series(1, 100000)) TO STDOUT"
+MAIL, REPORT = 1000, 2000  # The first tokens of two services
+SEND = "INSERT INTO outbox VALUES (1)"
+FILE = "INSERT INTO archive VALUES (1)"
+# What the recipe installed before it knew services. Databases still have it.
+ONE_SEQUENCE = """
+CREATE SEQUENCE goose_token MINVALUE 0;
+CREATE OR REPLACE FUNCTION refuse_old_goose() RETURNS trigger LANGUAGE plpgsql AS $$
+DECLARE
+  mine bigint = current_setting('duck.token');
+  writers bigint = 'goose_token'::regclass::oid;
+BEGIN
+  SET LOCAL idle_in_transaction_session_timeout = '10s';
+  SET LOCAL tcp_user_timeout = '10s';
+  IF mine > (SELECT last_value FROM goose_token) THEN
+    PERFORM pg_advisory_xact_lock(writers);
+    PERFORM setval('goose_token', greatest(mine, last_value)) FROM goose_token;
+  END IF;
+  PERFORM pg_advisory_xact_lock_shared(writers);
+  IF mine < (SELECT last_value FROM goose_token) THEN
+    RAISE 'token % is old: there was a newer goose', mine;
+  END IF;
+  RETURN NULL;
+END $$;
+""" + "".join(f"""
+CREATE TRIGGER refuse_old_goose BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON {table}
+  EXECUTE FUNCTION refuse_old_goose();""" for table in ("bill", "outbox", "archive"))
+
+
+def first_step():
+    return re.search("(?ms)psql <<'END'\n(.*?)^END$", pages.section("recipes.md", "PostgreSQL"))[1]
+
+
+def for_service(name="mail", table="outbox"):
+    """The statements that give a service its own sequence."""
+    block = re.search("(?s)```sql\n(.*?)```", pages.section("recipes.md", "PostgreSQL"))[1]
+    return block.replace("mail_token", f"{name}_token").replace("outbox", table)
+
+
+def statements_of(text):
+    """Splits at the semicolons outside the body of a function."""
+    return re.findall(r"(?s)(?:\$\$.*?\$\$|[^;$])+(?=;)", re.sub("--.*", "", text))
 
 
 class Client:
@@ -45,7 +87,7 @@ class Client:
         return self.answer()
 
 
-class Token(postgres.ServerTest):
+class Database(postgres.ServerTest):
     def setUp(self):
         self.port = harness.free_port()
         # Only TCP has a time limit for answers that nobody reads.
@@ -56,11 +98,11 @@ class Token(postgres.ServerTest):
         self.addCleanup(self.run_as_user, "pg_ctl stop -m immediate")
         harness.until("it answers", lambda: self.run_as_user("pg_isready").returncode == 0)
         self.admin = Client(self, NEW)
-        commands = re.search("(?s)psql <<'END'\n(.*?)^END$",
-                             pages.section("recipes.md", "PostgreSQL"), re.M)[1]
-        self.assertEqual(self.admin.run("CREATE TABLE bill (cents int)", commands), "")
-        self.old, self.new = Client(self, OLD), Client(self, NEW)
-        self.assertEqual(self.old.run(WRITE), "")
+        for table in "bill", "outbox", "archive":
+            self.apply(f"CREATE TABLE {table} (cents int)")
+
+    def apply(self, *commands):
+        self.assertNotIn("ERROR", self.admin.run(*commands))
 
     def until_waiting(self, client, what="Lock"):
         """Waits until the server waits for this, and so the client for the server."""
@@ -68,8 +110,16 @@ class Token(postgres.ServerTest):
                f"SELECT concat(wait_event_type, wait_event) LIKE '%{what}%' FROM pg_stat_activity "
                f"WHERE pid = {client.connection}") == "t")
 
-    def assert_refused(self, answer):
-        self.assertIn(f"token {OLD} is old", answer)
+    def assert_refused(self, answer, token=OLD):
+        self.assertIn(f"token {token} is old", answer)
+
+
+class Token(Database):
+    def setUp(self):
+        super().setUp()
+        self.assertEqual(self.admin.run(first_step()), "")
+        self.old, self.new = Client(self, OLD), Client(self, NEW)
+        self.assertEqual(self.old.run(WRITE), "")
 
     def test_old_goose_begins_no_write_while_the_new_one_waits(self):
         self.assertEqual(self.old.run("BEGIN", WRITE), "")
@@ -155,6 +205,86 @@ class Token(postgres.ServerTest):
         self.assertEqual(new.run("DELETE FROM bill WHERE false"), "")
         for write in "TRUNCATE item", "UPDATE item SET name = ''", "DELETE FROM bill", WRITE:
             self.assert_refused(old.run(write))
+
+    def test_two_services_and_the_goose_each_refuse_only_their_own_old_tokens(self):
+        self.apply(for_service(), for_service("report", "archive"))
+        writers = (REPORT, FILE), (MAIL, SEND), (OLD, WRITE)
+        for token, write in writers:
+            self.assertEqual(Client(self, token).run(write), "")
+        for token, write in writers:
+            self.assertEqual(Client(self, token + 1).run(write), "")
+            self.assert_refused(Client(self, token).run(write), token)
+
+    def test_new_instance_waits_only_for_the_old_one_of_its_own_service(self):
+        self.apply(for_service(), for_service("report", "archive"))
+        old, new = Client(self, MAIL), Client(self, MAIL + 1)
+        self.assertEqual(old.run("BEGIN", SEND), "")
+        self.assertEqual(Client(self, REPORT).run("SET lock_timeout = '1s'", FILE), "")
+        new.begin(SEND)
+        self.until_waiting(new)
+        self.assertEqual(old.run("COMMIT"), "")
+        self.assertEqual(new.answer(), "")
+        self.assert_refused(old.run(SEND), MAIL)
+
+    def test_writers_of_a_shared_table_must_name_one_of_its_sequences(self):
+        self.apply(for_service("report", "archive"),
+                   for_service().replace("('mail_token');", "('mail_token', 'goose_token');"))
+        for token, name in (MAIL, "mail"), (OLD, "goose"):
+            write = f"SET duck.sequence = {name}_token", SEND
+            self.assertEqual(Client(self, token + 1).run(*write), "")
+            self.assert_refused(Client(self, token).run(*write), token)
+        other = Client(self, REPORT)
+        self.assertRegex(other.run(SEND), "ERROR.*duck.sequence")
+        for name in "", "report_token":
+            self.assertIn("must be one of", other.run(f"SET duck.sequence = '{name}'", SEND))
+        self.assertEqual(self.admin.run("SELECT count(*) FROM outbox"), "2")
+
+
+class Upgrade(Database):
+    """The service mail has written through the trigger that had only one sequence."""
+
+    def setUp(self):
+        super().setUp()
+        self.apply(ONE_SEQUENCE)
+        self.old, self.new = Client(self, MAIL), Client(self, MAIL + 1)
+        self.assertEqual(self.old.run(SEND), "")
+
+    def test_old_token_is_refused_after_each_statement_even_if_the_recipe_is_repeated(self):
+        self.assertEqual(self.new.run(SEND), "")
+        self.old.run("SET lock_timeout = '50ms'")
+        for statement in 2 * statements_of(first_step() + for_service()):
+            self.admin.run(statement)
+            self.assertRegex(self.old.run(SEND), "is old|lock timeout", statement)
+        self.assert_refused(self.old.run(SEND), MAIL)
+        self.assertEqual(Client(self, REPORT).run(FILE), "")
+        self.assertEqual(self.new.run(SEND), "")
+
+    def test_token_that_arrives_while_the_trigger_is_replaced_is_kept(self):
+        self.admin.run(first_step())
+        self.assertEqual(self.old.run("BEGIN", SEND), "")
+        self.new.begin(SEND)
+        self.until_waiting(self.new)
+        installer, late = Client(self, ""), Client(self, MAIL)
+        installer.begin(for_service())
+        self.until_waiting(installer)
+        late.begin(SEND)
+        self.until_waiting(late)
+        self.assertEqual(self.old.run("COMMIT"), "")
+        self.assertEqual(self.new.answer(), "")
+        self.assertNotIn("ERROR", installer.answer())
+        self.assert_refused(late.answer(), MAIL)
+        self.assertEqual(Client(self, REPORT).run(FILE), "")
+        self.assertEqual(self.new.run(SEND), "")
+
+    def test_writers_that_were_locked_out_return_with_their_present_tokens(self):
+        self.assertEqual(Client(self, REPORT).run(FILE), "")
+        self.admin.run(first_step())
+        self.apply(for_service(), for_service("report", "archive"),
+                   f"SELECT setval('goose_token', {NEW})")
+        self.assert_refused(Client(self, OLD).run(WRITE))
+        self.assert_refused(self.old.run(SEND), MAIL)
+        for token, write in (REPORT + 1, SEND), (REPORT, FILE), (NEW, WRITE):
+            self.assertEqual(Client(self, token).run(write), "")
 
 
 if __name__ == "__main__":
