@@ -58,10 +58,13 @@ groups:
       # Nodes are scraped at different times, so after a move every node might report 0 once.
       # Runners from older releases do not report whether their service is running. For those,
       # holding the service counts as running it.
+      # A node that is cut off from the goose might have missed `enable`, so its list of disabled
+      # services is ignored here and in the next alert.
       - alert: DuckDuckGooseNobodyHasName
         expr: >-
           max by (job, name) (duckduckgoose_name_running or duckduckgoose_name_is_goose) == 0
-          unless on (job, name) duckduckgoose_name_disabled
+          unless on (job, name) (duckduckgoose_name_disabled unless on (job, instance)
+            (duckduckgoose_has_goose == 0 and on (job) duckduckgoose_has_goose == 1))
         for: 1m
         labels:
           severity: critical
@@ -75,7 +78,8 @@ groups:
         expr: >-
           (sum by (job, name) (increase(duckduckgoose_name_failures_total[10m])) > 3.5
           or max by (job, name) (duckduckgoose_name_state{state="failing"}))
-          unless on (job, name) duckduckgoose_name_disabled
+          unless on (job, name) (duckduckgoose_name_disabled unless on (job, instance)
+            (duckduckgoose_has_goose == 0 and on (job) duckduckgoose_has_goose == 1))
         for: 1m
         labels:
           severity: warning

@@ -113,6 +113,45 @@ tests:
       - {eval_time: 6m, alertname: DuckDuckGooseNobodyHasName}
       - {eval_time: 6m, alertname: DuckDuckGooseServiceKeepsFailing}
 
+  - name: The node c is cut off and has missed `enable`. In the job lake, no node has a goose.
+    interval: 1m
+    input_series:
+      - series: duckduckgoose_has_goose{job="pond", instance="a"}
+        values: 1x10
+      - series: duckduckgoose_has_goose{job="pond", instance="c"}
+        values: 0x10
+      - series: duckduckgoose_name_is_goose{job="pond", instance="a", name="mail"}
+        values: 0x10
+      - series: duckduckgoose_name_state{job="pond", instance="a", name="mail", state="failing"}
+        values: 1x10
+      - series: duckduckgoose_name_disabled{job="pond", instance="c", name="mail"}
+        values: 1x10
+      - series: duckduckgoose_name_is_goose{job="pond", instance="c", name="web"}
+        values: 0x10
+      - series: duckduckgoose_name_disabled{job="pond", instance="a", name="web"}
+        values: 1x10
+      - series: duckduckgoose_has_goose{job="lake", instance="d"}
+        values: 0x10
+      - series: duckduckgoose_name_is_goose{job="lake", instance="d", name="mail"}
+        values: 0x10
+      - series: duckduckgoose_name_disabled{job="lake", instance="d", name="mail"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: DuckDuckGooseNobodyHasName
+        exp_alerts:
+          - exp_labels: {job: pond, name: mail, severity: critical}
+            exp_annotations:
+              summary: mail is not running on any machine in pond
+              description: "Run `duckduckgoose status --name mail` on any node to find the cause."
+      - eval_time: 2m
+        alertname: DuckDuckGooseServiceKeepsFailing
+        exp_alerts:
+          - exp_labels: {job: pond, name: mail, severity: warning}
+            exp_annotations:
+              summary: mail keeps failing in pond
+              description: "Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors."
+
   - name: One service crashes each minute, and another one has crashed once.
     interval: 1m
     input_series:
