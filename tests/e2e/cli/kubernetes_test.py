@@ -207,7 +207,8 @@ class ServiceTest(PodTest):
         self.api.free_lease()
 
     def until_published(self, is_ready=True, **fields):
-        wanted = [{"addresses": ["127.0.0.1"], "conditions": {"ready": is_ready}, **fields}]
+        conditions = {"ready": True} if is_ready else {"ready": False, "serving": False}
+        wanted = [{"addresses": ["127.0.0.1"], "conditions": conditions, **fields}]
 
         def published():
             it = self.api.objects.get(SLICE, {})
