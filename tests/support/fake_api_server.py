@@ -54,6 +54,7 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
         self.requests = []  # Each as (port of the client, method, path, body), without watches.
         self.token = "good"
         self.forbidden = set()  # Each as (method, path).
+        self.fails_once = set()  # Each as (method, path). The next such request gets status 500.
         self.is_away = False  # Connections are closed without an answer.
         self.hangs_up = False  # A connection is closed after each write, without a word about it.
         self.silent_ports = set()  # The connections from these ports get no answer.
@@ -157,6 +158,9 @@ class Request(http.server.BaseHTTPRequestHandler):
         with server.changed:
             if not has_token or (self.command, path) in server.forbidden:
                 status = 403 if has_token else 401
+            elif (self.command, path) in server.fails_once:
+                server.fails_once.remove((self.command, path))
+                status = 500
             else:
                 is_apply = "apply" in self.headers.get("Content-Type", "")
                 status = server.perform(self.command, path, body, is_apply)

@@ -269,6 +269,13 @@ class ServiceTest(PodTest):
         harness.until("the successor stays",
                       lambda: self.api.objects[SLICE]["endpoints"] == later["endpoints"])
 
+    def test_exiting_holder_retries_after_a_server_error(self):
+        runner = self.start_holder()
+        self.api.fails_once = {("PATCH", SLICE)}
+        self.stop(runner)
+        self.assertEqual(self.api.fails_once, set())
+        self.assertEqual(self.api.objects[SLICE]["endpoints"], [])
+
     def test_holder_exits_even_if_the_slice_is_unreachable(self):
         runner = self.start_holder()
         self.api.silent_paths = {SLICE}
