@@ -99,12 +99,32 @@ class Hold {
     if (answer && is_final(answer->status)) final_error_ = error_in(asked_, *answer);
     const auto held =
         answer ? wire::parse_status_of(name_, answer->body) : std::unexpected(wire::WireError{});
-    if (!held || held->token != status_.token || held->held_for_ms.value_or(0) == 0) return false;
+    const bool had_full_hold = std::exchange(has_full_hold_, false);
+    if (!held || held->token != status_.token || held->held_for_ms.value_or(0) == 0) {
+      is_leaving_ = is_leaving_ || (held && is_planned(*held, had_full_hold));
+      return false;
+    }
+    is_leaving_ = false;
+    has_full_hold_ = *held->held_for_ms >= wanted;
     // A longer promise counts from the next hold on, which is asked for with it.
     promise_ = std::chrono::milliseconds{std::min(wanted, held->promise_ms.value_or(wanted))};
     status_.promise_ms = held->promise_ms.value_or(wanted);
     until_ = std::max(until_, sent + std::chrono::milliseconds{*held->held_for_ms});
     return true;
+  }
+
+  /// Why the hold has ended, as a clause.
+  [[nodiscard]] std::string why_lost() const {
+    if (!is_leaving_) {
+      return "this machine's lease could not be renewed, so another machine might take over";
+    }
+    if (name_.empty()) {
+      return status_.address +
+             " is handing over to another node, for example because of `cordon`, `handover` or a "
+             "shutdown";
+    }
+    return name_ + " is stopping on " + status_.address +
+           ", for example because of `cordon`, `handover` or `disable`";
   }
 
   [[nodiscard]] Instant until() const { return until_; }
@@ -117,6 +137,14 @@ class Hold {
   }
 
  private:
+  /// True if `status` declines a hold although the lease is not running out. A service might have
+  /// stopped already and have no lease to show, but then the previous hold is the evidence.
+  [[nodiscard]] bool is_planned(const wire::NameStatus& status, bool had_full_hold) const {
+    if (!name_.empty()) return had_full_hold;
+    return status.token == status_.token &&
+           3 * status.lease_ms.value_or(0) > 2 * status.promise_ms.value_or(0);
+  }
+
   /// Cron starts the program on n1 and n2 at the same time. If n2 is still a duck when it is asked,
   /// and n1 is one already, neither runs it. Only n1 can know that.
   void warn_of_change() const {
@@ -134,6 +162,8 @@ class Hold {
   wire::NameStatus status_;
   Duration promise_{0};
   Instant until_;
+  bool has_full_hold_ = false;           ///< The last request got a hold of the full length.
+  bool is_leaving_ = false;              ///< The node has declined a hold although it had a lease.
   std::optional<CliError> final_error_;  ///< Set if asking again does not help.
 };
 
@@ -366,9 +396,8 @@ Expected<int> run_only(const ParsedCommand& call) {
   }
   if (end == End::hold_is_over || run.was_late(hold)) {
     return refuse(exit_code::try_again,
-                  "stopped {} before it finished (with SIGTERM, then SIGKILL if needed): this "
-                  "machine's lease could not be renewed, so another machine might take over",
-                  call.program.front());
+                  "stopped {} before it finished (with SIGTERM, then SIGKILL if needed): {}",
+                  call.program.front(), hold.why_lost());
   }
   if (*run.exit_code() == 0) return exit_code::success;
   return refuse(*run.exit_code(), {});

@@ -204,6 +204,13 @@ class Only(OnlyTest):
             handover.wait(harness.LIMIT)
         harness.until("another one is the goose", lambda: not goose.is_goose())
 
+    def test_that_a_cordon_stops_does_not_blame_the_lease(self):
+        goose = self.goose_of(self.cluster(3, DUCK_PROMISE="2s"))
+        process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; exec sleep 1000"))
+        self.assertEqual(goose.command("cordon")[0], 0)
+        self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
+        self.assertIn("is handing over", process.stderr.read())
+
     def test_ends_its_command_before_another_node_is_the_goose(self):
         nodes = self.cluster(3)
         goose = self.goose_of(nodes)

@@ -89,6 +89,14 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual(only(second), (0, "", ""))
         self.assertEqual(only(third, "-E", "3"), (3, "", ""))
 
+    def test_only_says_that_a_cordon_has_stopped_its_command(self):
+        first, second, _ = self.nodes
+        self.wait_for("report", first, second)
+        cordon = f"{harness.PROGRAM} cordon --node {first.address} >/dev/null 2>&1; exec sleep 1000"
+        answer = harness.call("only", "--node", first.address, "--name", "report", "--",
+                              "sh", "-c", cordon)
+        self.assert_refused(answer, harness.TRY_AGAIN, f"report is stopping on {first.address}")
+
     def test_spread_moves_names_to_the_machines_with_few(self):
         names = ["a", "b", "c", "d", "e"]
         for name in names:
