@@ -35,7 +35,8 @@ VipHolder::VipHolder(const Host& host, const os::Job& job)
       addresses_{job.addresses},
       containment_{job.containment},
       are_guarded_{os::frees_addresses(job)},
-      vip_release_{job.addresses} {}
+      vip_release_{job.addresses},
+      links_down_(job.addresses.size()) {}
 
 void VipHolder::end() const {
   if (may_be_here_ || are_leaving()) return;
@@ -113,9 +114,10 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   if (is_due) {
     if (auto kept = renew_lifetime(left); !kept) return kept;
     renew_at_ = now + renew_address_after(are_guarded_);
+    watch_links(now);
   }
   if (!here_since_) {
-    here_since_ = now;
+    here_since_ = announcing_since_ = now;
     announced_ = 0;
     probe_at_ = now + first_probe_delay;
   }
@@ -137,6 +139,18 @@ std::expected<void, std::string> VipHolder::renew_lifetime(Duration left) {
   return {};
 }
 
+/// Announcements are lost while a link is down, so they start over when it comes back.
+void VipHolder::watch_links(Instant now) {
+  for (std::size_t i = 0; i < addresses_.size(); ++i) {
+    const bool is_down = os::is_link_down(addresses_[i]);
+    if (links_down_[i] && !is_down) {
+      announcing_since_ = now;
+      announced_ = 0;
+    }
+    links_down_[i] = is_down;
+  }
+}
+
 /// If this process was frozen past its lease, an announcement would draw the traffic away from the
 /// machine that has the addresses now.
 void VipHolder::announce(const Beat& beat, Instant now) {
@@ -150,7 +164,7 @@ void VipHolder::announce(const Beat& beat, Instant now) {
 std::optional<Instant> VipHolder::announce_at() const {
   if (!here_since_) return std::nullopt;
   if (announced_ >= announce_after.size()) return announced_at_ + announce_interval;
-  return *here_since_ + announce_after.at(announced_);
+  return announcing_since_ + announce_after.at(announced_);
 }
 
 /// The kernel keeps the answers until they are read, all at once.

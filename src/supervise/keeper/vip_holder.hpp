@@ -59,6 +59,7 @@ class VipHolder {
   [[nodiscard]] bool are_free(Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
   [[nodiscard]] std::expected<void, std::string> renew_lifetime(Duration left);
+  void watch_links(Instant now);
   void announce(const Beat& beat, Instant now);
   void send_probes(Instant now, Duration time);
   [[nodiscard]] std::optional<Instant> announce_at() const;
@@ -90,7 +91,10 @@ class VipHolder {
   /// The time of the last renewal before the lease ends, unless the lease gets longer.
   /// Instant::max(): no such renewal is to come.
   Instant last_renewal_at_ = Instant::max();
-  /// The number of ARP or NDP announcements of the addresses since `here_since_`.
+  /// For each address, whether its link was down at the last renewal.
+  std::vector<bool> links_down_;
+  Instant announcing_since_;  ///< When the addresses were taken, or a link last came back.
+  /// The number of ARP or NDP announcements of the addresses since `announcing_since_`.
   std::size_t announced_ = 0;
   Instant announced_at_;                 ///< When the last announcement was due and handled.
   Instant probe_at_;                     ///< When the next regular probe is sent.

@@ -82,6 +82,23 @@ TEST_F(AddressesOfKeeper, go_again_if_the_lease_has_ended_while_the_kernel_set_t
   EXPECT_FALSE(addresses.are_here());
 }
 
+TEST_F(AddressesOfKeeper, are_announced_again_when_their_link_comes_back) {
+  int announcements = 0;
+  world.addresses.on_announcement = [&](std::size_t /*machine*/) { ++announcements; };
+  VipHolder addresses{clock, job(true)};
+  addresses.want({});
+  const auto announcements_between = [&](Duration from, Duration until) {
+    announcements = 0;
+    for (Duration at = from; at < until; at += 100ms) maintain(addresses, at);
+    return announcements;
+  };
+  world.addresses.links_down = {0};
+  const int at_first = announcements_between(0s, 15s);
+  world.addresses.links_down.clear();
+  EXPECT_EQ(announcements_between(15s, 30s), at_first);
+  EXPECT_EQ(announcements_between(30s, 45s), 0);
+}
+
 TEST_F(AddressesOfKeeper, are_closed_after_half_a_promise_if_nobody_renews_them) {
   VipHolder addresses{clock, job(true)};
   addresses.want({});
