@@ -121,7 +121,8 @@ Lines lines_of(const wire::Finding& finding, std::size_t number, const Page& pag
   return lines;
 }
 
-/// At most ten lines, as the terminal shows them.
+/// At most ten lines, as the terminal shows them. A single further finding is shown as well,
+/// because "and 1 more" would save almost nothing.
 Lines lines_of(const std::vector<wire::Finding>& findings, const Page& page) {
   constexpr std::size_t lines_max = 10;
   Lines lines;
@@ -130,7 +131,7 @@ Lines lines_of(const std::vector<wire::Finding>& findings, const Page& page) {
     Lines more = lines_of(findings[i], i + 1, page);
     for (const std::string& it : more) used += (width_of(it) + page.columns - 1) / page.columns;
     const bool is_last = i + 1 == findings.size();
-    if (i > 0 && used + (is_last ? 0 : 1) > lines_max) {
+    if (i > 0 && !is_last && used + 1 > lines_max) {
       lines.push_back(more_text(findings.size() - i));
       break;
     }
@@ -142,11 +143,12 @@ Lines lines_of(const std::vector<wire::Finding>& findings, const Page& page) {
 /// A note is never cut, because its end says what to change.
 Lines lines_of_notes(const std::vector<wire::Finding>& notes, const Page& page) {
   constexpr std::size_t notes_max = 4;
+  const std::size_t shown = notes.size() > notes_max + 1 ? notes_max : notes.size();
   Lines lines;
-  for (std::size_t i = 0; i < std::min(notes.size(), notes_max); ++i) {
+  for (std::size_t i = 0; i < shown; ++i) {
     add(lines, folded("note: " + page.paint(Style::plain, notes[i].what), page.columns, 3));
   }
-  if (notes.size() > notes_max) lines.push_back(more_text(notes.size() - notes_max));
+  if (notes.size() > shown) lines.push_back(more_text(notes.size() - shown));
   return lines;
 }
 

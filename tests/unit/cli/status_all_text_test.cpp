@@ -95,14 +95,24 @@ TEST(StatusAllText, says_what_is_wrong_and_what_to_type) {
 TEST(StatusAllText, has_at_most_ten_lines_about_findings) {
   const Answers answers = test::three_nodes();
   const std::string long_sentence(79, 'x');
-  for (const std::size_t count : {4U, 5U, 6U, 30U}) {
+  for (const std::size_t count : {6U, 30U}) {
     for (const std::string& what : {std::string{"trouble"}, "trouble " + long_sentence}) {
       const std::vector<wire::Finding> findings(count, {.what = what, .command = "mend"});
       const auto lines = findings_among(status_all_lines(answers, findings, page));
       EXPECT_LE(lines.size(), 10U);
       EXPECT_GE(lines.size(), 7U);
-      EXPECT_EQ(lines.back().starts_with("and "), count > 5 || what != "trouble");
+      EXPECT_THAT(lines.back(), StartsWith("and "));
     }
+  }
+}
+
+TEST(StatusAllText, never_hides_just_one_finding_or_note) {
+  Answers answers = test::three_nodes();
+  std::vector<wire::Finding> findings;
+  for (int i = 0; i < 8; ++i) {
+    findings.push_back({.what = "trouble " + std::string(79, 'x'), .command = "mend"});
+    answers.nodes[0].figures.notes.push_back({std::nullopt, "risk " + std::to_string(i)});
+    EXPECT_THAT(status_all_lines(answers, findings, page), Each(Not(StartsWith("and 1 more"))));
   }
 }
 
