@@ -57,8 +57,8 @@ struct MemberStatus {
   std::optional<KeyStanding> key{};
   /// Why the node that answers has no link to the member, as words for people.
   std::optional<std::string> trouble{};
-  /// `trouble` as a code for programs. The only code is `other_secret_code`. None: the trouble has
-  /// no code. Read it with has_other_secret().
+  /// `trouble` as a code for programs: `other_secret_code`, which has_other_secret() reads, or
+  /// `old_copy_code`. None: the trouble has no code.
   std::optional<std::string> trouble_code{};
   std::optional<bool> cordoned{};  ///< True: an operator does not want the member to be the goose.
   /// The work that this member would leave undone as the goose: commands, hooks and --vip addresses
@@ -69,6 +69,8 @@ struct MemberStatus {
 };
 
 inline constexpr std::string_view other_secret_code = "other_secret";
+/// The node that answers rejects the member, because its data is an old copy or is in use twice.
+inline constexpr std::string_view old_copy_code = "old_copy";
 
 /// True if the node that answers has no link to the member because the two have different secrets.
 /// An older node sends no `trouble_code`, so this function also searches the sentence in `trouble`.

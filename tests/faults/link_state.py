@@ -4,6 +4,7 @@ usage: link_state.py PROGRAM; needs root
 """
 
 import json
+import re
 
 from tests.faults.cluster import Cluster, Host
 from tests.support import harness, namespaces
@@ -64,6 +65,18 @@ class LinkState(harness.ClusterTest):
         self.set_link(self.b, "up")
         self.until_all("leave the cordoned machine",
                        lambda it: (it.get("goose") or {}).get("address") == self.b.address)
+
+    def test_a_dead_link_is_a_warning_and_on_the_active_machine_a_finding(self) -> None:
+        self.set_link(self.a, "down")
+        harness.until("a finding says so", lambda: any(
+            it["code"] == "vip_trouble" and it["nodes"] == [self.a.address]
+            for it in json.loads(self.c.command("status", "--all", "--json")[1])["findings"]))
+        for runner in self.nodes[3:]:
+            harness.until("the runner warns", lambda it=runner: re.search(
+                "level=warn.*side is down", it.words()))
+        out = self.c.command("status", "--name", "web")[1]
+        self.assertIn("it is unreachable", out)
+        self.assertIn(f"{self.b.address} (link down)", out)
 
     def test_a_forced_move_warns_and_the_service_returns_to_the_working_link(self) -> None:
         code, out, error = self.c.command("handover", "--name", "web", "--to", self.b.address)

@@ -20,7 +20,9 @@ std::string length_text(std::optional<std::uint64_t> since_ms, std::optional<boo
 /// "spares: a:4001, b:4001 and 3 more"
 std::string waiting_text(const wire::SharedName& name) {
   if (name.waiting.empty()) return "no spare is available";
-  std::string text = joined(name.waiting, place_of<wire::WaitingNode>);
+  std::string text = joined(name.waiting, [](const wire::WaitingNode& it) {
+    return place_of(it) + (it.link_down ? " (link down)" : "");
+  });
   const bool has_machine = name.goose && !name.free_in_ms;
   const std::uint64_t waiting = name.runners - std::min<std::uint64_t>(name.runners, has_machine);
   if (waiting > name.waiting.size()) {
@@ -44,6 +46,8 @@ bool is_absent(const wire::MachineState& machine) {
 constexpr const char* differs_text =
     "settings differ between machines; see `duckduckgoose status --all`";
 
+constexpr const char* link_down_text = "unreachable: the link for its virtual IP is down";
+
 std::string leaves_text(const wire::SharedName& name) {
   return "will move to another machine as soon as it has stopped on " + place_of(*name.goose);
 }
@@ -54,6 +58,7 @@ std::string remark_on(const wire::SharedName& name) {
   if (std::string trouble = wire::trouble_with(name); !trouble.empty()) return trouble;
   if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
   if (name.why) return *name.why;
+  if (name.link_down) return link_down_text;
   if (name.differs) return differs_text;
   const auto absent = std::ranges::find_if(name.machines, [&](const wire::MachineState& it) {
     return it.state == names::ServiceState::failed || (it.unready && !name.spare_optional);
@@ -186,6 +191,7 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
   if (status.goose) lines.push_back(paint(fails ? Style::red : Style::plain, state_text(status)));
   if (is_unhealthy) lines.push_back(paint(Style::red, status.address + ": " + status.cause));
   if (known == nullptr) return lines;
+  if (known->link_down) lines.push_back(paint(Style::red, std::string{"it is "} + link_down_text));
   if (known->disabled) {
     const std::string since = is_switched_off(*known) ? "" : disabled_text(*known->disabled) + "; ";
     lines.push_back(paint(Style::plain, since + "run `duckduckgoose enable " + status.name +

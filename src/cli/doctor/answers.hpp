@@ -19,6 +19,7 @@ namespace duckduckgoose::cli {
 enum class NoAnswer : std::uint8_t {
   refused,       ///< The machine answers, but no process listens on the port.
   silent,        ///< The machine does not answer, or no route leads to it.
+  unresolved,    ///< The host name does not exist, or no name server responds.
   stuck,         ///< The node accepts connections, but does not answer in time.
   other_secret,  ///< The node has another secret than this machine.
   bad_response,  ///< The response is not that of a node, or the node has refused the request.

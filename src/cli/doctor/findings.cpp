@@ -84,6 +84,13 @@ Remedy log_of(const Evidence& it, const std::string& address) {
                         "journalctl -u duckduckgoose -n 30");
 }
 
+/// Turns the node into a new one.
+Remedy reset_of(const Evidence& it, const std::string& address) {
+  return on_its_machine(
+      it, address, "duckduckgoose reset --port {}",
+      "systemctl stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
+}
+
 /// Nodes that answer at an address of the cluster, but are not in it.
 Members outsiders_in(const Evidence& it) {
   Members outsiders;
@@ -102,9 +109,6 @@ void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
     const bool is_goose = it.goose && status.mode == wire::Mode::goose;
     const bool is_removed = status.role == wire::ShownRole::removed;
     if (!status.cluster_id || is_removed || is_goose != are_geese) continue;
-    const Remedy remedy = on_its_machine(
-        it, node->address, "duckduckgoose reset --port {}",
-        "systemctl stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
     const std::string cluster =
         "(" + status.cluster + ", ID " + wire::to_text(*status.cluster_id) + ")";
     const std::string what = is_goose
@@ -114,7 +118,7 @@ void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
                                        "`duckduckgoose reset` on its machine, and start it again",
                                        cluster, it.goose->name, node->address)
                                  : "belongs to a different cluster " + cluster;
-    found.blame(*node, "other_cluster", what, remedy);
+    found.blame(*node, "other_cluster", what, reset_of(it, node->address));
   }
 }
 
@@ -206,6 +210,21 @@ void find_outsiders(const Evidence& it, Findings& found) {
   }
 }
 
+/// The rejected node only sees that it has no goose, so the evidence comes from the others.
+void find_old_copies(const Evidence& it, Findings& found) {
+  for (const NodeAnswer* const member : it.members) {
+    const auto rejects_it = [member](const NodeAnswer* other) {
+      const wire::MemberStatus* const listed = other->status->find(member->id);
+      return listed != nullptr && listed->trouble_code == wire::old_copy_code;
+    };
+    if (std::ranges::none_of(it.members, rejects_it)) continue;
+    found.blame(*member, "old_copy",
+                "is rejected because its data directory is a copy, such as a restored backup or a "
+                "snapshot; stop the node, run `duckduckgoose reset`, and start it again",
+                reset_of(it, member->address));
+  }
+}
+
 /// True if `by` hears the other node now. A link to a machine that has just died still looks
 /// healthy. But the goose hears its voters ten times in a promise, and voters ask silent ones for
 /// signs of life.
@@ -232,7 +251,7 @@ bool is_cut_off(const Evidence& all) {
   for (const NodeAnswer& it : all.answers.nodes) {
     if (hears_here(all, it.id)) return false;
     if (is_asked_here(it)) continue;
-    if (it.silence != NoAnswer::silent) return false;
+    if (it.silence != NoAnswer::silent && it.silence != NoAnswer::unresolved) return false;
     ++others;
   }
   return others > 1;
@@ -277,6 +296,15 @@ bool may_still_work(const Evidence& it, NodeId id) {
 Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_alone) {
   const auto place = wire::parse_address(node.address);
   if (node.silence == NoAnswer::bad_response) return {node.error, log_of(it, node.address)};
+  const auto hears_it = [&](const NodeAnswer* member) { return hears(member, node.id); };
+  const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
+  if (place && node.silence == NoAnswer::unresolved) {
+    // The name of a pod, or of a machine that uses DHCP, might exist only while it is running.
+    return {fmt::format("{}; on this machine, check {}the name server and /etc/hosts{}", node.error,
+                        is_alone ? "the network, " : "",
+                        is_heard || is_alone ? "" : ", unless the node's machine is down"),
+            {"getent hosts " + place->host}};
+  }
   if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
   if (node.silence == NoAnswer::refused) {
     // A stopped node cannot say where its data is, so there is no command that is safe to paste.
@@ -299,8 +327,6 @@ Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_al
         "network first",
         {"ip -br address; ip route"}};
   }
-  const auto hears_it = [&](const NodeAnswer* member) { return hears(member, node.id); };
-  const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
   return {
       node.error + (is_heard ? "; other nodes can reach it, but this machine cannot"
                              : ": its machine or network is down, or a firewall is blocking it"),
@@ -401,11 +427,12 @@ std::vector<wire::Finding> findings_in(const Answers& answers) {
   // failure would make worse, then what is only untidy.
   for (const auto rule :
        {rules::find_two_geese, rules::find_no_goose, rules::find_undone_work,
-        rules::find_lost_names, rules::find_broken_services, rules::find_other_services,
-        rules::find_address_trouble, rules::find_outsiders, rules::find_silent,
-        rules::find_other_secrets, rules::find_disagreements, rules::find_cut_links,
-        rules::find_unhealthy, rules::find_unhealthy_names, rules::find_no_successor,
-        rules::find_names_without_failover, rules::find_risks}) {
+        rules::find_lost_names, rules::find_broken_services, rules::find_unreachable_services,
+        rules::find_other_services, rules::find_address_trouble, rules::find_outsiders,
+        rules::find_old_copies, rules::find_silent, rules::find_other_secrets,
+        rules::find_disagreements, rules::find_cut_links, rules::find_unhealthy,
+        rules::find_unhealthy_names, rules::find_no_successor, rules::find_names_without_failover,
+        rules::find_risks}) {
     rule(it, found);
   }
   return std::move(found).all();

@@ -98,6 +98,8 @@ void find_other_secrets(const Evidence& it, Findings& found);
 void find_lost_names(const Evidence& it, Findings& found);
 /// Finds services that a machine has, but that do not run there, and runners that have failed.
 void find_broken_services(const Evidence& it, Findings& found);
+/// Finds services whose active machine has lost the link for a virtual IP.
+void find_unreachable_services(const Evidence& it, Findings& found);
 /// Finds machines on which a service has other addresses, another kind, or another elector.
 void find_other_services(const Evidence& it, Findings& found);
 /// Adds the notes about services: other words in their settings, and failures that may be over.

@@ -132,6 +132,9 @@ void find_unhealthy_names(const Evidence& it, Findings& found) {
       // It is on no machine, and that was said with the reason.
       const bool is_listed = shared != it.answers.names.end() && !shared->disabled;
       if (is_listed && shared->cause && shared->runners == 0) continue;
+      // find_unreachable_services() has said it.
+      if (is_listed && shared->link_down && shared->goose && shared->goose->id == member->id)
+        continue;
       const auto* const runner = runner_on(*member, name);
       const auto state = runner != nullptr ? runner->state : names::ServiceState::unknown;
       // find_broken_services() has said it.

@@ -158,6 +158,16 @@ void find_broken_services(const Evidence& it, Findings& found) {
   }
 }
 
+void find_unreachable_services(const Evidence& it, Findings& found) {
+  for (const wire::SharedName& name : it.answers.names) {
+    if (!name.link_down || !name.goose || name.free_in_ms || name.disabled) continue;
+    found.add("vip_trouble", place_of(*name.goose),
+              "is the active machine for " + name.name +
+                  ", but clients cannot reach the service: the link for its virtual IP is down",
+              {"ip -br link", true});
+  }
+}
+
 void find_other_services(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     for (const std::string& name : member->figures.foreign_names) {

@@ -27,6 +27,7 @@ NoAnswer silence_of(const net::DialError& error) {
       return NoAnswer::refused;
     case Kind::not_resolved:
     case Kind::name_unanswered:
+      return NoAnswer::unresolved;
     case Kind::unreachable:
     case Kind::no_answer:
       return NoAnswer::silent;

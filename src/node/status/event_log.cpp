@@ -31,6 +31,11 @@ Lack lack_of(const Engine& engine, NodeId node) {
 
 }  // namespace
 
+bool is_about_copied_data(const Trace& trace) {
+  return trace.refusal == Refusal::old_copy || trace.refusal == Refusal::clone ||
+         trace.refusal == Refusal::old_incarnation;
+}
+
 void EventLog::goose_lost(const Leadership& leadership) {
   const bool is_planned = leadership.cause.code == CauseCode::handover;
   log_.write(is_planned ? LogLevel::info : LogLevel::warn, "no_goose",
@@ -111,12 +116,10 @@ void EventLog::trace(const Trace& trace) {
   if (by_us) {
     return log_.repeat(LogLevel::warn, "refused", "refused " + who, "rejected " + who + why);
   }
-  const bool is_stale = trace.refusal == Refusal::old_copy || trace.refusal == Refusal::clone ||
-                        trace.refusal == Refusal::old_incarnation;
   const std::string hint = "; if this node was restored from a backup, run " +
                            reset_command(facts_.context) + " to make it a new node";
   log_.repeat(LogLevel::error, "refused", "refused by " + who,
-              "this node was rejected by " + who + why + (is_stale ? hint : ""));
+              "this node was rejected by " + who + why + (is_about_copied_data(trace) ? hint : ""));
 }
 
 void EventLog::waits(const std::string& message) {

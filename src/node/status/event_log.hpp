@@ -4,6 +4,9 @@
 
 namespace duckduckgoose::node {
 
+/// True if `trace` reports that a node was rejected because it runs on a copy of its data.
+[[nodiscard]] bool is_about_copied_data(const Trace& trace);
+
 /// Writes the lines of the log about the goose, the voters and the links. Each line gives the
 /// reason for the new state, and no line comes so often that it hides the others.
 class EventLog {

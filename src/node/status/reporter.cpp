@@ -28,7 +28,12 @@ Reporter::Reporter(const StatusInputs& facts, Observed& observed, Metrics& metri
 void Reporter::stepped(const Effects& effects) {
   context_.log.set_term(engine_.record().term);
   metrics_.stepped(effects, engine_.raft(), net::Loop::now());
-  for (const Trace& trace : effects.trace) log_.trace(trace);
+  for (const Trace& trace : effects.trace) {
+    log_.trace(trace);
+    const bool is_old_copy = trace.kind == TraceKind::refused && is_about_copied_data(trace);
+    if (is_old_copy && trace.other && engine_.config().has(*trace.other))
+      observed_.old_copies.insert(*trace.other);
+  }
 }
 
 void Reporter::goose_changed(const Leadership& leadership) {
@@ -77,6 +82,7 @@ void Reporter::report() const {
 void Reporter::config_changed(const Configuration& before) {
   const Configuration& config = engine_.config();
   std::erase_if(observed_.heard, [&](const auto& it) { return !config.has(it.first); });
+  std::erase_if(observed_.old_copies, [&](NodeId it) { return !config.has(it); });
   if (before.members != config.members) observed_.voters_since = net::Loop::now();
   log_.voters(before);
   context_.history.note_disabled(config.disabled);
@@ -191,6 +197,7 @@ void Reporter::run_change_hook() {
 void Reporter::linked(const wire::Hello& theirs) {
   const NodeId who = theirs.incarnation.id;
   observed_.refusals.erase(who);
+  observed_.old_copies.erase(who);
   if (observed_.foreigner && observed_.foreigner->what.address == theirs.address)
     observed_.foreigner.reset();
   log_.linked(who);
@@ -200,6 +207,7 @@ void Reporter::linked(const wire::Hello& theirs) {
 void Reporter::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
   log_.link_ended(who, lost, is_stopping);
   if (engine_.config().has(who)) observed_.heard[who] = lost.heard;
+  if (!lost.refused) observed_.old_copies.erase(who);  // It was the original that had the link.
   // Without this an operator would read that the goose "did not respond", and look for a fault in
   // the network.
   if (!lost.refused) return;

@@ -71,6 +71,8 @@ wire::MemberStatus other(const StatusInputs& facts, NodeId id, const std::string
     if (heard != facts.observed.heard.end()) it.heard_ms = ms_of(now - heard->second);
     if (std::string why = facts.peers.why_not(id); !why.empty()) it.trouble = std::move(why);
     if (it.trouble && facts.peers.has_other_secret(id)) it.trouble_code = wire::other_secret_code;
+    if (it.trouble && !it.trouble_code && facts.observed.old_copies.contains(id))
+      it.trouble_code = wire::old_copy_code;
     return it;
   }
   const auto silence = silence_of(facts, *peer, now);

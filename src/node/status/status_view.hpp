@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,8 @@ struct Observed {
   std::optional<Instant> was_goose_until{};  ///< When this node stopped being the goose last.
   /// Nodes that have refused this one, or that this one has refused, and why.
   std::map<NodeId, std::string> refusals{};
+  /// The voters that this node rejects because their data is an old copy, or is in use twice.
+  std::set<NodeId> old_copies{};
   std::optional<NodeId> last_goose{};  ///< The present goose, or else the last one.
   std::map<NodeId, Instant> heard{};   ///< When each voter without a link was heard last.
   /// The last voter that refused to vote for this node because it still follows a goose, and the

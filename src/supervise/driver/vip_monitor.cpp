@@ -114,8 +114,9 @@ void VipMonitor::apply(const KernelReport& answer) {
     for (const std::string& why : answer.unreachable) log_.warn("address", why);
   }
   const bool is_new_state = update_link_state(!answer.link_down.empty());
-  if (std::exchange(link_down_, answer.link_down) != answer.link_down || is_new_state)
-    listener_.on_change();
+  const bool is_other_link = std::exchange(link_down_, answer.link_down) != answer.link_down;
+  if (is_other_link) log_links();
+  if (is_other_link || is_new_state) listener_.on_change();
   if (set_by_others_ == before) return;
   if (set_by_others_.empty()) {
     log_.info("address",
@@ -126,6 +127,15 @@ void VipMonitor::apply(const KernelReport& answer) {
     log_.warn("address", set_by_others_);
   }
   listener_.on_change();
+}
+
+/// The lines are throttled, because a loose cable might come and go all day.
+void VipMonitor::log_links() {
+  const bool is_up = link_down_.empty();
+  log_.repeat(is_up ? LogLevel::info : LogLevel::warn, "address", "address link",
+              is_up ? "the link for " + settings_.addresses_text() + " is up again"
+                    : link_down_ + "; check the interface, its cable and its switch port",
+              net::Loop::now());
 }
 
 /// Returns true if the state has changed. It settles only here, on a fresh answer from the kernel.

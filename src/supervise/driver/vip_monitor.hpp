@@ -50,6 +50,7 @@ class VipMonitor {
  private:
   struct KernelReport;
   void apply(const KernelReport& answer);
+  void log_links();
   [[nodiscard]] bool update_link_state(bool is_link_down);
 
   net::Loop& loop_;

@@ -134,6 +134,21 @@ class Start(harness.ClusterTest):
         self.assertEqual(status["id"], first.status()["id"])
         self.assertEqual(sum(it.is_goose() for it in self.nodes), 1)
 
+    def test_with_an_old_copy_of_its_data_is_advised_to_reset(self):
+        nodes = self.cluster(3)
+        goose = self.until_one_goose(nodes)
+        duck = next(it for it in nodes if it is not goose)
+        duck.kill()
+        backup = shutil.copytree(duck.data, f"{duck.data}.backup")
+        duck.start()
+        self.until_voters(nodes, 3)
+        duck.kill()
+        shutil.copytree(backup, duck.data, dirs_exist_ok=True)
+        duck.start()
+        harness.until("status --all names the cause", lambda: [duck.address] in [
+            it["nodes"] for it in json.loads(goose.command("status", "--all", "--json")[1])[
+                "findings"] if it["code"] == "old_copy" and "reset" in it["command"]])
+
     def test_with_a_damaged_record(self):
         node = self.first()
         node.kill()

@@ -73,6 +73,28 @@ TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
                           "$ nft list ruleset"));
 }
 
+TEST(Reach, of_a_node_whose_name_cannot_be_resolved_is_not_blamed_on_a_firewall) {
+  Answers answers = asked_on_a(NoAnswer::unresolved, "cannot be resolved");
+  EXPECT_THAT(told(answers), ElementsAre("c:4001 cannot be resolved; on this machine, check the "
+                                         "name server and /etc/hosts $ getent hosts c"));
+  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
+  EXPECT_THAT(told(answers), ElementsAre(testing::HasSubstr("unless the node's machine is down")));
+  test::silence(answers.nodes[1], NoAnswer::unresolved, "cannot be resolved");
+  answers.nodes[0].status->members[1].connected = false;
+  EXPECT_THAT(told(answers), testing::Each(testing::HasSubstr("the network, the name server")));
+}
+
+TEST(Findings, advise_a_reset_for_a_node_that_another_rejects_as_an_old_copy) {
+  Answers answers = test::three_nodes();
+  answers.nodes[2].status->goose.reset();
+  wire::MemberStatus& listed = answers.nodes[1].status->members[2];
+  listed.connected = false;
+  listed.trouble_code = wire::old_copy_code;
+  EXPECT_THAT(told(answers),
+              ElementsAre(testing::EndsWith("[on c] $ systemctl stop duckduckgoose; duckduckgoose "
+                                            "reset; systemctl start duckduckgoose")));
+}
+
 TEST(Findings, suggest_no_command_that_would_start_a_node_without_its_data) {
   Answers answers = test::three_nodes();
   answers.nodes[2].address = "localhost:4003";
