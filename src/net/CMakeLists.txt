@@ -2,7 +2,7 @@
 
 # All that needs no socket: for the fuzz targets, and for nodes in the simulator.
 add_library(ddg_http STATIC
-  address.cpp browser_rules.cpp http.cpp http_parser.cpp http_text.cpp)
+  address.cpp browser_rules.cpp http.cpp http_parser.cpp http_text.cpp probe_response.cpp)
 target_link_libraries(ddg_http PUBLIC ddg_raft ddg_wire)
 
 add_library(ddg_net STATIC

@@ -4,12 +4,11 @@
 
 #include <array>
 #include <boost/asio/write.hpp>
-#include <charconv>
 #include <optional>
 #include <utility>
 
-#include "net/address.hpp"
 #include "net/connect.hpp"
+#include "net/probe_response.hpp"
 #include "net/stream.hpp"
 
 namespace duckduckgoose::net {
@@ -18,15 +17,15 @@ namespace {
 /// One run of probe_url(), on a loop of its own.
 class UrlProbe {
  public:
-  UrlProbe(const wire::CheckUrl& url, Duration limit)
-      : url_{url}, address_{wire::to_text(url.address)} {
+  UrlProbe(const wire::CheckUrl& url, Duration limit, std::function<void(unsigned)> on_status)
+      : url_{url}, address_{wire::to_text(url.address)}, on_status_{std::move(on_status)} {
     DialOptions options;
     options.lookup_time = options.connect_time = options.link.handshake_time = limit;
     if (url.scheme == wire::CheckUrl::Scheme::https) {
-      const std::string& host = url.address.host;
-      options.credentials = trust::Credentials::unverified(is_ip_literal(host) ? "" : host);
+      options.credentials = trust::Credentials::unverified(url.server_name);
     }
     timer_ = loop_.timer_at(Loop::now() + limit, [this] {
+      if (response_.status()) return loop_.stop();
       fail(stream_ ? no_response : no_connection, "did not respond in time");
     });
     connect_.emplace(loop_, address_, options, [this](std::expected<Connected, DialError> made) {
@@ -42,10 +41,8 @@ class UrlProbe {
  private:
   using enum wire::ProbeFailure;
 
-  /// The most bytes that may precede the end of the final status line.
-  static constexpr std::size_t head_bytes_max = 16'384;
-  /// How long the rest of the response is read and discarded. Closing the connection with unread
-  /// data would reset it, and many servers log an error for that.
+  /// How long a server that has sent enough gets to close the connection first. Closing it with
+  /// unread data would reset it, and many servers log an error for that.
   static constexpr Duration drain_time = std::chrono::milliseconds{50};
 
   void send(Stream stream) {
@@ -62,41 +59,29 @@ class UrlProbe {
   void receive() {
     stream_->async_read_some(
         asio::buffer(buffer_), [this](const Stream::Error& error, std::size_t bytes) {
-          if (!has_status_) head_.append(buffer_.data(), bytes);
-          if (!has_status_ && !read_status())
+          if (!read({buffer_.data(), bytes}))
             return fail(no_response, "sent an invalid HTTP response");
           if (!error) return receive();
-          if (has_status_) return loop_.stop();
+          if (response_.status()) return loop_.stop();
           const std::string& trouble = stream_->trouble();
           fail(no_response, trouble.empty() ? "closed the connection without a response" : trouble);
         });
   }
 
-  /// Looks for the final status line in `head_`, skipping interim responses such as 103 Early
-  /// Hints. False: the server does not speak HTTP.
-  bool read_status() {
-    constexpr std::size_t status_at = std::string_view{"HTTP/1.1 "}.size();
-    constexpr std::size_t status_end = status_at + 3;
-    for (std::string_view rest = head_; rest.size() > status_end;) {
-      unsigned status = 0;
-      const char* const end = rest.data() + status_end;
-      const bool is_number = std::from_chars(rest.data() + status_at, end + 1, status).ptr == end;
-      if (!rest.starts_with("HTTP/1.") || !is_number) return false;
-      if (status / 100 != 1 || status == 101) {
-        on_status(status);
-        return true;
-      }
-      const std::size_t blank_line = rest.find("\r\n\r\n");
-      if (blank_line == std::string_view::npos) break;
-      rest.remove_prefix(blank_line + 4);
-    }
-    return head_.size() < head_bytes_max;
+  /// False: the server does not speak HTTP.
+  bool read(std::string_view bytes) {
+    if (response_.is_done()) return true;
+    const bool had_status = response_.status().has_value();
+    if (!response_.put(bytes)) return false;
+    if (const auto status = response_.status(); status && !had_status) judge(*status);
+    if (response_.is_done())
+      timer_ = loop_.timer_at(Loop::now() + drain_time, [this] { loop_.stop(); });
+    return true;
   }
 
-  void on_status(unsigned status) {
-    has_status_ = true;
-    timer_ = loop_.timer_at(Loop::now() + drain_time, [this] { loop_.stop(); });
-    if (status >= 200 && status < 400) return;
+  void judge(unsigned status) {
+    on_status_(status);
+    if (wire::exit_code_for_status(status) == 0) return;
     result_ = std::unexpected{
         ProbeError{bad_status, fmt::format("{} responded with HTTP status {}", address_, status)}};
   }
@@ -109,10 +94,10 @@ class UrlProbe {
   Loop loop_;
   const wire::CheckUrl& url_;
   std::string address_;
+  std::function<void(unsigned)> on_status_;
   std::string request_;
   std::array<char, 16'384> buffer_{};
-  std::string head_;  ///< The response up to the final status line.
-  bool has_status_ = false;
+  ProbeResponse response_;
   std::expected<void, ProbeError> result_;
   Timer timer_;
   std::optional<Connect> connect_;
@@ -121,8 +106,9 @@ class UrlProbe {
 
 }  // namespace
 
-std::expected<void, ProbeError> probe_url(const wire::CheckUrl& url, Duration limit) {
-  return UrlProbe{url, limit}.run();
+std::expected<void, ProbeError> probe_url(const wire::CheckUrl& url, Duration limit,
+                                          std::function<void(unsigned status)> on_status) {
+  return UrlProbe{url, limit, std::move(on_status)}.run();
 }
 
 }  // namespace duckduckgoose::net

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <string>
 
 #include "base/types.hpp"
@@ -16,6 +17,8 @@ struct ProbeError {
 
 /// Probes a URL, and blocks for at most `limit`. A tcp:// URL passes if the connection is accepted.
 /// The others pass if the status of a GET request is 200 to 399, whatever follows the status line.
-[[nodiscard]] std::expected<void, ProbeError> probe_url(const wire::CheckUrl& url, Duration limit);
+/// `on_status` is called as soon as the status is known, and before the rest is read.
+[[nodiscard]] std::expected<void, ProbeError> probe_url(
+    const wire::CheckUrl& url, Duration limit, std::function<void(unsigned status)> on_status);
 
 }  // namespace duckduckgoose::net

@@ -50,13 +50,15 @@ void ReadyCheck::run() {
 void ReadyCheck::on_report(std::string_view packet) {
   const os::ProgramReport report = os::parse_report(packet);
   if (report.number != std::to_string(number_)) return;
-  const bool ok = report.exit_code == "0";
-  timer_ = loop_.timer_at(schedule_.attempt_ended(net::Loop::now(), ok), [this] { run(); });
-  if (ok) return set_verdict("");
-  set_verdict(report.exit_code == "late"
-                  ? supervise::too_slow_text(settings_.timeout)
-                  : supervise::how_check_failed(settings_.command, std::stoi(report.exit_code)),
-              supervise::last_line_of(report.output.empty() ? report.error : report.output));
+  const auto exit_code =
+      report.exit_code == "late" ? std::nullopt : std::optional{std::stoi(report.exit_code)};
+  const std::string how =
+      supervise::verdict_of(settings_.command, exit_code, report.output, settings_.timeout);
+  timer_ =
+      loop_.timer_at(schedule_.attempt_ended(net::Loop::now(), how.empty()), [this] { run(); });
+  listener_.on_output(report.output);
+  if (how.empty()) return set_verdict("");
+  set_verdict(how, supervise::last_line_of(report.output.empty() ? report.error : report.output));
 }
 
 void ReadyCheck::set_verdict(const std::string& verdict, const std::string& line) {

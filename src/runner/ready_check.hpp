@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "net/loop.hpp"
 #include "net/packets.hpp"
@@ -20,6 +21,7 @@ class ReadyCheck {
     /// verdict() or last_line() has changed. `had_failed`: the check before has failed.
     std::function<void(bool had_failed)> on_change;
     std::function<void()> on_dead;  ///< The process that runs the checks has ended.
+    std::function<void(std::string_view output)> on_output;  ///< A check has ended.
   };
   ReadyCheck(net::Loop& loop, const ReadySettings& settings, Listener listener);
 

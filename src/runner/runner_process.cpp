@@ -1,6 +1,7 @@
 #include "runner/runner_process.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "os/exit_code.hpp"
@@ -16,6 +17,9 @@ namespace {
 
 constexpr Duration lock_backoff_max = std::chrono::seconds{1};
 constexpr Duration unit_interval = std::chrono::milliseconds{500};
+/// How long a runner waits for its node, or for its first successful readiness check, before it
+/// warns. Both take a moment at every boot, and the node also at every restart.
+constexpr Duration warning_delay = std::chrono::seconds{10};
 
 }  // namespace
 
@@ -125,10 +129,15 @@ void RunnerProcess::begin() {
       stop(ReleaseReason::stopped,
            {exit_code::try_again, "the helper process that runs DUCK_READY has died"});
     };
+    const auto on_output = [this](std::string_view output) {
+      driver_->note_redirect("DUCK_READY", settings_.ready->command, output);
+    };
     ready_check_.emplace(
         loop_, *settings_.ready,
-        ReadyCheck::Listener{[this](bool had_failed) { on_ready_changed(had_failed); }, on_dead});
+        ReadyCheck::Listener{[this](bool had_failed) { on_ready_changed(had_failed); }, on_dead,
+                             on_output});
     ready_check_->start();
+    ready_timer_ = loop_.timer_at(began_ + warning_delay, [this] { log_readiness(); });
   }
   // The driver replaces the run marker when it starts, so the marker is read first.
   const std::string last_run = os::last_run_in(directory_->run_marker().value_or(""));
@@ -207,12 +216,18 @@ void RunnerProcess::on_ready_changed(bool had_failed) {
   const bool proves_repair =
       had_failed || settings_.ready->command == settings_.job->programs.health;
   if (ready_check_->is_ready() && proves_repair) driver_->forgive_health();
-  if (const std::string& line = ready_check_->last_line(); !line.empty()) {
-    log_.repeat(settings_.expects_spare ? LogLevel::warn : LogLevel::info, "health", "ready check",
-                "the readiness check failed: " + ready_check_->verdict().value_or("") +
-                    supervise::output_suffix(line));
-  }
+  log_readiness();
   on_lease_changed();
+}
+
+void RunnerProcess::log_readiness() {
+  const std::string& line = ready_check_->last_line();
+  if (line.empty()) return;
+  const bool warns = settings_.expects_spare && net::Loop::now() >= began_ + warning_delay;
+  log_.repeat(warns ? LogLevel::warn : LogLevel::info, "health",
+              warns ? "ready check" : "ready check at start",
+              "the readiness check failed: " + ready_check_->verdict().value_or("") +
+                  supervise::output_suffix(line));
 }
 
 /// The marker lets the next runner block the service too, if this one ends before it has seen the
@@ -275,7 +290,8 @@ void RunnerProcess::report_state() {
                 "");
   }
   if (is_stop_seen() && !lease_source_->has_lease()) lease_source_->set_owes_stop(false);
-  const names::Report report = report_of(facts());
+  names::Report report = report_of(facts());
+  std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
   const supervise::StandAside& aside = driver_->supervisor().aside();
   lease_source_->set_failures(aside.kept(net::Loop::now()) != nullptr, aside.distrust().until);
   lease_source_->set_link(driver_->link_state());
@@ -313,9 +329,26 @@ void RunnerProcess::show(const std::string& sentence, const std::string& detail)
   const std::string whole = sentence + detail;
   if (std::exchange(shown_state_, whole) != whole) keeper_.report(whole);
   if (std::exchange(logged_state_, sentence) == sentence) return;
-  if (lease_source_->trouble().empty()) return log_.info("name", sentence);
-  // A node that cannot start may come and go many times a second.
-  log_.repeat(LogLevel::warn, "name", "no node", sentence, net::Loop::now());
+  if (lease_source_->trouble().empty()) {
+    warn_at_.reset();
+    trouble_timer_.cancel();
+    return log_.info("name", sentence);
+  }
+  if (!warn_at_) {
+    const bool is_patient = !settings_.external_store;  // A store's trouble is never routine.
+    warn_at_ = net::Loop::now() + (is_patient ? warning_delay : Duration{0});
+    if (is_patient) trouble_timer_ = loop_.timer_at(*warn_at_, [this] { log_trouble(); });
+  }
+  log_trouble();
+}
+
+/// The lines are throttled, because a node that cannot start might come and go many times a second.
+void RunnerProcess::log_trouble() {
+  if (is_stopping_) return;
+  const Instant now = net::Loop::now();
+  const bool warns = now >= warn_at_;
+  log_.repeat(warns ? LogLevel::warn : LogLevel::info, "name", warns ? "no node" : "no node yet",
+              logged_state_, now);
 }
 
 void RunnerProcess::on_keeper_silent() {

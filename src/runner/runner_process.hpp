@@ -58,6 +58,8 @@ class RunnerProcess {
   [[nodiscard]] RunnerFacts facts() const;
   [[nodiscard]] ProbeState probe_state() const;
   void show(const std::string& sentence, const std::string& detail);
+  void log_trouble();
+  void log_readiness();
   [[nodiscard]] supervise::LogVocabulary words() const;
   [[nodiscard]] std::vector<std::string> environment() const;
   void on_keeper_silent();
@@ -96,6 +98,10 @@ class RunnerProcess {
   std::uint64_t owed_start_ = 0;
   /// The wait before the next try to lock the directory.
   Duration lock_backoff_ = std::chrono::milliseconds{50};
+  /// When the present trouble with the node or the store becomes a warning. None: there is none.
+  std::optional<Instant> warn_at_;
+  net::Timer trouble_timer_;  ///< Calls log_trouble() at `warn_at_`.
+  net::Timer ready_timer_;    ///< Warns if the readiness check still fails after the start.
   net::Timer timer_;          ///< Tries the lock again, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().
   net::Timer publish_timer_;  ///< Calls publish_state().

@@ -1,9 +1,34 @@
 #include "wire/check_url.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace duckduckgoose::wire {
+namespace {
+
+constexpr std::string_view probe_status_key = "http_status=";
+
+/// The zone of an IPv6 address follows "%25" in a URL (RFC 6874), but people also paste it with a
+/// plain "%" (RFC 9844). It means nothing to the server, so it must not be sent there.
+void separate_zone(CheckUrl& url) {
+  std::string& host = url.address.host;
+  const std::size_t mark = host.find('%');
+  if (mark == std::string::npos) return;
+  url.authority.erase(url.authority.find('%'), host.size() - mark);
+  if (host.size() > mark + 3 && host.compare(mark, 3, "%25") == 0) host.erase(mark + 1, 2);
+}
+
+/// SNI allows neither an IP address nor a trailing dot (RFC 6066, section 3). No top-level domain
+/// is numeric, so "127.1" is an address too.
+std::string server_name_of(std::string_view host) {
+  host = host.substr(0, host.find_last_not_of('.') + 1);  // npos + 1 is 0
+  const std::string_view last_label = host.substr(host.rfind('.') + 1);
+  const bool is_numeric = last_label.find_first_not_of("0123456789") == std::string_view::npos;
+  return is_numeric || host.contains(':') ? std::string{} : std::string{host};
+}
+
+}  // namespace
 
 std::expected<CheckUrl, WireError> parse_check_url(std::string_view text) {
   using enum CheckUrl::Scheme;
@@ -38,7 +63,26 @@ std::expected<CheckUrl, WireError> parse_check_url(std::string_view text) {
         "expected a host and a port from 1 to 65535, such as localhost:8080 or [::1]:8080");
   }
   url.address = *std::move(address);
+  separate_zone(url);
+  url.server_name = server_name_of(url.address.host);
   return url;
+}
+
+int exit_code_for_status(unsigned status) {
+  return status >= 200 && status < 400 ? 0 : std::to_underlying(ProbeFailure::bad_status);
+}
+
+std::string probe_status_line(unsigned status) {
+  return std::string{probe_status_key} + std::to_string(status);
+}
+
+std::optional<unsigned> probe_status_in(std::string_view output) {
+  const std::size_t at = output.find(probe_status_key);
+  if (at == std::string_view::npos) return std::nullopt;
+  output.remove_prefix(at + probe_status_key.size());
+  unsigned status = 0;
+  const auto read = std::from_chars(output.data(), output.data() + output.size(), status);
+  return read.ec == std::errc{} ? std::optional{status} : std::nullopt;
 }
 
 }  // namespace duckduckgoose::wire

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,8 +16,10 @@ struct CheckUrl {
   enum class Scheme : std::uint8_t { http, https, tcp };
   Scheme scheme{};
   Address address{};
-  std::string authority{};  ///< The value of the Host header: the host and port as written.
-  std::string target{};     ///< The path and the query, such as "/healthz?full=1".
+  /// The value of the Host header: the host and port as written, but without an IPv6 zone.
+  std::string authority{};
+  std::string server_name{};  ///< The name for TLS (SNI). Empty: the host is an IP address.
+  std::string target{};       ///< The path and the query, such as "/healthz?full=1".
 };
 
 /// Parses "http://localhost:8080/healthz", "https://[::1]" or "tcp://localhost:5432". The error
@@ -25,5 +28,14 @@ struct CheckUrl {
 
 /// The ways in which a built-in check fails. The values are the exit codes of its process.
 enum class ProbeFailure : std::uint8_t { bad_status = 1, no_connection = 3, no_response = 4 };
+
+/// The exit code of a built-in check that has received the HTTP status `status`.
+[[nodiscard]] int exit_code_for_status(unsigned status);
+
+/// The line that a built-in check prints as soon as it has the HTTP status. The line tells its
+/// parent the verdict, even if the check is killed while it waits for the rest of the response.
+[[nodiscard]] std::string probe_status_line(unsigned status);
+/// Finds probe_status_line() in the output of a built-in check. None: no status has arrived.
+[[nodiscard]] std::optional<unsigned> probe_status_in(std::string_view output);
 
 }  // namespace duckduckgoose::wire

@@ -27,7 +27,8 @@ int run_probe(const std::string& text) {
     print_line(url.error().reason);
     return exit_code::usage;
   }
-  const auto passed = net::probe_url(*url, probe_time_max);
+  const auto passed = net::probe_url(
+      *url, probe_time_max, [](unsigned status) { print_line(wire::probe_status_line(status)); });
   if (passed) return exit_code::success;
   print_line(passed.error().message);
   return std::to_underlying(passed.error().kind);

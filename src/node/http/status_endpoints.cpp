@@ -74,6 +74,7 @@ wire::Figures figures_of(const StatusInputs& facts) {
   if (const auto& job = facts.context.settings.job) {
     for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});
   }
+  for (const std::string& it : facts.work.notes()) figures.notes.push_back({std::nullopt, it});
   return figures;
 }
 

@@ -16,6 +16,13 @@ constexpr Duration orphan_poll_interval = std::chrono::milliseconds{5};
 /// The effects of one step cause a few events at most, so a longer queue is a bug.
 constexpr std::size_t events_max = 64;
 
+/// The note reaches other machines, so it quotes neither URL: they might contain a password.
+std::string redirect_note(const std::string& variable) {
+  return "the URL in " + variable +
+         " responds with a redirect, which is not followed and counts as success, so the check "
+         "might pass even if the service is broken; use the URL that the redirect points to";
+}
+
 }  // namespace
 
 SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_source,
@@ -272,7 +279,10 @@ std::string SupervisorDriver::take_check_output() const {
 
 void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
   const auto* const exit = std::get_if<keeper::ProgramExited>(&message);
-  if (exit && exit->part == keeper::ProgramKind::health) check_output_ = take_check_output();
+  if (exit && exit->part == keeper::ProgramKind::health) {
+    check_output_ = take_check_output();
+    note_redirect("DUCK_HEALTH", context_.job->programs.health, check_output_);
+  }
   if (const auto* const result = std::get_if<keeper::AddressResult>(&message)) {
     if (!result->ok) addresses_->poll_now();  // the cause depends on it
     post(Supervisor::AddressResult{result->ok, addresses_->are_set_by_others()});
@@ -285,6 +295,24 @@ void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
         if constexpr (std::is_constructible_v<Supervisor::Event, decltype(it)>) post(it);
       },
       message);
+}
+
+/// A check that has printed nothing was killed before it had a result, and changes nothing.
+void SupervisorDriver::note_redirect(const std::string& variable, std::string_view check,
+                                     std::string_view output) {
+  const bool is_redirected = was_redirected(check, output);
+  const bool is_known = redirected_.contains(variable);
+  if (output.empty() || (!is_redirected && !is_known)) return;
+  if (!is_known) context_.log.warn("health", redirect_note(variable));
+  if (std::exchange(redirected_[variable], is_redirected) != is_redirected) listener_.on_change();
+}
+
+std::vector<std::string> SupervisorDriver::notes() const {
+  std::vector<std::string> all;
+  for (const auto& [variable, is_redirected] : redirected_) {
+    if (is_redirected) all.push_back(redirect_note(variable));
+  }
+  return all;
 }
 
 bool SupervisorDriver::is_healthy() const {

@@ -3,8 +3,10 @@
 #include <array>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "log/log.hpp"
@@ -42,7 +44,7 @@ class SupervisorDriver {
     std::function<std::vector<std::string>()> environment;
     /// The process is to stop, and to exit with this code.
     std::function<void(int exit_code, ReleaseReason why)> on_done;
-    /// The state of supervisor(), address_trouble() or link_state() has changed.
+    /// The state of supervisor(), address_trouble(), link_state() or notes() has changed.
     std::function<void()> on_change;
   };
   SupervisorDriver(DriverContext context, LeaseSource& lease_source, Listener listener);
@@ -62,6 +64,8 @@ class SupervisorDriver {
   /// Ends the time for which this machine stands aside because its health checks have failed.
   void forgive_health() { post(Supervisor::HealthyAgain{}); }
   void on_keeper_message(const keeper::FromKeeper& message);
+  /// Looks for a redirect in the output of `check`, which is the value of the setting `variable`.
+  void note_redirect(const std::string& variable, std::string_view check, std::string_view output);
   /// The keeper does not answer, or is dead. So this process ends the work itself.
   void fall_back(ReleaseReason why) { post(Supervisor::KeeperLost{why}); }
   /// Calls EndpointPublisher::withdraw(), or only `done` if there is no publisher. Call it after
@@ -85,6 +89,8 @@ class SupervisorDriver {
   [[nodiscard]] names::LinkState link_state() const {
     return addresses_ ? addresses_->link_state() : names::LinkState::up;
   }
+  /// The risks that the checks have revealed, each as a sentence that says what to change.
+  [[nodiscard]] std::vector<std::string> notes() const;
   /// True if the job runs under a lease, and its health check has succeeded.
   [[nodiscard]] bool is_up() const;
   /// The reason why this machine may not take a lease yet, such as an on-duck hook that is due. The
@@ -118,6 +124,8 @@ class SupervisorDriver {
   std::string why_it_ends_;                  ///< The reason in the last keeper::BeginWork.
   std::optional<net::ReadWatch> check_watch_;  ///< Drains the output of a running health check.
   std::string check_output_;                   ///< See Inputs::check_output.
+  /// The variables of the checks that were ever redirected, and whether their last run was.
+  std::map<std::string, bool> redirected_;
   std::array<net::Timer, timers> timers_;
   net::Timer orphans_timer_;
 };

@@ -9,19 +9,24 @@
 
 namespace duckduckgoose::supervise {
 
-std::string too_slow_text(Duration timeout) {
-  return "it timed out and was killed after " + wire::format_duration(timeout) +
-         " (DUCK_HEALTH_TIMEOUT)";
-}
-
-std::string how_check_failed(std::string_view check, int exit_code) {
+/// Once a URL has responded, its status decides, however long the rest of the response takes.
+std::string verdict_of(std::string_view check, std::optional<int> exit_code,
+                       std::string_view output, Duration timeout) {
   using enum wire::ProbeFailure;
   if (os::is_url_check(check)) {
+    const auto status = wire::probe_status_in(output);
+    if (status && !exit_code) exit_code = wire::exit_code_for_status(*status);
     if (exit_code == std::to_underlying(bad_status)) return "HTTP error status";
     if (exit_code == std::to_underlying(no_connection)) return "connection failed";
     if (exit_code == std::to_underlying(no_response)) return "no valid HTTP response";
   }
-  return os::how_ended(exit_code);
+  if (exit_code) return *exit_code == 0 ? "" : os::how_ended(*exit_code);
+  return "it timed out and was killed after " + wire::format_duration(timeout) +
+         " (DUCK_HEALTH_TIMEOUT)";
+}
+
+bool was_redirected(std::string_view check, std::string_view output) {
+  return os::is_url_check(check) && wire::probe_status_in(output).value_or(0) / 100 == 3;
 }
 
 std::string last_line_of(std::string_view output) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -47,12 +48,14 @@ class CheckSchedule {
   bool is_extra_ = false;
 };
 
-/// Says how a check has failed that was killed at its `timeout`.
-[[nodiscard]] std::string too_slow_text(Duration timeout);
+/// Says how a check has failed. `exit_code` is none if the check was killed at its `timeout`.
+/// `check` is a shell command or a URL. The text, such as "exit code 7", reveals nothing about the
+/// check or its output, so it can be sent to other machines. Empty: the check has passed.
+[[nodiscard]] std::string verdict_of(std::string_view check, std::optional<int> exit_code,
+                                     std::string_view output, Duration timeout);
 
-/// Says how `check`, a shell command or a URL, has failed: "exit code 7". The text reveals nothing
-/// about the check or its output, so it can be sent to other machines.
-[[nodiscard]] std::string how_check_failed(std::string_view check, int exit_code);
+/// True if `check` is a URL, and `output` shows that its server has responded with a redirect.
+[[nodiscard]] bool was_redirected(std::string_view check, std::string_view output);
 
 /// Returns the last line of `output` that is not blank, as valid UTF-8 without control characters,
 /// and cut to about 200 bytes.

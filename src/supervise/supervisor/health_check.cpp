@@ -3,6 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "wire/duration.hpp"
+
 namespace duckduckgoose::supervise {
 
 namespace {
@@ -47,9 +49,12 @@ void HealthCheck::on_timer(Step& step) {
 void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
   if (state_.is(State::off)) return;
   const Instant now = step.in.now;
-  const bool was_too_slow = state_.is(State::killed);
+  const bool was_too_slow = state_.is(State::killed) && exit_code != 0;
   step.set(state_, State::waiting);
-  const bool ok = exit_code == 0;
+  const std::string how =
+      verdict_of(step.job->programs.health, was_too_slow ? std::nullopt : std::optional{exit_code},
+                 step.in.check_output, step.job->health_timeout);
+  const bool ok = how.empty();
   step.wake_at(Timer::health, schedule_.attempt_ended(now, ok));
   failed_at_ = ok ? std::nullopt : std::optional{now};
   const bool counts = ok || !schedule_.is_extra();
@@ -58,12 +63,19 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
     step.recovered = GiveUpCause::unhealthy;
     return set_verdict(step, "", "");
   }
-  const std::string how = was_too_slow ? too_slow_text(step.job->health_timeout)
-                                       : how_check_failed(step.job->programs.health, exit_code);
   set_verdict(step, how, last_line_of(step.in.check_output));
   if (!counts) return;
+  // Most programs fail their first checks, so that is no reason for a warning.
+  if (policy.is_starting(now)) {
+    return step.info("health",
+                     "the health check has not passed yet: " + how +
+                         "; there is no failover during the first " +
+                         wire::format_duration(policy.start_time()) +
+                         " after startup (--start-timeout)" + output_suffix(last_line_),
+                     "health at start");
+  }
   step.warn("health",
-            "the health check failed: " + how + "; " + policy.failed_checks_text(now) +
+            "the health check failed: " + how + "; " + policy.failed_checks_text() +
                 output_suffix(last_line_),
             "health command");
 }

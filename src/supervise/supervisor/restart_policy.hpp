@@ -8,7 +8,6 @@
 
 #include "base/types.hpp"
 #include "supervise/supervisor/job_settings.hpp"
-#include "wire/duration.hpp"
 
 namespace duckduckgoose::supervise {
 
@@ -96,15 +95,11 @@ class RestartPolicy {
     failed_checks_ = std::min(failed_checks_ + 1, most);
     return failed_checks_ == checks_max_;
   }
-  /// The failed checks in words: "failure 1 of 3 before failover". During a start the text adds how
-  /// long checks may fail.
-  [[nodiscard]] std::string failed_checks_text(Instant now) const {
+  /// The failed checks in words: "failure 1 of 3 before failover".
+  [[nodiscard]] std::string failed_checks_text() const {
     if (failed_checks_ > checks_max_) return "it keeps failing";
     return "failure " + std::to_string(failed_checks_) + " of " + std::to_string(checks_max_) +
-           (is_starting(now)
-                ? ", but there is no failover during the first " +
-                      wire::format_duration(start_time_) + " after startup (--start-timeout)"
-                : " before failover");
+           " before failover";
   }
 
   /// The present start timeout. It limits the on-goose hook, and also the time until the first

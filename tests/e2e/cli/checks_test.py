@@ -3,6 +3,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import socket
 import socketserver
 import ssl
@@ -26,6 +27,7 @@ class Server(socketserver.ThreadingTCPServer):
                  tls: ssl.SSLContext | None = None) -> None:
         super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
         self.response, self.more, self.tls = response, more, tls
+        self.stalls = False  # Keeps the connection open until the client closes it.
         self.requests: list[bytes] = []
         self.address = f"localhost:{self.server_address[1]}"
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
@@ -39,6 +41,8 @@ class Server(socketserver.ThreadingTCPServer):
                 it.sendall(self.response)
                 while self.more:
                     it.sendall(self.more)
+                if self.stalls:
+                    it.recv(1)
 
 
 class Probe(harness.ClusterTest):
@@ -68,6 +72,18 @@ class Probe(harness.ClusterTest):
         self.assertEqual(self.code_of(f"http://{Server(self, OK, b'x' * 999).address}"), 0)
         interim = b"HTTP/1.1 100 Continue\r\n\r\n"
         self.assertEqual(self.code_of(f"http://{Server(self, b'', interim).address}"), 4)
+
+    def test_the_probe_waits_for_the_body(self) -> None:
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        listener.settimeout(harness.LIMIT)
+        url = f"http://127.0.0.1:{listener.getsockname()[1]}/"
+        with subprocess.Popen([harness.PROGRAM, "probe", url], stdout=subprocess.DEVNULL) as probe:
+            with listener.accept()[0] as connection:
+                connection.recv(4096)
+                connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n")
+                self.assertRaises(subprocess.TimeoutExpired, probe.wait, 0.3)
+                connection.sendall(b"fine")
+                self.assertEqual(probe.wait(harness.LIMIT), 0)
 
     def test_tcp_needs_only_a_connection(self) -> None:
         self.assertEqual(self.code_of(f"tcp://{Server(self, b'').address}"), 0)
@@ -141,6 +157,52 @@ class Checks(ServiceTest):
         harness.until("the move is counted", lambda: (
             f'name="{self.name}",cause="unhealthy"}} 1' in self.text_at(self.a, "/metrics")))
         self.assertNotIn(f'name="{self.name}",cause="ended"', self.text_at(self.a, "/metrics"))
+
+    def test_only_the_status_counts_if_the_body_outlasts_the_timeout(self) -> None:
+        server = Server(self)
+        server.stalls = True
+        url = f"http://{server.address}/"
+        self.run_at(self.a.port, "--health", url, "--ready", url, "--health-timeout", "500ms",
+                    "--health-interval", "100ms")
+        self.until_state("running")
+        server.response = b"HTTP/1.1 503 Down\r\n\r\n"
+        self.until_state("failing", "HTTP error status")
+
+    def test_a_redirect_passes_with_one_warning_and_a_note(self) -> None:
+        server = Server(self, b"HTTP/1.1 301 Moved\r\nLocation: /next\r\n\r\n")
+        url = f"http://{server.address}/"
+        runner = self.run_at(self.a.port, "--health", url, "--ready", url,
+                             "--health-interval", "100ms")
+        node = self.first(DUCK_HEALTH=url)
+
+        def until_notes(at: harness.Node, *variables: str) -> None:
+            harness.until(f"the notes are about {variables}", lambda: list(variables) == re.findall(
+                r"(DUCK_\w+) responds with a redirect", json.dumps(
+                    self.ask(at, "/status?figures")["figures"].get("notes", []))))
+        self.until_state("running")
+        until_notes(self.a, "DUCK_HEALTH", "DUCK_READY")
+        until_notes(node, "DUCK_HEALTH")
+        server.response = OK
+        until_notes(self.a, "DUCK_READY")
+        self.assertEqual(len(re.findall("level=warn.*redirect", runner.words())), 2)
+
+    def test_an_ordinary_start_logs_no_warning(self) -> None:
+        port = harness.free_port()
+        check = f"echo $DUCK_NAME is not up; test -e {self.switch}"
+        runner = self.run_at(port, "--ready", check + ".ready", "--health", check,
+                             "--health-retries", "1", "--start-timeout", "10m")
+        self.assert_says(runner, "waiting for the local node")
+        self.assert_says(runner, "the readiness check failed")
+        # These two become warnings if they last, so only the first of each is judged.
+        for words in "waiting for the local node", "the readiness check failed":
+            first = next(it for it in runner.words().splitlines() if words in it)
+            self.assertIn("level=info", first)
+        pathlib.Path(f"{self.switch}.ready").touch()
+        self.nodes.append(harness.Node(self.folder, port).start(DUCK_JOIN=self.a.address))
+        self.assert_says(runner, "the health check has not passed yet")
+        self.switch.touch()
+        self.until_state("running")
+        self.assertNotRegex(runner.words(), "level=warn.*event=health.*health check")
 
     def test_checks_are_repeated_quickly_until_they_first_pass(self) -> None:
         def passes_third_time(word: str) -> str:

@@ -110,7 +110,7 @@ class Hooks(RunTest):
         node = self.run_one("--health", self.hook("touch $BOOK.check; sleep 0.3"), cmd=self.script(
             "echo run >>$BOOK; while [ ! -e $BOOK.check ]; do sleep 0.02; done; rm $BOOK.check"))
         harness.until("it has run three times", lambda: self.lines().count("run") == 3)
-        self.assertNotIn("health check failed", node.words())
+        self.assertNotIn("event=health", node.words())
 
     def test_on_goose_that_hangs_is_killed(self):
         hook = self.hook('echo "up" >>$BOOK; [ -e $BOOK.well ] || sleep 1000')
@@ -125,8 +125,7 @@ class Hooks(RunTest):
                             self.hook('echo "check $(date +%s.%N)" >>$BOOK; sleep 1000'))
         harness.until("the next one begins when the last is killed",
                       lambda: any(1.5 < pause < 3.5 for pause in self.pauses()))
-        self.assert_says(node, "failed: it timed out and was killed after 2.0 s "
-                               "(DUCK_HEALTH_TIMEOUT); failure 1 of 3")
+        self.assert_says(node, "it timed out and was killed after 2.0 s (DUCK_HEALTH_TIMEOUT)")
 
     def test_health_may_have_more_time_or_less(self):
         patient = self.run_one("--health", self.hook("sleep 2.5; echo well >>$BOOK"),
@@ -134,7 +133,7 @@ class Hooks(RunTest):
         hasty = self.node().start("--health", "sleep 1000", "--health-timeout", "300ms")
         self.assert_says(hasty, "it timed out and was killed after 300 ms")
         harness.until("two checks have ended", lambda: self.lines().count("well") >= 2)
-        self.assertNotIn("health check failed", patient.words())
+        self.assertNotIn("event=health", patient.words())
         self.assert_ends(self.node().start("--health", "true", "--health-timeout", "0s"),
                          harness.USAGE, "--health-timeout")
 

@@ -113,7 +113,7 @@ TEST_F(WorkOfGoose, moves_from_a_broken_machine_after_ten_seconds) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(3, job({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s)) << "it has 10 s";
-  EXPECT_THAT(log, HasSubstr("exit code 1; failure 1 of 3, but there is no failover during the "
+  EXPECT_THAT(log, HasSubstr("has not passed yet: exit code 1; there is no failover during the "
                              "first 10 s after startup (--start-timeout)"));
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 2s));
 }

@@ -5,7 +5,7 @@ ddg_add_tests(wire_tests
   SOURCES
     address_test.cpp cause_test.cpp duration_test.cpp events_test.cpp frame_refusals_test.cpp
     frame_test.cpp history_test.cpp ids_test.cpp input_test.cpp runner_protocol_test.cpp logfmt_test.cpp metrics_test.cpp names_status_test.cpp
-    protocol_doc_test.cpp record_json_test.cpp request_test.cpp status_test.cpp
+    protocol_doc_test.cpp record_json_test.cpp request_test.cpp status_test.cpp check_url_test.cpp
   LIBS wire_examples)
 target_compile_definitions(wire_tests PRIVATE DDG_DOCS="${PROJECT_SOURCE_DIR}/docs")
 
