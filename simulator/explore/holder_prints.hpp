@@ -35,7 +35,7 @@ inline auto parts(const names::RenewResponse& it) {
 }
 inline auto parts(const names::NameAllocator::Entry& it) {
   return std::tie(it.holder, it.token, it.until, it.late, it.left, it.moves, it.heir, it.stopping,
-                  it.delay, it.is_granted);
+                  it.delay, it.is_granted, it.grant);
 }
 inline auto parts(const names::NameAllocator::Node& it) {
   return std::tie(it.who, it.number, it.list_number, it.list, it.heard, it.way, it.has_asked,

@@ -100,7 +100,8 @@ void NameAllocator::read(Instant now, Node& node) {
                                 .until = now,
                                 .since = now,
                                 .frees_vip = claim.frees_vip,
-                                .delay = claim.delay};
+                                .delay = claim.delay,
+                                .grant = grant()};
         node.hurries = true;  // its grant may end before the next heartbeat
         ++changes_;
       }
@@ -137,7 +138,7 @@ void NameAllocator::read_end(Instant now, NodeId from, const Claim& claim, Entry
   if (!is_confirmed && delay_of(now, claim.name) > Duration{0}) return begin_delay(entry);
   // A runner that died with its keeper says nothing, and its node says that the turn is over when
   // its time is over. What the turn has set up may still be there.
-  const bool ran_out = entry.until - now < grant() / 2;
+  const bool ran_out = entry.until - now < entry.grant / 2;
   entry = {.until = now + grant_of(promise_),
            .late = ran_out && !entry.frees_vip,
            .left = from,
@@ -265,6 +266,7 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     // gets it only if it says itself that the command runs (N7).
     if (entry.holder != node.who || (has_name(claim.is) && claim.token != entry.token)) continue;
     if (!has_name(claim.is) && !can_start(node, claim)) continue;
+    if (now + answer.lasts >= entry.until) entry.grant = grant();
     entry.until = std::max(entry.until, now + answer.lasts);
     entry.is_granted = true;
     answer.yours.push_back({claim.name, entry.token, entry.late});
@@ -357,7 +359,8 @@ bool NameAllocator::give_away(Instant now) {
                       .since = now,
                       .late = late,
                       .delay = claim_in(*node, name)->delay,
-                      .is_granted = true};
+                      .is_granted = true,
+                      .grant = grant()};
     node->hurries = true;
     ++changes_;
   }

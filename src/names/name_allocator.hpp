@@ -150,6 +150,8 @@ class NameAllocator {
     Duration delay{0};  ///< The longest takeover delay that the holder, or the last one, has named.
     /// True: this goose has given or prolonged `token` itself (docs/protocol.md, rule N11).
     bool is_granted = false;
+    /// The full length of the grant that set `until`. The promise might have changed since.
+    Duration grant{0};
     bool operator==(const Entry&) const = default;
   };
   /// The state of one node, as the goose knows it.

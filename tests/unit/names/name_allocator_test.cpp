@@ -363,5 +363,16 @@ TEST(NameAllocator, has_a_limit_of_nodes) {
             "mail 1011001 late");
 }
 
+TEST(NameAllocator, judges_a_grant_by_its_own_length_after_the_promise_was_lowered) {
+  Goose goose;
+  goose.ask(2s, node(2), {waits("mail")});
+  goose.ask(2s, node(2), {runs("mail", first)});
+  goose.take(3200ms, node(3), {waits("mail")});
+  static_cast<void>(goose.allocator.next_promise(at(3200ms), promise / 2));
+  // 0.8 s are left: less than half of this grant, but more than half of a new one.
+  goose.take(3200ms, node(2), {over("mail", first)});
+  EXPECT_EQ(Goose::told(node(3), goose.effects(3200ms)), "mail 1011002 late");
+}
+
 }  // namespace
 }  // namespace duckduckgoose::names
