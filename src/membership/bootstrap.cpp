@@ -197,6 +197,7 @@ Record recovered(Record record, std::uint64_t now) {
   std::erase_if(config.members, [&](const Member& it) { return it.id != record.node.id; });
   for (Member& it : config.members) it.may_lead = true;  // its cordon ends, which needs a leader
   config.removed.clear();
+  for (DisabledName& it : config.disabled) it.after = {};  // The stamps start again.
   record.cluster.id =
       Mixed{}.with(record.cluster.id.value).with(record.node.id.value).with(config.token_base).id();
   record.term = Term{};

@@ -40,8 +40,11 @@ SetDisabled with_disabled(const Configuration& config, DisabledName entry) {
 /// Removes `name` from the list, unless it was disabled after the configuration `seen`.
 SetDisabled with_enabled(const Configuration& config, const std::string& name, ConfigVersion seen) {
   SetDisabled edit{config.disabled};
-  std::erase_if(edit.names,
-                [&](const DisabledName& it) { return it.name == name && it.after < seen; });
+  std::erase_if(edit.names, [&](const DisabledName& it) {
+    // An older `recover` kept `after`, which is then a stamp of the previous cluster.
+    const bool predates_recovery = it.after >= config.stamp;
+    return it.name == name && (it.after < seen || predates_recovery);
+  });
   return edit;
 }
 

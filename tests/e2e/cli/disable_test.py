@@ -148,6 +148,21 @@ class Disable(DisableTest):
         self.assertEqual(self.ask(self.a, "/names")["names"], [])
 
 
+class Recover(DisableTest):
+    def test_leaves_a_service_that_can_be_enabled(self):
+        self.start_service()
+        self.hand_over_to(self.b, self.a)  # The recovered cluster starts with a lower term.
+        self.succeeds(self.b, "disable", self.name)
+        for node in self.a, self.b, self.c:
+            node.kill()
+        code, out, err = harness.call("recover", "--data", self.b.data, "--confirm", "default")
+        self.assertEqual(code, 0, out + err)
+        self.b.start()
+        self.goose_of([self.b])
+        self.succeeds(self.b, "enable", self.name)
+        self.started(2)
+
+
 class WaitRunning(DisableTest):
     def test_returns_only_after_the_health_check_has_passed(self):
         self.run_at(self.b.port, "--health", f"test -e {self.switch}", "--start-timeout", "300s")
