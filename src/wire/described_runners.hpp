@@ -8,7 +8,7 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
                       (name, state, why, state_ms, job, cordoned, unready, unhealthy_token,
-                       stop_failed))
+                       stop_failed, delay))
 
 namespace json {
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "wire/described_runners.hpp"
+#include "wire/duration.hpp"
 #include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
 #include "wire/limits.hpp"
@@ -54,6 +55,15 @@ std::vector<std::string> identity_in(const std::vector<std::string>& job) {
     if (counts) marks.push_back(mark);
   }
   return marks;
+}
+
+/// An older node passes on only the runner's marks, which omit a delay of 0.
+std::optional<Duration> delay_of(const RunnerStatus& runner) {
+  if (runner.delay || runner.job.empty()) return runner.delay;
+  const std::vector<std::string> marks = values_in(runner.job, "delay");
+  if (marks.empty()) return Duration{0};
+  const auto delay = parse_duration(marks.front());
+  return delay ? std::optional{*delay} : std::nullopt;
 }
 
 bool expects_spare(const RunnerStatus& runner) {

@@ -11,7 +11,7 @@
 #include "wire/error.hpp"
 
 /// The state of the runners of a machine, as it travels from their units to their node, and from
-/// there to the goose and to `status --all`. All of it is only shown to people.
+/// there to the goose and to `status --all`. Only `disable` decides anything by it.
 namespace duckduckgoose::wire {
 
 /// The state of one service on one machine.
@@ -27,6 +27,9 @@ struct RunnerStatus {
   bool unready = false;            ///< The machine's check of --ready has not succeeded.
   std::optional<Token> unhealthy_token{};  ///< See names::Report::unhealthy_token.
   bool stop_failed = false;                ///< The last run of the on-duck hook has failed.
+  /// The takeover delay, from the runner or else from the service file. None: it is unknown, or the
+  /// node is too old to send it. Use delay_of().
+  std::optional<Duration> delay{};
   bool operator==(const RunnerStatus&) const = default;
 };
 
@@ -47,6 +50,8 @@ struct RunnerStatus {
 /// The marks that must be equal on all machines of a service: its kind, its addresses, and its
 /// takeover delay.
 [[nodiscard]] std::vector<std::string> identity_in(const std::vector<std::string>& job);
+/// The service's takeover delay on this machine. None: the machine cannot tell.
+[[nodiscard]] std::optional<Duration> delay_of(const RunnerStatus& runner);
 /// The mark of a service with DUCK_EXPECT_SPARE=no.
 inline constexpr std::string_view no_spare_mark = "expect_spare=no";
 /// False if the runner has `no_spare_mark`.

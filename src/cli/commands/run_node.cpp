@@ -139,6 +139,7 @@ Expected<int> run_node(const ParsedCommand& call) {
     const bool is_readable = access((std::string{names_folder} + "/" + name).c_str(), R_OK) == 0;
     return is_readable ? port_in_file(name, usual) : std::nullopt;
   };
+  settings->delay_of_runner = delay_in_file;
   // Without these two lines a signal would end the node if nobody reads its log, or if a file
   // reaches the limit for its size. The second now makes a save fail.
   std::signal(SIGPIPE, SIG_IGN);

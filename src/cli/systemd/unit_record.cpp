@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/args/terminal.hpp"
+#include "cli/args/values.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/systemd/oneshot_stop.hpp"
 #include "cli/systemd/systemd.hpp"
@@ -96,6 +97,13 @@ std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t
       os::text_of_file(std::string{names_folder} + "/" + name, os::settings_bytes_max);
   if (!value_in_name_file(file, "DUCK_ELECTOR").empty()) return std::nullopt;
   return wire::parse_port(value_in_name_file(file, "DUCK_PORT")).value_or(usual);
+}
+
+std::optional<Duration> delay_in_file(const std::string& name) {
+  const auto file = read_name_file(name);
+  if (!file) return std::nullopt;
+  const auto delay = Values{{}, Environment{file->settings}}.duration(Opt::takeover_delay);
+  return delay ? std::optional{delay->value_or(Duration{0})} : std::nullopt;
 }
 
 void record_runner(const Environment& environment, const std::string& name,

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/types.hpp"
 #include "cli/args/environment.hpp"
 #include "cli/systemd/unit.hpp"
 
@@ -32,6 +33,9 @@ void record_groups(const std::string& name, std::span<const Unit> units);
 /// `usual` is the port if the file has none. None: the file names a store.
 [[nodiscard]] std::optional<std::uint16_t> port_in_file(const std::string& name,
                                                         std::uint16_t usual);
+
+/// The takeover delay in the file of a service. None: the file is unreadable or invalid.
+[[nodiscard]] std::optional<Duration> delay_in_file(const std::string& name);
 
 /// The ExecStopPost= of duckduckgoose@NAME. It notes how the runner has ended, also if the runner
 /// was killed or could not read its settings. If the keeper was killed, this also kills the units

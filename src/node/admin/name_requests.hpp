@@ -31,6 +31,7 @@ class NameRequests {
 
   // name_switches.cpp
   [[nodiscard]] std::optional<Duration> delay_of_known(const std::string& name) const;
+  [[nodiscard]] std::optional<names::NameAllocator::View> view_of(const std::string& name) const;
   [[nodiscard]] std::optional<Result> why_not_disable(const std::string& name) const;
   void begin_disable(const AdminRequest& request, OnResult on_result);
   void await_stop(const std::string& name, Instant until, OnResult on_result);

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "node/admin/name_requests.hpp"
-#include "wire/duration.hpp"
 #include "wire/runner_status.hpp"
 
 /// Disabling and enabling a service (docs/protocol.md, rule N13).
@@ -22,8 +21,8 @@ Result name_is_missing() {
   return bad_request("The path must name a service, as in /names/mail/disable.");
 }
 
-/// Adds `entry` to the list. A service that is disabled already keeps its time, and also its reason
-/// unless there is a new one.
+/// Adds `entry` to the list. A service that is disabled already keeps its time and its longest
+/// delay, and also its reason unless there is a new one.
 SetDisabled with_disabled(const Configuration& config, DisabledName entry) {
   std::vector<DisabledName> names = config.disabled;
   entry.after = config.stamp;
@@ -32,6 +31,7 @@ SetDisabled with_disabled(const Configuration& config, DisabledName entry) {
     names.insert(at, std::move(entry));
   } else {
     at->after = entry.after;
+    at->delay = std::max(at->delay, entry.delay);
     if (!entry.because.empty()) at->because = entry.because;
   }
   return {std::move(names)};
@@ -76,24 +76,26 @@ void NameRequests::enable(const AdminRequest& request, OnResult on_result) {
 }
 
 /// The longest takeover delay that any machine has reported for `name`, including cordoned ones,
-/// which the allocator does not hear from. None: this goose knows no such service.
+/// which the allocator does not hear from. If no machine can tell, an unreachable one might be
+/// using the maximum. None: this goose knows no such service.
 std::optional<Duration> NameRequests::delay_of_known(const std::string& name) const {
   std::optional<Duration> longest;
-  const auto note = [&longest](Duration it) { longest = std::max(longest.value_or(it), it); };
-  if (const auto* const known = node_.engine.config().find_disabled(name)) note(known->delay);
-  if (const auto views = facts_.name_exchange.view(net::Loop::now())) {
-    const auto view = std::ranges::find(*views, name, &names::NameAllocator::View::name);
-    if (view != views->end()) note(view->delay);
-  }
+  if (const auto* const known = node_.engine.config().find_disabled(name)) longest = known->delay;
+  if (const auto view = view_of(name)) longest = std::max(longest, std::optional{view->delay});
   const auto& services = facts_.name_exchange.sync().services();
   const auto service = services.find(name);
   if (service == services.end()) return longest;
   for (const auto& [id, runner] : service->second) {
-    const auto marks = wire::values_in(runner.status.job, "delay");
-    const auto delay = wire::parse_duration(marks.empty() ? "0s" : marks.front());
-    note(std::min(delay.value_or(Duration{0}), names::delay_max));
+    longest = std::max(longest, wire::delay_of(runner.status));
   }
-  return longest;
+  return std::min(longest.value_or(names::delay_max), names::delay_max);
+}
+
+std::optional<names::NameAllocator::View> NameRequests::view_of(const std::string& name) const {
+  auto views = facts_.name_exchange.view(net::Loop::now());
+  if (!views) return std::nullopt;
+  const auto view = std::ranges::find(*views, name, &names::NameAllocator::View::name);
+  return view == views->end() ? std::nullopt : std::optional{std::move(*view)};
 }
 
 /// A voter that has been down since before this node started might be too old as well. That is

@@ -79,6 +79,8 @@ struct Settings {
   /// settings. None: the service has a store, or its settings cannot be read. If this function is
   /// empty, as in the simulator, the node reads no files about the units duckduckgoose@NAME.
   std::function<std::optional<std::uint16_t>(const std::string& name)> port_of_runner;
+  /// Returns the takeover delay in the file of a service. None: the file does not tell.
+  std::function<std::optional<Duration>(const std::string& name)> delay_of_runner;
   bool leave_on_stop = false;  ///< True if the node leaves its cluster when it stops.
   /// The path of the secret file, which is read again whenever it changes. None: there is no
   /// secret.

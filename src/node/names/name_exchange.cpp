@@ -103,18 +103,22 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
   if (!is_attached(name)) {
     const auto unit = units_.missing().find(name);
     if (unit == units_.missing().end()) return std::nullopt;
-    return DatedRunner{{.name = name, .state = unit->second.state, .why = unit->second.why},
+    return DatedRunner{{.name = name,
+                        .state = unit->second.state,
+                        .why = unit->second.why,
+                        .delay = unit->second.delay},
                        unit->second.since};
   }
-  const names::RunnerId id = agent_.entries().at(name).runners.front().id;
-  names::Report report = runners_.report_of(id);
+  const auto& first = agent_.entries().at(name).runners.front();
+  names::Report report = runners_.report_of(first.id);
   DatedRunner runner{{.name = name,
                       .state = report.state,
                       .why = report.why.empty() ? report.trouble : report.why,
                       .job = std::move(report.job),
                       .unready = report.unready,
-                      .unhealthy_token = report.unhealthy_token},
-                     runners_.state_since(id)};
+                      .unhealthy_token = report.unhealthy_token,
+                      .delay = first.delay},
+                     runners_.state_since(first.id)};
   runner.status.stop_failed = report.on_duck_failure.has_value();
   if (report.state == waiting && context_.directory.is_cordoned()) {
     runner.status.state = aside;

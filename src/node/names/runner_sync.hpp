@@ -25,7 +25,7 @@ struct DatedRunner {
 
 /// Brings the states of all runners of the cluster to the goose, so that GET /names can show them.
 /// A node sends a call only when a state has changed, or when it has a new goose or a new link to
-/// it. So an idle cluster sends nothing. No decision depends on these states.
+/// it. So an idle cluster sends nothing. Only `disable` decides anything by these states.
 class RunnerSync {
  public:
   /// The runners of one machine, by the names of their services.

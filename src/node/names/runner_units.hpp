@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,9 +28,10 @@ class RunnerUnits {
 
   /// A service whose runner is not there.
   struct Missing {
-    names::ServiceState state{};  ///< `failed`, `stopped`, or `aside` for a new runner.
-    std::string why{};            ///< The reason, as a clause.
-    Instant since{};              ///< When this node first saw the service in this state.
+    names::ServiceState state{};      ///< `failed`, `stopped`, or `aside` for a new runner.
+    std::string why{};                ///< The reason, as a clause.
+    Instant since{};                  ///< When this node first saw the service in this state.
+    std::optional<Duration> delay{};  ///< The takeover delay in the service file, if it tells.
     bool operator==(const Missing&) const = default;
   };
   /// The services without a runner at the last poll, by their names.

@@ -4,7 +4,7 @@ import json
 import signal
 import urllib.request
 
-from tests.support import harness
+from tests.support import fake_node, harness
 from tests.support.processes import alive
 from tests.support.runner_fixture import ServiceTest
 
@@ -161,6 +161,30 @@ class Recover(DisableTest):
         self.goose_of([self.b])
         self.succeeds(self.b, "enable", self.name)
         self.started(2)
+
+
+class Commands(harness.ClusterTest):
+    """A fake node reports states that are brief or slow to reach in a real cluster."""
+
+    DISABLED = {"since": "2026-12-27T10:00:00.000Z", "stopped": False}
+
+    def test_disable_waits_for_the_delay_although_no_machine_has_the_service(self):
+        entry = {"name": "db", "goose": None, "runners": 0, "waiting": [],
+                 "disabled": self.DISABLED}
+        node = fake_node.start(self, lambda method, path, _: (
+            (202, {"in_force": False, "detail": "Not yet."}) if method == "POST"
+            else {"names": [entry]} if path == "/names" else fake_node.status_of("", 1, 1)))
+        code, _, err = harness.call("disable", "db", "--timeout", "1s", "--node", node.address)
+        self.assertEqual(code, harness.TRY_AGAIN, err)
+        self.assertIn("is disabled, but might still be running", err)
+
+    def test_wait_does_not_accept_a_running_service_that_is_disabled(self):
+        status = fake_node.status_of("db", 1, 1) | {"state": "running"}
+        node = fake_node.start(self, lambda *_: status)
+        wait = "wait", "--name", "db", "--running", "--timeout", "1s", "--node", node.address
+        self.assertEqual(harness.call(*wait)[0], 0)
+        status["disabled"] = self.DISABLED
+        self.assertEqual(harness.call(*wait)[0], harness.TRY_AGAIN)
 
 
 class WaitRunning(DisableTest):

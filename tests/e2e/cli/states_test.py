@@ -149,6 +149,21 @@ class Units(StatesTest):
             harness.environment(SERVICE_RESULT=result, EXIT_STATUS=code if code >= 0 else "KILL",
                                 **self.variables())))[0], 0)
 
+    def delay_of_disabled(self):
+        """Disables the service, whose runner has never started. Returns the delay in ms."""
+        self.until_machines("stopped")
+        code, _, err = self.a.command("disable", self.name, "--timeout", "6s")
+        self.assertEqual(code, harness.TRY_AGAIN, err)
+        return self.entry()["delay_ms"]
+
+    def test_disable_takes_the_delay_of_a_stopped_runner_from_its_file(self):
+        self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\nDUCK_TAKEOVER_DELAY=4m\n")
+        self.assertEqual(self.delay_of_disabled(), 240_000)
+
+    def test_disable_assumes_the_longest_delay_if_no_machine_can_tell(self):
+        self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\nDUCK_TAKEOVER_DELAY=20\n")
+        self.assertEqual(self.delay_of_disabled(), 300_000)
+
     def test_a_runner_that_has_failed_is_known_until_it_is_repaired_or_disabled(self):
         self.end_unit(self.start_unit("CDM=sleep 1000\n"))
         text = self.until_findings("runner_failed", "name_nowhere")
