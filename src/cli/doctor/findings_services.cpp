@@ -131,7 +131,8 @@ void find_broken_services(const Evidence& it, Findings& found) {
     for (const wire::RunnerStatus& runner : member->figures.runners) {
       const std::string why = runner.why.empty() ? "" : ": " + runner.why;
       Remedy log{fmt::format("journalctl -u duckduckgoose@{} -n 20", runner.name), true};
-      if (runner.state == failed && is_disabled(it.answers, runner.name)) continue;
+      if (runner.state == failed && !runner.stop_failed && is_disabled(it.answers, runner.name))
+        continue;
       if (runner.state == failed) {
         found.add("runner_failed", member->address, "has a failed runner for " + runner.name + why,
                   log);

@@ -59,7 +59,7 @@ wire::Figures figures_of(const StatusInputs& facts) {
   for (const auto& [name, runner] : facts.name_exchange.runners_here()) {
     figures.runners.push_back(runner.at(net::Loop::now()));
     // An older `status --all` reads only `ill_names`.
-    if (facts.name_exchange.is_ill(name, runner.status.state)) figures.ill_names.push_back(name);
+    if (facts.name_exchange.is_ill(runner.status)) figures.ill_names.push_back(name);
   }
   for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
   for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {

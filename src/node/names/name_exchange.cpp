@@ -106,6 +106,7 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
     return DatedRunner{{.name = name,
                         .state = unit->second.state,
                         .why = unit->second.why,
+                        .stop_failed = unit->second.stop_failed,
                         .delay = unit->second.delay},
                        unit->second.since};
   }
@@ -169,10 +170,9 @@ std::optional<NodeId> NameExchange::failed_stop_of(const std::string& name) cons
   return std::nullopt;
 }
 
-bool NameExchange::is_ill(const std::string& name, names::ServiceState state) const {
-  const names::Report report = report_on(name);
-  if (engine_.config().find_disabled(name) != nullptr) return report.on_duck_failure.has_value();
-  return state == names::ServiceState::failed || !report.trouble.empty();
+bool NameExchange::is_ill(const wire::RunnerStatus& runner) const {
+  if (engine_.config().find_disabled(runner.name) != nullptr) return runner.stop_failed;
+  return runner.state == names::ServiceState::failed || !report_on(runner.name).trouble.empty();
 }
 
 std::optional<Duration> NameExchange::next_promise(Duration wanted) {

@@ -70,9 +70,9 @@ class NameExchange {
   [[nodiscard]] bool has_stopped(const std::string& name, Instant now) const;
   /// A node that has told this goose that its on-duck hook for `name` is failing, if there is one.
   [[nodiscard]] std::optional<NodeId> failed_stop_of(const std::string& name) const;
-  /// True if the runner of `name` on this machine has a problem that an operator should look at.
+  /// True if this runner of the local machine has a problem that an operator should look at.
   /// While a service is disabled, only a failed stop counts.
-  [[nodiscard]] bool is_ill(const std::string& name, names::ServiceState state) const;
+  [[nodiscard]] bool is_ill(const wire::RunnerStatus& runner) const;
   /// The next value that the promise of the configuration may take on the way to `wanted`. Names
   /// may force the promise to change in steps (docs/protocol.md, rule N8). None: no step is allowed
   /// yet, so the caller retries soon. If the change fails, the caller has to call this function

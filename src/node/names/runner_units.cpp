@@ -109,6 +109,7 @@ void RunnerUnits::poll() {
   for (auto& [name, it] : missing_) {
     const auto old = before.find(name);
     it.since = old != before.end() && old->second.state == it.state ? old->second.since : now;
+    it.stop_failed = !os::why_stop_failed(name).empty();
     it.delay = context_.settings.delay_of_runner(name);
   }
   timer_ = context_.loop.timer_at(now + (missing_.empty() ? idle_interval : interval),

@@ -28,6 +28,8 @@ wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name
       own && own->status.state == names::ServiceState::failed) {
     status.cause = own->status.why;
     status.healthy = false;
+    if (own->status.stop_failed)
+      status.on_duck_failure = "the runner exited without confirming a stop";
   }
   const auto& entries = facts.name_exchange.agent().entries();
   const auto last = entries.find(name);

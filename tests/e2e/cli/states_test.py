@@ -164,6 +164,20 @@ class Units(StatesTest):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\nDUCK_TAKEOVER_DELAY=20\n")
         self.assertEqual(self.delay_of_disabled(), 300_000)
 
+    def test_disable_fails_while_an_exited_runner_has_left_a_failed_stop(self):
+        runner = self.start_unit("CMD=sleep 1000\n")
+        self.until_state("running")
+        runner.signal(signal.SIGTERM)
+        self.end_unit(runner)
+        marker = self.run_folder / "failed-stop"
+        marker.write_text("ExecStop= of db.service has failed")
+        self.until_machines("failed")
+        self.assert_refused(self.b.command("disable", self.name), 1, "did not stop cleanly")
+        self.assertIn("ExecStop= of db", self.until_findings("runner_failed", "name_nowhere"))
+        marker.unlink()
+        self.until_machines("stopped")
+        self.assertEqual(self.b.command("disable", self.name)[0], 0)
+
     def test_a_runner_that_has_failed_is_known_until_it_is_repaired_or_disabled(self):
         self.end_unit(self.start_unit("CDM=sleep 1000\n"))
         text = self.until_findings("runner_failed", "name_nowhere")
