@@ -14,7 +14,7 @@ namespace duckduckgoose::wire {
 BOOST_DESCRIBE_STRUCT(InviteRequest, (), (address))
 BOOST_DESCRIBE_STRUCT(HandoverRequest, (), (to, because))
 BOOST_DESCRIBE_STRUCT(CordonRequest, (), (node))
-BOOST_DESCRIBE_STRUCT(DisableRequest, (), (because))
+BOOST_DESCRIBE_STRUCT(DisableRequest, (), (because, config))
 BOOST_DESCRIBE_STRUCT(EnableRequest, (), (config))
 BOOST_DESCRIBE_STRUCT(HoldRequest, (), (ms))
 BOOST_DESCRIBE_STRUCT(DeathRequest, (), (id, starts, proof))

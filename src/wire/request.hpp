@@ -43,7 +43,8 @@ struct CordonRequest {
 
 /// The body of POST /names/NAME/disable.
 struct DisableRequest {
-  std::optional<std::string> because{};  ///< The operator's reason, which `status` shows.
+  std::optional<std::string> because{};   ///< The operator's reason, which `status` shows.
+  std::optional<ConfigVersion> config{};  ///< As in EnableRequest. A newer `enable` wins.
   bool operator==(const DisableRequest&) const = default;
 };
 [[nodiscard]] std::string to_json(const DisableRequest& request);

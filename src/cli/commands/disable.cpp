@@ -23,6 +23,9 @@ constexpr Duration stop_poll_interval = std::chrono::milliseconds{100};
 struct Switch {
   std::string name;
   TargetNode asked;
+  /// The node's configuration before the request. If this process gives up and a frozen node reads
+  /// the request later, the stamp shows that it is stale.
+  std::optional<ConfigVersion> config;
 };
 
 Expected<Switch> switch_in(const ParsedCommand& call) {
@@ -39,7 +42,9 @@ Expected<Switch> switch_in(const ParsedCommand& call) {
   if (!node) return std::unexpected(node.error());
   auto asked = as_operator(call.values, *node);
   if (!asked) return std::unexpected(asked.error());
-  return Switch{name, *std::move(asked)};
+  const auto before = ask_status(*asked);
+  if (!before) return std::unexpected(before.error());
+  return Switch{name, *std::move(asked), before->status.config};
 }
 
 Expected<net::ClientResponse> post(const Switch& it, std::string_view path, std::string_view body) {
@@ -116,6 +121,7 @@ Expected<int> run_disable(const ParsedCommand& call) {
   if (const auto flaw = wire::flaw_in(request)) return refuse(exit_code::usage, "--{}", *flaw);
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
+  request.config = it->config;
   const Clock::time_point end = Clock::now() + it->asked.timeout;
   std::set<std::string> suspects;
   add_suspects(look_up(*it), suspects);
@@ -137,10 +143,7 @@ Expected<int> run_disable(const ParsedCommand& call) {
 Expected<int> run_enable(const ParsedCommand& call) {
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
-  // If this process gives up and a frozen node reads the request later, it must count as stale.
-  const auto before = ask_status(it->asked);
-  if (!before) return std::unexpected(before.error());
-  const wire::EnableRequest request{before->status.config};
+  const wire::EnableRequest request{it->config};
   return show_change(call, it->asked, post(*it, "/enable", wire::to_json(request)));
 }
 

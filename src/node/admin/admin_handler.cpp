@@ -1,6 +1,7 @@
 #include "node/admin/admin_handler.hpp"
 
 #include <array>
+#include <concepts>
 #include <utility>
 
 #include "wire/ids.hpp"
@@ -22,18 +23,17 @@ Flaw check_invitation(AdminRequest& request, const Record& /*mine*/) {
   return read ? Flaw{} : read.error();
 }
 
-Flaw check_disable(AdminRequest& request, const Record& /*mine*/) {
-  const auto read = wire::parse_request<wire::DisableRequest>(request.body);
-  return read ? Flaw{} : read.error();
-}
-
-/// The request might wait for a goose, even after its client has given up. The goose must be able
-/// to tell that it is older than a `disable` that has succeeded in the meantime.
-Flaw prepare_enable(AdminRequest& request, const Record& mine) {
-  const auto read = wire::parse_request<wire::EnableRequest>(request.body);
-  if (read)
-    request.body = wire::to_json(wire::EnableRequest{read->config.value_or(mine.config.stamp)});
-  return read ? Flaw{} : read.error();
+/// `disable` or `enable` might wait for a goose, even after its client has given up. The goose must
+/// be able to tell that it is older than an opposite request that has succeeded in the meantime.
+template <class Request>
+Flaw prepare_switch(AdminRequest& request, const Record& mine) {
+  auto read = wire::parse_request<Request>(request.body);
+  if (!read) return read.error();
+  if (!read->config) read->config = mine.config.stamp;
+  request.body = wire::to_json(*read);
+  // The next goose might not know that the service has been enabled since the first attempt.
+  request.is_once = std::same_as<Request, wire::DisableRequest>;
+  return std::nullopt;
 }
 
 /// A handover that names no successor must not be repeated blindly. `flag` says what to do instead.
@@ -80,9 +80,9 @@ std::span<const AdminHandler::Operation> AdminHandler::operations() {
        perform_by<&Admin::handover_, &Handover::hand_over>},
       {"POST", "/names/NAME/handover", prepare_handover<&AdminRequest::is_once>,
        perform_by<&Admin::names_, &NameRequests::move>},
-      {"POST", "/names/NAME/disable", check_disable,
+      {"POST", "/names/NAME/disable", prepare_switch<wire::DisableRequest>,
        perform_by<&Admin::names_, &NameRequests::disable>},
-      {"POST", "/names/NAME/enable", prepare_enable,
+      {"POST", "/names/NAME/enable", prepare_switch<wire::EnableRequest>,
        perform_by<&Admin::names_, &NameRequests::enable>},
       {"POST", wire::cordon_path, prepare_cordon, cordon},
       {"POST", wire::uncordon_path, prepare_cordon, cordon},

@@ -131,6 +131,12 @@ void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result
   if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
   const auto delay = delay_of_known(name);
   if (!delay) return on_result(no_runner_for("disable", name));
+  if (wanted->config && facts_.name_exchange.switches().was_enabled_after(name, *wanted->config)) {
+    return on_result(
+        conflict("stale_disable",
+                 name + " remains enabled because someone enabled it while this request "
+                        "was in progress. Try again if you still want to disable the service."));
+  }
   if (auto refusal = why_not_disable(name)) return on_result(*std::move(refusal));
   const DisabledName entry{name, net::Loop::unix_ms(), wanted->because.value_or(""), *delay};
   const Instant until = net::Loop::now() + 4 * change_time / 5;

@@ -220,6 +220,7 @@ void NameExchange::stepped() {
     witness_.on_leading(now, engine_.config().promise, leader->tenure.term,
                         allocator_->is_cautious(now), *engine_.raft().lease_end());
   }
+  static_cast<void>(switches_.follow(engine_.config()));
   if (is_active() && node_state() != seen_) update();
 }
 

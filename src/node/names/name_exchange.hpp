@@ -14,6 +14,7 @@
 #include "node/names/runner_server.hpp"
 #include "node/names/runner_sync.hpp"
 #include "node/names/runner_units.hpp"
+#include "node/names/switch_watch.hpp"
 #include "node/peers/peers.hpp"
 
 namespace duckduckgoose::node {
@@ -59,6 +60,7 @@ class NameExchange {
   }
   [[nodiscard]] RunnerUnits& units() { return units_; }
   [[nodiscard]] RunnerSync& sync() { return sync_; }
+  [[nodiscard]] const SwitchWatch& switches() const { return switches_; }
   /// Gives a hold on a name: until the returned time this machine keeps the name, and no other
   /// machine gets it. None: this machine does not have the name.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
@@ -143,6 +145,7 @@ class NameExchange {
   RunnerSync sync_;
   RunnerUnits units_;
   NameLog name_log_;
+  SwitchWatch switches_;
   NodeState seen_;                  ///< The state at the last update().
   std::uint64_t changes_seen_ = 0;  ///< The allocator's count of changes at the last update().
   /// True while runners are attached, or the goose may still have to hear that they have gone.

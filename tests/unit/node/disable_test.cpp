@@ -51,5 +51,31 @@ TEST_F(DisabledService, keeps_the_longest_delay_if_it_is_disabled_again) {
   EXPECT_EQ(entry("c").delay_ms, 30'000U);
 }
 
+TEST_F(DisabledService, is_not_disabled_again_by_a_request_that_predates_enable) {
+  const NameRunner holder{cluster, "b", "db"};
+  ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
+  const std::string delayed = wire::to_json(wire::DisableRequest{{}, cluster.status("c").config});
+  EXPECT_EQ(post("a", "disable").status, 200U);
+  EXPECT_EQ(post("a", "enable").status, 200U);
+  EXPECT_THAT(post("c", "disable", delayed).body, HasSubstr("stale_disable"));
+  cluster.stop("a");
+  EXPECT_THAT(post("c", "disable", delayed).body, HasSubstr("stale_disable"));
+  EXPECT_FALSE(entry("c").disabled);
+  EXPECT_EQ(post("c", "disable").status, 200U);
+}
+
+TEST_F(DisabledService, request_is_not_sent_to_the_next_goose) {
+  NameRunner holder{cluster, "b", "db"};
+  ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
+  holder.clings(true);
+  std::optional<net::Response> response;
+  cluster.send("c", "POST", "/names/db/disable", "{}", [&](auto it) { response = std::move(it); });
+  ASSERT_TRUE(cluster.until([&] { return entry("b").disabled.has_value(); }));
+  cluster.kill("a");
+  ASSERT_TRUE(cluster.until([&] { return response.has_value(); }));
+  EXPECT_EQ(response->status, 202U);
+  EXPECT_THAT(response->body, HasSubstr("Contact with the goose was lost"));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::node::testing

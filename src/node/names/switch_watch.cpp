@@ -1,0 +1,31 @@
+#include "node/names/switch_watch.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace duckduckgoose::node {
+
+std::vector<std::string> SwitchWatch::follow(const Configuration& config) {
+  std::vector<std::string> changed;
+  if (std::exchange(stamp_, config.stamp) == config.stamp) return changed;
+  const std::vector<std::string> before = std::exchange(disabled_, {});
+  std::ranges::transform(config.disabled, std::back_inserter(disabled_), &DisabledName::name);
+  std::ranges::set_symmetric_difference(before, disabled_, std::back_inserter(changed));
+  for (const std::string& name : changed) {
+    enabled_in_.erase(name);
+    if (config.find_disabled(name) == nullptr) enabled_in_[name] = config.stamp;
+  }
+  while (enabled_in_.size() > enabled_max) {
+    enabled_in_.erase(
+        std::ranges::min_element(enabled_in_, {}, [](const auto& it) { return it.second; }));
+  }
+  return changed;
+}
+
+bool SwitchWatch::was_enabled_after(const std::string& name, ConfigVersion stamp) const {
+  const auto enabled = enabled_in_.find(name);
+  return enabled != enabled_in_.end() && stamp < enabled->second;
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "raft/configuration.hpp"
+
+namespace duckduckgoose::node {
+
+/// Follows the list of disabled services from one configuration to the next.
+class SwitchWatch {
+ public:
+  /// Returns the services that have been disabled or enabled since the previous call.
+  [[nodiscard]] std::vector<std::string> follow(const Configuration& config);
+
+  /// True if this process has seen `name` enabled in a configuration that is newer than `stamp`.
+  [[nodiscard]] bool was_enabled_after(const std::string& name, ConfigVersion stamp) const;
+
+ private:
+  static constexpr std::size_t enabled_max = 256;
+
+  ConfigVersion stamp_;
+  std::vector<std::string> disabled_;  ///< Ascending, as in the configuration `stamp_`.
+  /// The first configuration in which each service was no longer disabled.
+  std::map<std::string, ConfigVersion> enabled_in_;
+};
+
+}  // namespace duckduckgoose::node
