@@ -209,6 +209,7 @@ bool NameAllocator::may_answer(Instant now, const std::optional<GrantAuthority>&
     tokens_made_ = 0;
   }
   note_disabled(authority->disabled);
+  note_last_holders();
   limit_.follow(now, *authority);
   return promise_ <= promise_max_with_names;
 }
@@ -271,7 +272,10 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     entry.is_granted = true;
     answer.yours.push_back({claim.name, entry.token, entry.late});
     const bool must_end = entry.moves || is_disabled(claim.name);
-    if (must_end || gives_way(now, claim, node.who.id)) answer.end.push_back(claim.name);
+    if (!must_end && !gives_way(now, claim, node.who.id)) continue;
+    answer.end.push_back(claim.name);
+    // The name was enabled again before it had stopped, and is now leaving for another reason.
+    if (!is_disabled(claim.name)) last_holders_.erase(claim.name);
   }
   return answer;
 }
@@ -361,6 +365,7 @@ bool NameAllocator::give_away(Instant now) {
                       .delay = claim_in(*node, name)->delay,
                       .is_granted = true,
                       .grant = grant()};
+    last_holders_.erase(name);
     node->hurries = true;
     ++changes_;
   }

@@ -94,6 +94,11 @@ class NameAllocator {
   [[nodiscard]] bool has_stopped(Instant now, const std::optional<GrantAuthority>& authority,
                                  const std::string& name) const;
 
+  /// The node that had `name` when it was disabled, and gets it back if it is a spare with a
+  /// working link (docs/protocol.md, rule N9). None: this goose does not know, or the name has
+  /// moved on.
+  [[nodiscard]] std::optional<NodeId> last_holder_of(const std::string& name) const;
+
   /// The state of one name, for showing to an operator.
   struct View {
     std::string name{};
@@ -177,7 +182,7 @@ class NameAllocator {
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_made_, promise_,
-                    shorter_, may_give_, give_at_, is_waiting_, disabled_, limit_);
+                    shorter_, may_give_, give_at_, is_waiting_, disabled_, last_holders_, limit_);
   }
 
   /// The most tokens that can be made under one version of the configuration (docs/protocol.md,
@@ -197,6 +202,7 @@ class NameAllocator {
   [[nodiscard]] Instant free_at(Instant now, const std::string& name) const;
   [[nodiscard]] bool may_answer(Instant now, const std::optional<GrantAuthority>& authority);
   void note_disabled(std::span<const DisabledName> disabled);
+  void note_last_holders();
   [[nodiscard]] bool is_disabled(const std::string& name) const;
   [[nodiscard]] RenewResponse answer(Instant now, Node& node);
   [[nodiscard]] Duration grant() const;
@@ -231,7 +237,8 @@ class NameAllocator {
   /// The next promise of the configuration, while an operator shortens the promise. New grants are
   /// computed from this value already. None: no operator wants a shorter promise.
   std::optional<Duration> shorter_;
-  std::vector<std::string> disabled_;  ///< The disabled names in the last GrantAuthority.
+  std::vector<std::string> disabled_;           ///< The disabled names in the last GrantAuthority.
+  std::map<std::string, NodeId> last_holders_;  ///< See last_holder_of().
   /// A dirty flag: the state has changed, so effects() must look for free names to grant.
   bool may_give_ = false;
   /// The next end of a delay or block that keeps a name from a waiting node. None: there is none.

@@ -60,20 +60,47 @@ std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
       entries_, [id](const auto& it) { return it.second.holder && it.second.holder->id == id; });
 }
 
-/// The node that gets a free name: the one that an operator wants, or else the highest priority,
-/// then the fewest names, then a lot. A last resort comes last. Before it come the nodes whose link
-/// is down, then the one that has just given the name up, then those where the service has failed.
+/// Remembers where each disabled name was running, and drops what an earlier move has left.
+void NameAllocator::note_last_holders() {
+  if (last_holders_.size() > names_max) {  // Removed services are never granted again.
+    std::erase_if(last_holders_, [this](const auto& it) { return !is_disabled(it.first); });
+  }
+  for (const std::string& name : disabled_) {
+    const auto known = entries_.find(name);
+    if (known == entries_.end()) continue;
+    Entry& entry = known->second;
+    const auto last = entry.holder     ? entry.holder->id
+                      : entry.stopping ? entry.stopping
+                                       : entry.left;
+    if (last) last_holders_[name] = *last;
+    entry.left.reset();
+    entry.heir.reset();
+    entry.moves = false;
+  }
+}
+
+std::optional<NodeId> NameAllocator::last_holder_of(const std::string& name) const {
+  const auto last = last_holders_.find(name);
+  return last == last_holders_.end() ? std::nullopt : std::optional{last->second};
+}
+
+/// The node that gets a free name: the one that an operator wants, or the one that had it when it
+/// was disabled, or else the highest priority, then the fewest names, then a lot. A last resort
+/// comes last. Before it come the nodes whose link is down, then the one that has just given the
+/// name up, then those where the service has failed.
 NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name) {
   const auto known = entries_.find(name);
   const Entry entry = known == entries_.end() ? Entry{} : known->second;
-  using Place = std::tuple<bool, bool, bool, bool, bool, int, std::ptrdiff_t, std::uint64_t>;
+  const std::optional<NodeId> last_holder = last_holder_of(name);
+  using Place = std::tuple<bool, bool, bool, bool, bool, bool, int, std::ptrdiff_t, std::uint64_t>;
   Node* best = nullptr;
   Place first;
   for (auto& [id, node] : nodes_) {
     const Claim* const claim = waiting_claim(now, node, name, true);
     if (claim == nullptr) continue;
-    const Place place{claim->last_resort, entry.heir != id, is_down(claim->link), entry.left == id,
-                      claim->failed,      -claim->priority, names_of(id),         lot(name, id)};
+    const Place place{claim->last_resort, entry.heir != id, is_down(claim->link),
+                      last_holder != id,  entry.left == id, claim->failed,
+                      -claim->priority,   names_of(id),     lot(name, id)};
     if (best != nullptr && place >= first) continue;
     best = &node;
     first = place;

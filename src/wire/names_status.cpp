@@ -15,7 +15,7 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address, link_down))
 BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
-BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped))
+BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped, ran_on))
 BOOST_DESCRIBE_STRUCT(SharedName, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,

@@ -55,6 +55,8 @@ struct Disabled {
   std::optional<std::string> because{};  ///< The operator's reason, if any.
   /// True once a quorum has saved the decision and no machine can still be running the service.
   bool stopped = false;
+  /// The machine on which the service was running. None: the goose does not know.
+  std::optional<WaitingNode> ran_on{};
   bool operator==(const Disabled&) const = default;
 };
 

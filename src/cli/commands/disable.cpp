@@ -113,6 +113,17 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
                 was_disabled ? "is disabled, but might still be running" : "might not be disabled");
 }
 
+/// A sentence with a leading space, or nothing. A new goose might not know what its predecessor
+/// did.
+std::string where_it_ran(const std::optional<wire::SharedName>& before,
+                         const std::optional<wire::SharedName>& after) {
+  std::string machine;
+  if (before && before->goose) machine = place_of(*before->goose);
+  if (after && after->disabled && after->disabled->ran_on)
+    machine = place_of(*after->disabled->ran_on);
+  return machine.empty() ? "" : " It was running on " + machine + ".";
+}
+
 }  // namespace
 
 Expected<int> run_disable(const ParsedCommand& call) {
@@ -124,18 +135,21 @@ Expected<int> run_disable(const ParsedCommand& call) {
   request.config = it->config;
   const Clock::time_point end = Clock::now() + it->asked.timeout;
   std::set<std::string> suspects;
-  add_suspects(look_up(*it), suspects);
+  const auto before = look_up(*it);
+  add_suspects(before, suspects);
   auto answer = post(*it, "/disable", wire::to_json(request));
   if (answer && answer->status == http_accepted) {
     const auto stopped = await_stop(call.values, *it, end, suspects);
     if (!stopped) return std::unexpected(stopped.error());
     answer->status = 200;
-    answer->body = wire::to_json(wire::Done{.detail = it->name + " is disabled and has stopped."});
   }
   if (answer && answer->status == 200) {
-    add_suspects(look_up(*it), suspects);
+    const auto after = look_up(*it);
+    add_suspects(after, suspects);
     const auto clean = check_stops(call.values, it->name, suspects);
     if (!clean) return std::unexpected(clean.error());
+    answer->body = wire::to_json(wire::Done{.detail = it->name + " is disabled and has stopped." +
+                                                      where_it_ran(before, after)});
   }
   return show_change(call, it->asked, answer);
 }

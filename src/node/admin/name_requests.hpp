@@ -35,6 +35,8 @@ class NameRequests {
   [[nodiscard]] std::optional<Result> why_not_disable(const std::string& name) const;
   void begin_disable(const AdminRequest& request, OnResult on_result);
   void await_stop(const std::string& name, Instant until, OnResult on_result);
+  [[nodiscard]] std::string placement_text(const std::string& name,
+                                           std::optional<NodeId> last) const;
   void begin_enable(const AdminRequest& request, OnResult on_result);
 
   static constexpr std::size_t early_max = 1024;  ///< The most requests in `early_`.

@@ -168,6 +168,24 @@ void NameRequests::await_stop(const std::string& name, Instant until, OnResult o
   });
 }
 
+/// Says where a service that has just been enabled will start. `last` is where it was running.
+std::string NameRequests::placement_text(const std::string& name,
+                                         std::optional<NodeId> last) const {
+  const auto view = view_of(name);
+  if (!view && !facts_.name_exchange.sync().services().contains(name)) {
+    return "No reachable machine has a runner for it.";
+  }
+  if (!last) return "The goose does not know where it was running, so it can start on any spare.";
+  const auto is_in = [last](const auto& nodes) { return std::ranges::binary_search(nodes, *last); };
+  const bool returns = view && (view->holder ? view->holder == last
+                                             : is_in(view->waiting) && !is_in(view->last_resorts) &&
+                                                   !is_in(view->links_down));
+  const std::string machine = node_.names.name_of(*last);
+  if (returns) return "It will start on " + machine + ", where it was running.";
+  return "It was running on " + machine +
+         ", which is not a ready spare, so it can start on another machine.";
+}
+
 void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result) {
   const std::string name = name_in_path(request);
   if (name.empty()) return on_result(name_is_missing());
@@ -176,13 +194,17 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
   if (!delay_of_known(name)) return on_result(no_runner_for("enable", name));
   const ConfigVersion seen = wanted->config.value_or(node_.engine.config().stamp);
+  const bool was_disabled = node_.engine.config().find_disabled(name) != nullptr;
+  const std::optional<NodeId> last = facts_.name_exchange.last_holder_of(name);
   node_.edit(
       [this, name, seen] { return with_enabled(node_.engine.config(), name, seen); },
-      [this, name, on_result = std::move(on_result)](const Answer& answer) mutable {
+      [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
         if (answer.outcome != Outcome::in_force)
           return on_result(node_.edit_refusal(answer, "Cannot enable " + name + ": "));
-        if (node_.engine.config().find_disabled(name) == nullptr)
-          return on_result(in_force(name + " is enabled."));
+        if (node_.engine.config().find_disabled(name) == nullptr) {
+          const std::string place = was_disabled ? " " + placement_text(name, last) : "";
+          return on_result(in_force(name + " is enabled." + place));
+        }
         on_result(conflict(
             "stale_enable",
             name +

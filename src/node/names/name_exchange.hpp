@@ -70,6 +70,10 @@ class NameExchange {
                                                                 std::optional<NodeId> heir);
   /// True if this node is the goose, and knows that the disabled service `name` has stopped.
   [[nodiscard]] bool has_stopped(const std::string& name, Instant now) const;
+  /// See NameAllocator::last_holder_of().
+  [[nodiscard]] std::optional<NodeId> last_holder_of(const std::string& name) const {
+    return allocator_ ? allocator_->last_holder_of(name) : std::nullopt;
+  }
   /// A node that has told this goose that its on-duck hook for `name` is failing, if there is one.
   [[nodiscard]] std::optional<NodeId> failed_stop_of(const std::string& name) const;
   /// True if this runner of the local machine has a problem that an operator should look at.

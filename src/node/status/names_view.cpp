@@ -140,7 +140,10 @@ void show_disabled(const StatusInputs& facts, wire::SharedName& shown, Instant n
   if (entry == nullptr) return;
   shown.disabled = disabled_of(*entry);
   shown.disabled->stopped = facts.name_exchange.has_stopped(shown.name, now);
-  if (entry->delay > Duration{0} && !shown.delay_ms) shown.delay_ms = ms_of(entry->delay);
+  if (const auto id = facts.name_exchange.last_holder_of(shown.name)) {
+    shown.disabled->ran_on = {.id = *id, .address = shown_address_of(facts, *id)};
+  }
+  if (ms_of(entry->delay) > shown.delay_ms.value_or(0)) shown.delay_ms = ms_of(entry->delay);
   if (shown.goose || shown.stopping) return;
   // Without a takeover delay, a failed stop does not block the name, but the operator must know.
   if (const auto id = facts.name_exchange.failed_stop_of(shown.name)) {

@@ -41,7 +41,8 @@ class Disable(DisableTest):
     def test_stops_the_service_and_shows_why_until_it_is_enabled(self):
         self.start_service()
         pids = self.started()
-        self.succeeds(self.c, "disable", self.name, "--because", REASON)
+        self.assertIn(f"It was running on {self.b.address}.",
+                      self.succeeds(self.c, "disable", self.name, "--because", REASON))
         self.assertFalse(any(map(alive, pids)))
         self.assertEqual(self.entry()["disabled"]["because"], REASON)
         self.assertRegex(self.succeeds(self.b, "status"), rf"{self.name} +- +disabled .*restoring")

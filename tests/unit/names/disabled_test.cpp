@@ -22,6 +22,58 @@ TEST(Disabled, name_stops_on_its_holder_and_starts_again_when_it_is_enabled) {
   EXPECT_EQ(Goose::told(node(2), goose.effects(2100ms)), "mail 1011002");
 }
 
+/// n2 has the name, and n3 would win any ordinary placement.
+Goose disabled_on_n2() {
+  Goose goose;
+  goose.ask(2s, node(2), {waits("mail")});
+  goose.ask(2s, node(2), {runs("mail", first)});
+  goose.disabled = {{.name = "mail"}};
+  goose.effects(2s);
+  return goose;
+}
+
+/// Enables the name while these claims are waiting, and returns the node that gets it.
+std::optional<NodeId> holder_after_enable(Goose& goose, Duration now, Claim of_n2) {
+  Claim preferred = waits("mail");
+  preferred.priority = 200;
+  goose.ask(now, node(3), {preferred});
+  goose.ask(now, node(2), {std::move(of_n2)});
+  goose.disabled.clear();
+  goose.effects(now);
+  return goose.allocator.view(at(now)).at(0).holder;
+}
+
+TEST(Disabled, name_returns_to_its_machine_however_long_it_was_disabled) {
+  for (const Duration enabled : {2200ms, 60'000ms}) {
+    Goose goose = disabled_on_n2();
+    goose.ask(2100ms, node(2), {waits("mail", first)});
+    Claim claim = waits("mail", first);
+    claim.failed = true;
+    EXPECT_EQ(holder_after_enable(goose, enabled, claim), node(2).id);
+    EXPECT_FALSE(goose.allocator.last_holder_of("mail"));
+  }
+}
+
+TEST(Disabled, name_is_placed_as_usual_if_its_machine_is_not_a_ready_spare) {
+  Claim unplugged = waits("mail", first);
+  unplugged.link = LinkState::down;
+  Claim aside = waits("mail", first);
+  aside.last_resort = true;
+  for (const Claim& claim : {over("mail", first), unplugged, aside}) {
+    Goose goose = disabled_on_n2();
+    EXPECT_EQ(holder_after_enable(goose, 2100ms, claim), node(3).id);
+  }
+}
+
+TEST(Disabled, name_that_never_stopped_can_be_moved_afterwards) {
+  Goose goose = disabled_on_n2();
+  EXPECT_EQ(holder_after_enable(goose, 2100ms, runs("mail", first)), node(2).id);
+  EXPECT_EQ(goose.allocator.move(at(2100ms), "mail", {}), NameAllocator::Moved::begun);
+  goose.effects(2100ms);
+  goose.ask(2100ms, node(2), {waits("mail", first)});
+  EXPECT_EQ(goose.allocator.view(at(2100ms)).at(0).holder, node(3).id);
+}
+
 TEST(Disabled, name_leaves_other_names_alone) {
   Goose goose;
   goose.disabled = {{.name = "mail"}};

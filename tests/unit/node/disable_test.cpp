@@ -77,5 +77,24 @@ TEST_F(DisabledService, request_is_not_sent_to_the_next_goose) {
   EXPECT_THAT(response->body, HasSubstr("Contact with the goose was lost"));
 }
 
+TEST_F(DisabledService, says_where_it_will_start) {
+  NameRunner holder{cluster, "b", "db"};
+  ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
+  const NameRunner spare{cluster, "c", "db", {.priority = 200}};
+  EXPECT_EQ(post("c", "disable").status, 200U);
+  EXPECT_THAT(post("c", "enable").body, HasSubstr("will start on " + cluster["b"].address()));
+  ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
+
+  EXPECT_EQ(post("c", "disable").status, 200U);
+  holder.end();
+  cluster.run_for(100ms);
+  EXPECT_THAT(post("c", "enable").body, HasSubstr("which is not a ready spare"));
+  ASSERT_TRUE(cluster.until([&] { return spare.has_name(); }));
+
+  EXPECT_EQ(post("c", "disable").status, 200U);
+  cluster.stop("a");
+  EXPECT_THAT(post("c", "enable").body, HasSubstr("does not know where it was running"));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::node::testing
