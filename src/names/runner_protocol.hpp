@@ -159,6 +159,7 @@ struct RunnerResponse {
   /// them in a second response, because it may have to ask the leader first.
   std::string goose{};
   std::string why{};
+  bool disabled = false;  ///< An operator has disabled the service. Only messages depend on this.
   bool operator==(const RunnerResponse&) const = default;
 };
 

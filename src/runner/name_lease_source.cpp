@@ -129,6 +129,7 @@ void NameLeaseSource::set_owes_stop(bool owes_stop) {
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   is_answered_ = is_answered_ || response.number == last_request_;
+  is_disabled_ = response.disabled;
   const bool had_lease = has_lease();
   const Duration promise_before = promise();
   runner_.read(response);
@@ -318,7 +319,8 @@ std::string NameLeaseSource::why_it_ends(ReleaseReason why) const {
     case ReleaseReason::dead:
       break;
   }
-  return settings_.name + " is moving or has been disabled";
+  // An older node does not say which of the two it is.
+  return settings_.name + (is_disabled_ ? " has been disabled" : " is moving or has been disabled");
 }
 
 }  // namespace duckduckgoose::runner

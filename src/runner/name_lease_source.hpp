@@ -47,6 +47,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::string waits_for() const override {
     return "waiting as a spare for " + settings_.name;
   }
+  [[nodiscard]] bool is_disabled() const override { return is_disabled_; }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
   void set_link(names::LinkState link) override;
@@ -81,6 +82,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   std::uint64_t last_request_ = 0;    ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that gave the last lease.
   bool is_answered_ = false;          ///< The node has answered the last request.
+  bool is_disabled_ = false;
   Instant failed_until_;  ///< Until this time a request without a lease has `failed` set.
   Instant restart_at_;    ///< The command does not start again before this time.
   names::LinkState link_ = names::LinkState::up;

@@ -63,6 +63,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] virtual std::optional<Instant> refused_since() const { return std::nullopt; }
   /// The state of a runner that waits without trouble, in a sentence: "waits for mail".
   [[nodiscard]] virtual std::string waits_for() const = 0;
+  /// True if the node has said that an operator has disabled the service.
+  [[nodiscard]] virtual bool is_disabled() const { return false; }
   /// Passes the state of the work on to the node, which shows it in `status`.
   virtual void report(const names::Report& /*report*/) {}
   /// Tells this source how the work has failed on this machine. `is_failing`: the work fails now,

@@ -111,7 +111,10 @@ void RunnerProcess::begin() {
     if (const auto why = library_->listen(); !why.empty()) return end({exit_code::disk, why});
   }
   if (!settings_.start_socket.empty()) {
-    start_socket_.emplace(loop_, settings_.start_socket, [this] { return may_start_unit(); });
+    start_socket_.emplace(loop_, settings_.start_socket, [this] {
+      if (may_start_unit()) return StartAnswer::yes;
+      return lease_source_->is_disabled() ? StartAnswer::disabled : StartAnswer::no;
+    });
     const std::string why = start_socket_->listen();
     if (!why.empty()) {
       log_.warn("name",

@@ -144,6 +144,11 @@ std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   if (!facts.waits_for_library && !supervisor.is_clean() && !supervisor.last_hook().failure()) {
     return "this runner " + facts.driver.cleanup_text();
   }
+  if (facts.lease_source.is_disabled()) {
+    const std::string& name = facts.settings.name;
+    return name + " is disabled; " +
+           (trouble.empty() ? "run `duckduckgoose enable " + name + "` to start it" : trouble);
+  }
   if (!trouble.empty()) return trouble;
   const std::string not_ready = why_not_ready(facts);
   if (not_ready.empty()) return facts.lease_source.waits_for();

@@ -2,28 +2,41 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <string_view>
 
 namespace duckduckgoose::runner {
 
+namespace {
+
+constexpr auto answer_words = std::to_array<std::string_view>({"yes", "no", "disabled"});
+
+StartAnswer answer_in(std::string_view line) {
+  const auto* const word = std::ranges::find(answer_words, line);
+  return word == answer_words.end() ? StartAnswer::no : StartAnswer(word - answer_words.begin());
+}
+
+}  // namespace
+
 std::string StartSocket::listen() {
   auto server = net::LocalServer::listen(loop_, path_, [this](auto connection) {
     if (!connection) return static_cast<void>(listen());  // somebody has removed the socket
     connection->listen({.on_line = [](std::string_view) {}, .on_end = [] {}});
-    connection->send(may_start_() ? "yes\n" : "no\n");
+    connection->send(std::string{answer_words.at(std::to_underlying(may_start_()))} + "\n");
   });
   if (!server) return server.error();
   server_ = *std::move(server);
   return {};
 }
 
-std::optional<bool> ask_for_start(const std::string& path) {
+std::optional<StartAnswer> ask_for_start(const std::string& path) {
   net::Loop loop;
-  bool may_start = false;
+  StartAnswer may_start = StartAnswer::no;
   const auto connection = net::LocalConnection::connect(
       loop, path,
-      {.on_line = [&](std::string_view answer) { may_start = answer == "yes"; },
+      {.on_line = [&](std::string_view answer) { may_start = answer_in(answer); },
        .on_end = [&] { loop.stop(); }});
   if (!connection || connection->user() != geteuid()) return std::nullopt;
   const net::Timer timeout =

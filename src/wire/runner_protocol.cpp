@@ -56,10 +56,12 @@ struct RunnerResponseText {
   bool end = false;
   std::string goose;
   std::string why;
+  bool disabled = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerResponseText, (),
-                      (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why))
-static_assert(json::arity<names::RunnerResponse>() == 9);
+                      (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why,
+                       disabled))
+static_assert(json::arity<names::RunnerResponse>() == 10);
 
 std::optional<std::string> flaw_in(const RunnerResponseText& text) {
   const bool has_token = text.token.has_value();
@@ -125,6 +127,8 @@ template <>
 inline constexpr bool mostly_usual<&RunnerResponseText::goose> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerResponseText::why> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerResponseText::disabled> = true;
 
 template <>
 struct Mirror<names::RunnerRequest> {
@@ -164,7 +168,8 @@ struct Mirror<names::RunnerResponse> {
             it.late,
             it.end,
             it.goose,
-            it.why};
+            it.why,
+            it.disabled};
   }
   static names::RunnerResponse value_of(const Text& text) {
     return {text.number,
@@ -175,7 +180,8 @@ struct Mirror<names::RunnerResponse> {
             text.late,
             text.end,
             text.goose,
-            text.why};
+            text.why,
+            text.disabled};
   }
 };
 

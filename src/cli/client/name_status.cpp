@@ -194,8 +194,11 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
   if (known->link_down) lines.push_back(paint(Style::red, std::string{"it is "} + link_down_text));
   if (known->disabled) {
     const std::string since = is_switched_off(*known) ? "" : disabled_text(*known->disabled) + "; ";
-    lines.push_back(paint(Style::plain, since + "run `duckduckgoose enable " + status.name +
-                                            "` to start the service"));
+    lines.push_back(paint(
+        Style::plain, since + "run `duckduckgoose enable " + status.name +
+                          (is_without_runners(*known)
+                               ? "` to start the service, or to forget it if you have removed it"
+                               : "` to start the service")));
   }
   if (known->goose && known->leaves.value_or(false)) {
     lines.push_back(paint(Style::plain, "it " + leaves_text(*known)));

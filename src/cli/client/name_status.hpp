@@ -12,6 +12,10 @@ namespace duckduckgoose::cli {
 
 /// "disabled since 2026-12-26 09:30:00: restoring a backup"
 [[nodiscard]] std::string disabled_text(const wire::Disabled& disabled);
+/// True if no reachable machine has or expects a runner for the service, as after its removal.
+[[nodiscard]] inline bool is_without_runners(const wire::SharedName& name) {
+  return !name.goose && name.waiting.empty() && name.machines.empty();
+}
 
 /// Asks for all names of the cluster, in alphabetical order. The errors are those of ask_for().
 [[nodiscard]] Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked);

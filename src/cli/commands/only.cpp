@@ -62,6 +62,7 @@ class Hold {
     }
     if (!first) return std::unexpected(first.error());
     status_ = first->status;
+    if (!status_.goose && status_.disabled) return not_run(name_ + " is disabled");
     if (!status_.goose) {
       const std::string why = status_.cause.empty() ? "" : " (" + status_.cause + ")";
       return not_run((name_.empty() ? status_.address + " sees no goose"

@@ -118,9 +118,14 @@ void note_disabled_services(const Answers& answers, Findings& found) {
   const auto goose = goose_in(answers);
   for (const wire::SharedName& it : answers.names) {
     if (!goose || !it.disabled) continue;
-    found.add("name_disabled", goose->name,
-              fmt::format("reports that {} has been {}", it.name, disabled_text(*it.disabled)),
-              {"duckduckgoose enable " + it.name});
+    const std::string_view hint =
+        is_without_runners(it)
+            ? "; no machine has a runner for it, and `enable` removes it from this list"
+            : "";
+    found.add(
+        "name_disabled", goose->name,
+        fmt::format("reports that {} has been {}{}", it.name, disabled_text(*it.disabled), hint),
+        {"duckduckgoose enable " + it.name});
   }
 }
 

@@ -41,13 +41,19 @@ std::optional<bool> may_start(const std::string& name) {
   if (is_ending) return false;
   if (started.is_open()) flock(started.get(), LOCK_UN);  // `unit end` waits for the lock
   const auto answer = runner::ask_for_start(start_socket_of(name));
-  if (answer == false) {
+  if (!answer) return std::nullopt;
+  if (answer == runner::StartAnswer::disabled) {
+    print_error(fmt::format(
+        "this unit cannot start because service {0} is disabled; run `duckduckgoose "
+        "enable {0}`, and disable its clients instead if you need it running for maintenance",
+        name));
+  } else if (answer == runner::StartAnswer::no) {
     print_error(
         fmt::format("this unit can start only on the active machine for service {0}; see "
                     "`duckduckgoose status --name {0}`",
                     name));
   }
-  return answer;
+  return answer == runner::StartAnswer::yes;
 }
 
 /// The id of the unit in which this process runs, if the runner of `name` manages that unit.

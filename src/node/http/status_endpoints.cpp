@@ -35,6 +35,9 @@ std::optional<std::string> why_no_confirm(const net::Request& request, std::stri
 /// No machine surely has the name now, or there is no goose.
 Result on_no_machine(const wire::NameStatus& status) {
   if (status.name.empty()) return unavailable("no_goose", status.cause + ".");
+  if (status.disabled && status.disabled->stopped) {
+    return unavailable("not_running", status.name + " has been disabled by an operator.");
+  }
   return unavailable("no_goose", status.name + " is not active on any machine" +
                                      (status.cause.empty() ? "" : ": " + status.cause) + ".");
 }

@@ -67,10 +67,12 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
 /// The answer that counts is sent at once. To say where the name is, this node may have to ask the
 /// goose first.
 void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& request) {
-  runners_.answer(runner, agent_.ask(net::Loop::now(), runner, request));
+  const std::string name = runners_.name_of(runner);
+  names::RunnerResponse first = agent_.ask(net::Loop::now(), runner, request);
+  first.disabled = is_disabled(name);
+  runners_.answer(runner, first);
   update_soon();
   if (request.is != names::ClaimState::waits) return;
-  const std::string name = runners_.name_of(runner);
   listener_.find(name, [this, runner, name,
                         number = request.number](names::RunnerResponse response) {
     const auto entry = agent_.entries().find(name);
@@ -79,6 +81,7 @@ void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& re
       response.why += ", and another process on this machine is first in line to run the service";
     }
     response.number = number;
+    response.disabled = is_disabled(name);
     runners_.send(runner, response);
   });
 }
@@ -171,7 +174,7 @@ std::optional<NodeId> NameExchange::failed_stop_of(const std::string& name) cons
 }
 
 bool NameExchange::is_ill(const wire::RunnerStatus& runner) const {
-  if (engine_.config().find_disabled(runner.name) != nullptr) return runner.stop_failed;
+  if (is_disabled(runner.name)) return runner.stop_failed;
   return runner.state == names::ServiceState::failed || !report_on(runner.name).trouble.empty();
 }
 
@@ -220,7 +223,10 @@ void NameExchange::stepped() {
     witness_.on_leading(now, engine_.config().promise, leader->tenure.term,
                         allocator_->is_cautious(now), *engine_.raft().lease_end());
   }
-  static_cast<void>(switches_.follow(engine_.config()));
+  for (const std::string& name : switches_.follow(engine_.config())) {
+    if (is_attached(name))
+      runners_.send(agent_.entries().at(name).runners.front().id, names::RunnerWakeup{});
+  }
   if (is_active() && node_state() != seen_) update();
 }
 

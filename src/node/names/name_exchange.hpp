@@ -126,6 +126,9 @@ class NameExchange {
   };
   [[nodiscard]] NodeState node_state() const;
   [[nodiscard]] bool is_attached(const std::string& name) const;
+  [[nodiscard]] bool is_disabled(const std::string& name) const {
+    return engine_.config().find_disabled(name) != nullptr;
+  }
   [[nodiscard]] bool is_older(NodeId peer) const;
   [[nodiscard]] wire::AboutNames for_heartbeat(NodeId to, Instant now);
   [[nodiscard]] wire::AboutNames for_vote(Instant now);

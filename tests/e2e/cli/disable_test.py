@@ -2,6 +2,7 @@
 
 import json
 import signal
+import urllib.error
 import urllib.request
 
 from tests.support import fake_node, harness
@@ -39,7 +40,7 @@ class DisableTest(ServiceTest):
 
 class Disable(DisableTest):
     def test_stops_the_service_and_shows_why_until_it_is_enabled(self):
-        self.start_service()
+        runners = self.start_service()
         pids = self.started()
         self.assertIn(f"It was running on {self.b.address}.",
                       self.succeeds(self.c, "disable", self.name, "--because", REASON))
@@ -51,6 +52,13 @@ class Disable(DisableTest):
         with urllib.request.urlopen(f"http://{self.a.address}/metrics") as answer:
             self.assertIn(f'name_disabled{{name="{self.name}"}} 1', answer.read().decode())
         self.assert_refused(self.a.command("handover", "--name", self.name), 1, "is disabled")
+        self.assert_refused(harness.call("only", "--name", self.name, "--node", self.b.address,
+                                         "--", "true"), harness.TRY_AGAIN, "is disabled")
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            self.ask(self.b, f"/names/{self.name}/running")
+        self.assertEqual(json.load(refusal.exception)["type"], "not_running")
+        for runner in runners:
+            self.assert_says(runner, f"{self.name} is disabled; run `duckduckgoose enable")
         self.succeeds(self.a, "disable", self.name)
         self.assertEqual(self.entry()["disabled"]["because"], REASON)
         self.assertEqual(self.starts(), 1)
@@ -126,7 +134,9 @@ class Disable(DisableTest):
             runner.wait()
         self.hand_over_to(self.b, self.a)
         self.until_stopped()
-        self.succeeds(self.c, "enable", self.name)
+        self.assertIn("`enable` removes it", self.until_findings())
+        self.assertIn("No reachable machine has a runner",
+                      self.succeeds(self.c, "enable", self.name))
         self.assertEqual(self.entry(), {})
 
     def test_a_delayed_enable_does_not_undo_a_later_disable(self):

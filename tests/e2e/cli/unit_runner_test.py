@@ -40,6 +40,17 @@ class Restart(UnitRunnerTest):
         self.until_state("starting")
 
 
+class Disabled(UnitRunnerTest):
+    def test_is_the_reason_that_the_guard_gives(self) -> None:
+        runner = self.runs(self.goose)
+        self.until_state("running")
+        self.addCleanup(self.goose.command, "enable", "web")
+        self.goose.command("disable", "web", "--timeout", "1s")
+        harness.until("the guard says why", lambda: "service web is disabled" in harness.call(
+            *unit_test.GUARD)[2])
+        self.assertEqual(ask_guard(self.home, "web.service"), 1, runner.words())
+
+
 class ShortRun(UnitRunnerTest):
     def start_permitted(self, lines: str) -> Runner:
         """Starts a runner whose unit passes the guard, and exits before anybody sees it run."""
