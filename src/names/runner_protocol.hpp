@@ -113,6 +113,11 @@ enum class ServiceState : std::uint8_t {
   return state == starting || state == failing || state == stopping;
 }
 
+/// True for the states in which the machine has the service.
+[[nodiscard]] constexpr bool is_active(ServiceState state) {
+  return state == ServiceState::running || is_down(state);
+}
+
 /// A runner's report about its service on this machine, for people. The node decides only one thing
 /// by it: whether it still has to wait for the on-duck hook on behalf of a dead runner.
 struct Report {
@@ -133,6 +138,7 @@ struct Report {
   bool reaped = false;
   /// The token of the last turn that this runner gave up because its health check had failed.
   std::optional<Token> unhealthy_token{};
+  std::vector<std::string> units{};  ///< The IDs of the service's systemd units.
   bool operator==(const Report&) const = default;
 };
 
@@ -160,6 +166,9 @@ struct RunnerResponse {
   std::string goose{};
   std::string why{};
   bool disabled = false;  ///< An operator has disabled the service. Only messages depend on this.
+  /// An error for the runner to log, because another active service has the same unit or virtual
+  /// IP. If it is set, the response answers no request and has no other content.
+  std::string conflict{};
   bool operator==(const RunnerResponse&) const = default;
 };
 

@@ -128,6 +128,7 @@ void NameLeaseSource::set_owes_stop(bool owes_stop) {
 }
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
+  if (!response.conflict.empty()) return listener_.on_conflict(response.conflict);
   is_answered_ = is_answered_ || response.number == last_request_;
   is_disabled_ = response.disabled;
   const bool had_lease = has_lease();

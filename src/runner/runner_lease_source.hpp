@@ -27,6 +27,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     std::function<void(ProcessExit why)> on_end;
     /// The result of owes_stop() has changed. The change to true comes before any program starts.
     std::function<void(bool owes_stop)> on_owes_stop;
+    /// See names::RunnerResponse::conflict.
+    std::function<void(const std::string& conflict)> on_conflict{};
   };
   RunnerLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
       : loop_{loop}, settings_{settings}, listener_{std::move(listener)} {}

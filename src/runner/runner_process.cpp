@@ -60,7 +60,8 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
   const RunnerLeaseSource::Listener listener{
       .on_change = [this] { on_lease_changed(); },
       .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); },
-      .on_owes_stop = [this](bool owes_stop) { note_owes_stop(owes_stop); }};
+      .on_owes_stop = [this](bool owes_stop) { note_owes_stop(owes_stop); },
+      .on_conflict = [this](const std::string& it) { log_.error("name_twice", it); }};
   if (settings_.external_store)
     return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
   return std::make_unique<NameLeaseSource>(loop_, settings_, listener);

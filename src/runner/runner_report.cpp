@@ -111,7 +111,8 @@ names::Report report_of(const RunnerFacts& facts) {
   names::Report report{.trouble = trouble_of(facts, now),
                        .notes = facts.settings.job->warnings,
                        .job = facts.settings.marks,
-                       .unhealthy_token = facts.driver.supervisor().unhealthy_token()};
+                       .unhealthy_token = facts.driver.supervisor().unhealthy_token(),
+                       .units = facts.settings.units};
   if (!facts.settings.uses_library) {
     report.on_duck_failure = facts.driver.supervisor().last_hook().any_failure();
   }

@@ -77,6 +77,7 @@ struct Settings {
   std::string last_hook = "the on-duck hook";
   bool expects_spare = true;  ///< False if --expect-spare says that no spare needs to be ready.
   std::vector<std::string> marks{};  ///< The settings as names::Report::job has them.
+  std::vector<std::string> units{};  ///< The IDs of the systemd units that the runner manages.
   /// True if the command of --warm uses the library. The command then learns when it may work
   /// through the socket that the variable DUCK_LINE names.
   bool uses_library = false;

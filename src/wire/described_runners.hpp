@@ -8,7 +8,7 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
                       (name, state, why, state_ms, job, cordoned, unready, unhealthy_token,
-                       stop_failed, delay))
+                       stop_failed, delay, units))
 
 namespace json {
 
@@ -22,6 +22,8 @@ template <>
 inline constexpr bool mostly_usual<&RunnerStatus::unready> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerStatus::stop_failed> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerStatus::units> = true;
 
 }  // namespace json
 

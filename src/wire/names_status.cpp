@@ -19,7 +19,7 @@ BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped, ran_on))
 BOOST_DESCRIBE_STRUCT(SharedName, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,
-                       delay_ms, stopping, disabled, link_down))
+                       delay_ms, stopping, disabled, link_down, units))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
@@ -35,6 +35,8 @@ template <>
 inline constexpr bool json::mostly_usual<&MachineState::unready> = true;
 template <>
 inline constexpr bool json::mostly_usual<&SharedName::vips> = true;
+template <>
+inline constexpr bool json::mostly_usual<&SharedName::units> = true;
 template <>
 inline constexpr bool json::mostly_usual<&SharedName::differs> = true;
 template <>

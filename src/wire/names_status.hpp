@@ -104,7 +104,8 @@ struct SharedName {
   /// machine has the name by now, the name cannot move.
   std::optional<WaitingNode> stopping{};
   std::optional<Disabled> disabled{};  ///< None: the service is enabled.
-  bool link_down = false;  ///< The link of one of the virtual IPs is down on the holder.
+  bool link_down = false;            ///< The link of one of the virtual IPs is down on the holder.
+  std::vector<std::string> units{};  ///< The service's systemd units on its holder.
   bool operator==(const SharedName&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;

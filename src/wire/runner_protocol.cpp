@@ -14,7 +14,7 @@ BOOST_DESCRIBE_STRUCT(RunnerHello, (),
 BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused, delays))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
-                       unhealthy_token))
+                       unhealthy_token, units))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 
 }  // namespace names
@@ -57,11 +57,12 @@ struct RunnerResponseText {
   std::string goose;
   std::string why;
   bool disabled = false;
+  std::string conflict;
 };
 BOOST_DESCRIBE_STRUCT(RunnerResponseText, (),
                       (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why,
-                       disabled))
-static_assert(json::arity<names::RunnerResponse>() == 10);
+                       disabled, conflict))
+static_assert(json::arity<names::RunnerResponse>() == 11);
 
 std::optional<std::string> flaw_in(const RunnerResponseText& text) {
   const bool has_token = text.token.has_value();
@@ -104,6 +105,8 @@ inline constexpr bool mostly_usual<&names::Report::unready> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Report::reaped> = true;
 template <>
+inline constexpr bool mostly_usual<&names::Report::units> = true;
+template <>
 inline constexpr bool mostly_usual<&names::RunnerHello::delay> = true;
 template <>
 inline constexpr bool mostly_usual<&names::NodeHello::delays> = true;
@@ -129,6 +132,8 @@ template <>
 inline constexpr bool mostly_usual<&RunnerResponseText::why> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerResponseText::disabled> = true;
+template <>
+inline constexpr bool mostly_usual<&RunnerResponseText::conflict> = true;
 
 template <>
 struct Mirror<names::RunnerRequest> {
@@ -169,7 +174,8 @@ struct Mirror<names::RunnerResponse> {
             it.end,
             it.goose,
             it.why,
-            it.disabled};
+            it.disabled,
+            it.conflict};
   }
   static names::RunnerResponse value_of(const Text& text) {
     return {text.number,
@@ -181,7 +187,8 @@ struct Mirror<names::RunnerResponse> {
             text.end,
             text.goose,
             text.why,
-            text.disabled};
+            text.disabled,
+            text.conflict};
   }
 };
 
@@ -214,6 +221,7 @@ std::string encode_line(const names::RunnerHello& it) { return runner_line(it); 
 std::string encode_line(const names::RunnerRequest& it) { return runner_line(it); }
 std::string encode_line(names::Report it) {
   while (!it.notes.empty() && runner_line(it).size() > line_bytes_max) it.notes.pop_back();
+  while (!it.units.empty() && runner_line(it).size() > line_bytes_max) it.units.pop_back();
   if (runner_line(it).size() > line_bytes_max) it.why.clear();  // It may repeat `trouble`.
   return runner_line(it);
 }

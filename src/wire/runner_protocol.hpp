@@ -35,7 +35,7 @@ using NodeMessage =
 [[nodiscard]] std::string encode_line(const names::RunnerHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerRequest& request);
 /// Encodes a Report as one line. If the line would exceed `line_bytes_max`, the last of
-/// Report::notes are left out, because the node would cut the line.
+/// Report::notes and Report::units are left out, because the node would cut the line.
 [[nodiscard]] std::string encode_line(names::Report report);
 [[nodiscard]] std::string encode_line(const names::NodeHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerResponse& response);

@@ -66,6 +66,15 @@ std::optional<Duration> delay_of(const RunnerStatus& runner) {
   return delay ? std::optional{*delay} : std::nullopt;
 }
 
+std::vector<std::string> resources_of(const std::vector<std::string>& units,
+                                      const std::vector<std::string>& vips) {
+  std::vector<std::string> resources;
+  resources.reserve(units.size() + vips.size());
+  for (const std::string& it : units) resources.push_back("systemd unit " + it);
+  for (const std::string& it : vips) resources.push_back("virtual IP " + it);
+  return resources;
+}
+
 bool expects_spare(const RunnerStatus& runner) {
   return std::ranges::count(runner.job, no_spare_mark) == 0;
 }

@@ -30,6 +30,7 @@ struct RunnerStatus {
   /// The takeover delay, from the runner or else from the service file. None: it is unknown, or the
   /// node is too old to send it. Use delay_of().
   std::optional<Duration> delay{};
+  std::vector<std::string> units{};  ///< See names::Report::units.
   bool operator==(const RunnerStatus&) const = default;
 };
 
@@ -52,6 +53,12 @@ struct RunnerStatus {
 [[nodiscard]] std::vector<std::string> identity_in(const std::vector<std::string>& job);
 /// The service's takeover delay on this machine. None: the machine cannot tell.
 [[nodiscard]] std::optional<Duration> delay_of(const RunnerStatus& runner);
+/// What only one service at a time can use: "systemd unit nginx.service", "virtual IP 10.0.0.7".
+[[nodiscard]] std::vector<std::string> resources_of(const std::vector<std::string>& units,
+                                                    const std::vector<std::string>& vips);
+[[nodiscard]] inline std::vector<std::string> resources_of(const RunnerStatus& runner) {
+  return resources_of(runner.units, values_in(runner.job, "vip"));
+}
 /// The mark of a service with DUCK_EXPECT_SPARE=no.
 inline constexpr std::string_view no_spare_mark = "expect_spare=no";
 /// False if the runner has `no_spare_mark`.

@@ -254,6 +254,7 @@ void mark_settings(runner::Settings& settings, const ParsedCommand& call, const 
   std::set<std::string> sharing;
   for (const Unit& it : units) {
     program += " " + it.id();
+    settings.units.push_back(it.id());
     sharing.insert(it.services.begin(), it.services.end());
   }
   if (!units.empty()) {

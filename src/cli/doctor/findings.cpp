@@ -425,14 +425,26 @@ std::vector<wire::Finding> findings_in(const Answers& answers) {
   rules::Findings found;
   // The order is that of the findings: first what stops the work of the cluster, then what a next
   // failure would make worse, then what is only untidy.
-  for (const auto rule :
-       {rules::find_two_geese, rules::find_no_goose, rules::find_undone_work,
-        rules::find_lost_names, rules::find_broken_services, rules::find_unreachable_services,
-        rules::find_other_services, rules::find_address_trouble, rules::find_outsiders,
-        rules::find_old_copies, rules::find_silent, rules::find_other_secrets,
-        rules::find_disagreements, rules::find_cut_links, rules::find_unhealthy,
-        rules::find_unhealthy_names, rules::find_no_successor, rules::find_names_without_failover,
-        rules::find_risks}) {
+  for (const auto rule : {rules::find_double_use,
+                          rules::find_two_geese,
+                          rules::find_no_goose,
+                          rules::find_undone_work,
+                          rules::find_lost_names,
+                          rules::find_broken_services,
+                          rules::find_unreachable_services,
+                          rules::find_other_services,
+                          rules::find_address_trouble,
+                          rules::find_outsiders,
+                          rules::find_old_copies,
+                          rules::find_silent,
+                          rules::find_other_secrets,
+                          rules::find_disagreements,
+                          rules::find_cut_links,
+                          rules::find_unhealthy,
+                          rules::find_unhealthy_names,
+                          rules::find_no_successor,
+                          rules::find_names_without_failover,
+                          rules::find_risks}) {
     rule(it, found);
   }
   return std::move(found).all();

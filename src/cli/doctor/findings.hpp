@@ -94,6 +94,8 @@ struct Evidence {
 /// Finds nodes whose secret differs from that of the others.
 void find_other_secrets(const Evidence& it, Findings& found);
 
+/// Finds a systemd unit or a virtual IP that two active services are using.
+void find_double_use(const Evidence& it, Findings& found);
 /// Finds names that no machine has.
 void find_lost_names(const Evidence& it, Findings& found);
 /// Finds services that a machine has, but that do not run there, and runners that have failed.

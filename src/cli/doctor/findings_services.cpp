@@ -4,6 +4,7 @@
 #include <iterator>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,9 +40,7 @@ Reported usual_of(const std::vector<Reported>& runners, auto part) {
     const auto is_alike = [&](const Reported& other) {
       return part(other.second->job) == part(it.second->job);
     };
-    const names::ServiceState state = it.second->state;
-    return std::pair{std::ranges::count_if(runners, is_alike),
-                     state == names::ServiceState::running || is_down(state)};
+    return std::pair{std::ranges::count_if(runners, is_alike), is_active(it.second->state)};
   });
 }
 
@@ -105,24 +104,72 @@ void find_ignored_delay(const Evidence& it, const std::string& name, Findings& f
   }
 }
 
+/// A unit or a virtual IP that two services use.
+struct Overlap {
+  std::string resource;  ///< One of wire::resources_of().
+  Reported first, second;
+
+  [[nodiscard]] bool is_in_use_twice() const {
+    return is_active(first.second->state) && is_active(second.second->state);
+  }
+};
+
+/// What the two runners have in common. An older runner reports only a hash of its units, and the
+/// other service files on its machine that name them.
+Marks in_common(const wire::RunnerStatus& one, const wire::RunnerStatus& other) {
+  Marks common = wire::resources_of(one);
+  const Marks theirs = wire::resources_of(other);
+  std::erase_if(common, [&](const auto& it) { return std::ranges::count(theirs, it) == 0; });
+  if (!one.units.empty() && !other.units.empty()) return common;
+  const auto shares = [](const auto& a, const auto& b) {
+    return std::ranges::count(a.job, "shares=" + b.name) > 0;
+  };
+  const Marks hash = wire::values_in(one.job, "unit");
+  if (shares(one, other) || shares(other, one) ||
+      (!hash.empty() && hash == wire::values_in(other.job, "unit"))) {
+    common.emplace_back("same systemd unit");
+  }
+  return common;
+}
+
 /// A runner refuses a unit that another runner on its machine has, but cannot see other machines.
-void find_shared_units(const Evidence& it, Findings& found) {
-  const auto services = with_settings(it.members);
-  for (const auto& [name, runners] : services) {
-    for (const auto& [node, runner] : runners) {
-      for (const std::string& other : wire::values_in(runner->job, "shares")) {
-        if (!services.contains(other)) continue;
-        found.add("name_differs", node->address,
-                  fmt::format("uses the same systemd unit for services {} and {}, so the unit "
-                              "might run on two machines at the same time",
-                              name, other),
-                  file_of(it, *node, name));
+/// Each service is represented by its active runner, if it has one, and by each different spare.
+std::vector<Overlap> overlaps_in(const Members& members) {
+  std::vector<Reported> all;
+  for (auto& [name, runners] : with_settings(members)) {
+    std::ranges::partition(runners, [](const auto& it) { return is_active(it.second->state); });
+    std::set<Marks> known;
+    std::ranges::copy_if(runners, std::back_inserter(all),
+                         [&](const auto& it) { return known.insert(it.second->job).second; });
+  }
+  std::vector<Overlap> overlaps;
+  std::set<Marks> known;
+  for (auto first = all.begin(); first != all.end(); ++first) {
+    for (const Reported& second : std::span{std::next(first), all.end()}) {
+      const std::string &name = first->second->name, &other = second.second->name;
+      if (name == other) continue;
+      for (const std::string& it : in_common(*first->second, *second.second)) {
+        if (known.insert({it, name, other}).second) overlaps.push_back({it, *first, second});
       }
     }
   }
+  return overlaps;
 }
 
 }  // namespace
+
+void find_double_use(const Evidence& it, Findings& found) {
+  for (const Overlap& overlap : overlaps_in(it.members)) {
+    if (!overlap.is_in_use_twice()) continue;
+    found.add(
+        "name_twice", overlap.first.first->address,
+        fmt::format("is using the {} for service {} while {} is using it for service {}; stop the "
+                    "runners of one of the two services on all machines",
+                    overlap.resource, overlap.first.second->name, overlap.second.first->address,
+                    overlap.second.second->name),
+        {});
+  }
+}
 
 void find_broken_services(const Evidence& it, Findings& found) {
   using enum names::ServiceState;
@@ -186,20 +233,18 @@ void find_other_services(const Evidence& it, Findings& found) {
                 file_of(it, *member, name));
     }
   }
-  find_shared_units(it, found);
-  std::map<std::string, std::string> owners;  // the first service of each address
+  for (const Overlap& overlap : overlaps_in(it.members)) {
+    if (overlap.is_in_use_twice()) continue;
+    const auto& [node, runner] = overlap.second;
+    found.add(
+        "name_differs", node->address,
+        fmt::format("uses the {} for both {} and {}, so two machines might use it at the same time",
+                    overlap.resource, overlap.first.second->name, runner->name),
+        file_of(it, *node, runner->name));
+  }
   for (const auto& [name, runners] : with_settings(it.members)) {
     const auto [usual_node, usual] = usual_of(runners, wire::identity_in);
     if (!wire::values_in(usual->job, "delay").empty()) find_ignored_delay(it, name, found);
-    for (const std::string& address : wire::values_in(usual->job, "vip")) {
-      const auto [owner, is_first] = owners.try_emplace(address, name);
-      if (is_first) continue;
-      found.add("name_differs", usual_node->address,
-                fmt::format("uses the virtual IP {} for both {} and {}, so two machines might hold "
-                            "it at the same time",
-                            address, owner->second, name),
-                file_of(it, *usual_node, name));
-    }
     for (const auto& [node, runner] : runners) {
       if (wire::identity_in(runner->job) == wire::identity_in(usual->job)) continue;
       found.add(

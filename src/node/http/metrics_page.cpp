@@ -157,7 +157,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   };
   const auto is_here = [&](const auto& it) { return turn_here(agent, it.name, now) != nullptr; };
   each(wire::name_is_goose, is_here);
-  each(wire::name_healthy, [&](const auto& it) { return !exchange.is_ill(it.name, it.state); });
+  each(wire::name_healthy, [&](const auto& it) { return !exchange.is_ill(it); });
   each(wire::name_running, [&](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == running && is_here(it)};
   });

@@ -128,4 +128,24 @@ void NameFinder::describe_holder(const std::string& name,
   });
 }
 
+void NameFinder::find_conflict(wire::RunnerStatus runner,
+                               std::function<void(std::string)> on_found) {
+  std::vector<std::string> own = wire::resources_of(runner);
+  if (own.empty()) return;
+  ask_goose([name = std::move(runner.name), own = std::move(own),
+             on_found = std::move(on_found)](const Names& names) {
+    if (!names) return;
+    for (const wire::SharedName& other : *names) {
+      if (other.name == name || !other.goose) continue;
+      const auto shared =
+          std::ranges::find_first_of(own, wire::resources_of(other.units, other.vips));
+      if (shared == own.end()) continue;
+      return on_found("the " + *shared + " is in use twice, because service " + other.name +
+                      " also has it and is active on " +
+                      other.goose->address.value_or("another machine") +
+                      "; stop the runners of one of the two services on all machines");
+    }
+  });
+}
+
 }  // namespace duckduckgoose::node

@@ -35,6 +35,9 @@ class NameFinder {
   /// is not called if too many callers wait already.
   void describe_holder(const std::string& name,
                        std::function<void(names::RunnerResponse)> on_found);
+  /// Calls `on_found` with a sentence if another active service has one of this runner's systemd
+  /// units or virtual IPs.
+  void find_conflict(wire::RunnerStatus runner, std::function<void(std::string)> on_found);
 
  private:
   void ask_goose(OnNames on_names);

@@ -54,7 +54,8 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                       units_.poll_soon();
                       update_soon();
                     },
-                .on_report = [this] { sync_.changed(); }}},
+                .on_report = [this] { sync_.changed(); },
+                .on_active = std::bind_front(&NameExchange::check_for_conflict, this)}},
       sync_{context, engine, peers, [this] { return runners_here(); }},
       units_{context,
              {.is_attached = std::bind_front(&NameExchange::is_attached, this),
@@ -83,6 +84,15 @@ void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& re
     response.number = number;
     response.disabled = is_disabled(name);
     runners_.send(runner, response);
+  });
+}
+
+/// A runner cannot see other machines, so it is told if its unit or virtual IP is already in use.
+void NameExchange::check_for_conflict(names::RunnerId runner) {
+  auto status = runner_here(runners_.name_of(runner));
+  if (!status) return;
+  listener_.find_conflict(std::move(status->status), [this, runner](std::string conflict) {
+    runners_.send(runner, names::RunnerResponse{.conflict = std::move(conflict)});
   });
 }
 
@@ -121,7 +131,8 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
                       .job = std::move(report.job),
                       .unready = report.unready,
                       .unhealthy_token = report.unhealthy_token,
-                      .delay = first.delay},
+                      .delay = first.delay,
+                      .units = std::move(report.units)},
                      runners_.state_since(first.id)};
   runner.status.stop_failed = report.on_duck_failure.has_value();
   if (report.state == waiting && context_.directory.is_cordoned()) {

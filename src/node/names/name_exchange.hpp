@@ -35,6 +35,9 @@ class NameExchange {
     std::function<void(const std::string& name,
                        std::function<void(names::RunnerResponse)> on_found)>
         find;
+    /// See NameFinder::find_conflict().
+    std::function<void(wire::RunnerStatus runner, std::function<void(std::string)> on_found)>
+        find_conflict;
   };
   NameExchange(const Context& context, Engine& engine, Peers& peers, Listener listener);
   NameExchange(const NameExchange&) = delete;
@@ -138,6 +141,7 @@ class NameExchange {
   [[nodiscard]] bool update_agent(Instant now, std::optional<Instant>& wake_at);
   [[nodiscard]] bool update_allocator(Instant now, std::optional<Instant>& wake_at);
   void renew_version();
+  void check_for_conflict(names::RunnerId runner);
   void answer(names::RunnerId runner, const names::RunnerRequest& request);
 
   const Context& context_;

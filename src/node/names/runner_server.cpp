@@ -120,7 +120,12 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   }
   if (hello != nullptr) return greet(from, *hello);
   Connection& runner = connections_.at(from);
-  if (report != nullptr) return set_report(runner, *report);
+  if (report != nullptr) {
+    const bool begins = is_active(report->state) && !is_active(runner.report.state);
+    set_report(runner, *report);
+    if (begins) listener_.on_active(from);
+    return;
+  }
   if (request == nullptr) return;
   runner.is_clean = request->is == names::ClaimState::waits || runner.report.unready;
   runner.frees_vip = runner.frees_vip || request->frees_vip;

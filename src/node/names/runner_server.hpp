@@ -36,6 +36,7 @@ class RunnerServer {
     /// A runner that on_attach has accepted is gone.
     std::function<void(names::RunnerId)> on_leave;
     std::function<void()> on_report;  ///< The result of report_of() has changed for some runner.
+    std::function<void(names::RunnerId)> on_active;  ///< The runner has begun to run its service.
   };
 
   /// `me` is the id of this node. If the server cannot listen at any socket path, it logs why, and

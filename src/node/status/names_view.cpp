@@ -93,6 +93,7 @@ void add_machines(const StatusInputs& facts, wire::SharedName& shown,
         status.state == ServiceState::failed || status.state == ServiceState::stopped;
     if (is_held && id == shown.goose->id) {
       show_state(shown, status);
+      shown.units = status.units;
       shown.state_ms = shown.state == status.state ? ms_of(now - runner.since) : 0;
       if (!is_gone) machine.state = *shown.state;
     } else if (std::ranges::binary_search(waiting, id)) {

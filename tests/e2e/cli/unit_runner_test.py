@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import shlex
+import socket
 
 from tests.e2e.cli import unit_test
 from tests.e2e.cli.unit_test import LOADED, RUN, ask_guard
@@ -150,7 +151,24 @@ class SecondServiceFile(UnitRunnerTest):
         other = Runner(self.folder, self.goose.port)
         self.nodes.append(other)
         other.start_for("web.bak", "--", "sleep", "infinity")
-        self.until_surveyed("findings", "the same systemd unit for services web and web.bak")
+        self.until_surveyed("findings", "the same systemd unit for service web while")
+
+    def test_that_is_active_elsewhere_is_an_error_in_the_log(self) -> None:
+        other = self.enterContext(socket.socket(socket.AF_UNIX))
+        other.settimeout(harness.LIMIT)
+        harness.until("the node listens", lambda: other.connect_ex(
+            f"/run/duckduckgoose/{self.goose.port}.sock") == 0)
+        lines = other.makefile("rw", buffering=1)
+        self.addCleanup(lines.close)
+        for line in ({"type": "runner", "protocol": [1, 1], "version": "0.1.0", "run": "0" * 32,
+                      "name": "old", "priority": 100, "has_vip": False},
+                     {"type": "report", "trouble": "", "state": "running", "job": ["kind=unit"],
+                      "units": ["web.service"]},
+                     {"type": "ask", "number": 1, "is": "waits"}):
+            print(json.dumps(line), file=lines)
+        harness.until("it has the name", lambda: json.loads(lines.readline())["type"] == "call")
+        print(json.dumps({"type": "ask", "number": 2, "is": "waits"}), file=lines)
+        self.assert_says(self.runs(self.goose), "level=error event=name_twice")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,57 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "answers_example.hpp"
+#include "cli/doctor/findings.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+using ::testing::StartsWith;
+
+std::vector<std::string> codes_and_texts(const Answers& answers) {
+  std::vector<std::string> texts;
+  for (const wire::Finding& it : findings_in(answers)) texts.push_back(it.code + ": " + it.what);
+  return texts;
+}
+
+wire::RunnerStatus unit_runner(std::string name, names::ServiceState state, std::string mark,
+                               std::vector<std::string> units = {}) {
+  return {.name = std::move(name),
+          .state = state,
+          .job = {"kind=unit", std::move(mark)},
+          .units = std::move(units)};
+}
+
+// The service db has been renamed to pg on a, but not yet on c.
+TEST(Findings, begin_with_a_unit_or_an_address_that_two_services_are_using) {
+  using enum names::ServiceState;
+  Answers answers = test::three_nodes();
+  answers.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
+  const auto first_with = [&](wire::RunnerStatus on_a, wire::RunnerStatus on_c) {
+    answers.nodes[0].figures.runners = {std::move(on_a)};
+    answers.nodes[2].figures.runners = {std::move(on_c)};
+    return codes_and_texts(answers).front();
+  };
+  const auto db = unit_runner("db", running, "unit=1111", {"cache.service", "postgresql.service"});
+  EXPECT_EQ(first_with(unit_runner("pg", running, "unit=2222", {"postgresql.service"}), db),
+            "name_twice: c:4001 is using the systemd unit postgresql.service for service db while "
+            "a:4001 is using it for service pg; stop the runners of one of the two services on all "
+            "machines");
+  EXPECT_THAT(first_with(unit_runner("pg", starting, "vip=10.0.0.7"),
+                         unit_runner("db", running, "vip=10.0.0.7")),
+              StartsWith("name_twice: c:4001 is using the virtual IP 10.0.0.7"));
+  EXPECT_THAT(first_with(unit_runner("pg", running, "unit=1111"), db), StartsWith("name_twice"))
+      << "an older runner";
+  EXPECT_THAT(first_with(unit_runner("pg", running, "unit=1111", {"nginx.service"}), db),
+              ::testing::Not(StartsWith("name_")))
+      << "equal hashes";
+  first_with(unit_runner("pg", waiting, "unit=2222", {"postgresql.service"}), db);
+  EXPECT_THAT(
+      codes_and_texts(answers),
+      ::testing::Contains(StartsWith(
+          "name_differs: a:4001 uses the systemd unit postgresql.service for both db and pg")));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli
