@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "name_runner.hpp"
 #include "net/dialer.hpp"
 #include "test_cluster.hpp"
 #include "wire/frame.hpp"
@@ -238,44 +239,85 @@ TEST(Strangers, cannot_claim_the_death_of_the_goose) {
   EXPECT_EQ(cluster.ask(goose, "GET", "/status?confirm=quorum").status, 200U);
 }
 
-/// Takes the place of a goose that has died, sends a duck one more heartbeat, and then asks for its
-/// vote. Returns whether that vote says when the earlier grants end.
-bool vote_reports_grants(bool is_heartbeat_outdated) {
+/// A message to the node `to` from the node that has sent `hello`.
+Message message_as(const wire::Hello& hello, TestCluster& cluster, const std::string& to,
+                   Term term) {
+  return {.cluster = *hello.cluster_id,
+          .from = hello.incarnation,
+          .to = cluster[to].id(),
+          .saves = hello.saves,
+          .term = term,
+          .stamp = *cluster.status(to).config,
+          .body = Heartbeat{.round = Round{1'000'000}, .promise = promise_default}};
+}
+
+/// Asks for a vote, and returns whether that vote says when the earlier grants end.
+bool gets_report_with_vote(Stranger& candidate, Message message) {
+  message.body = VoteRequest{.asked = message.term, .round = Round{1}, .promise = promise_default};
+  candidate.say(wire::encode(message));
+  EXPECT_TRUE(candidate.hears(R"("ballot":"granted")"));
+  return candidate.has_heard("grants_left_us");
+}
+
+/// The hello with which a stranger can take the place of this node.
+wire::Hello hello_to_replace(TestCluster& cluster, const std::string& name) {
+  wire::Hello hello = Stranger{cluster, name}.theirs();
+  hello.to.reset();
+  hello.link = 1'000;
+  return hello;
+}
+
+/// Takes the place of a goose that has died, and sends a duck one more heartbeat before the vote.
+bool vote_reports_grants(bool is_heartbeat_outdated, std::uint32_t version = 2) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   EXPECT_EQ(cluster.goose(), "a");
-  wire::Hello hello = Stranger{cluster, "a"}.theirs();
-  const Term term = *cluster.status("a").term;
+  wire::Hello hello = hello_to_replace(cluster, "a");
+  ++hello.incarnation.starts;  // Only a new process can speak another version.
+  ++hello.saves;
+  hello.protocol.max = version;
+  Message heartbeat = message_as(hello, cluster, "c", Term{100});
   cluster.kill("b");
   cluster.kill("a");
   Stranger goose{cluster, "c"};
-  hello.to.reset();
-  hello.link = 1'000;
   goose.say(wire::encode(hello));
-  const ConfigVersion current = *cluster.status("c").config;
-  Message message{.cluster = *hello.cluster_id,
-                  .from = hello.incarnation,
-                  .to = cluster["c"].id(),
-                  .saves = hello.saves,
-                  .term = term,
-                  .stamp = current,
-                  .body = Heartbeat{.round = Round{1'000'000}, .promise = promise_default}};
-  if (is_heartbeat_outdated) --message.stamp.version;
-  goose.say(wire::encode(message));
+  if (is_heartbeat_outdated) --heartbeat.stamp.version;
+  goose.say(wire::encode(heartbeat));
   EXPECT_TRUE(goose.hears(R"("round":1000000)"));
   cluster.run_for(2 * promise_default);
-  message.stamp = current;
-  message.term = Term{1'000};
-  message.body = VoteRequest{.asked = message.term, .round = Round{1}, .promise = promise_default};
-  goose.say(wire::encode(message));
-  EXPECT_TRUE(goose.hears(R"("ballot":"granted")"));
-  return goose.has_heard("grants_left_us");
+  return gets_report_with_vote(goose, message_as(hello, cluster, "c", Term{1'000}));
 }
 
 // docs/protocol.md, rule N15.
 TEST(Strangers, get_no_report_on_grants_after_an_outdated_heartbeat) {
   EXPECT_TRUE(vote_reports_grants(false));
   EXPECT_FALSE(vote_reports_grants(true));
+}
+
+// A goose of version 1 does not limit its grants, and cannot say so.
+TEST(Strangers, get_no_report_on_grants_after_a_heartbeat_of_an_older_goose) {
+  EXPECT_FALSE(vote_reports_grants(false, 1));
+}
+
+/// The goose a loses its voters, and then votes for b. True: its vote says when its grants end.
+bool former_goose_reports_grants(bool has_unguarded_vip) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  const NameRunner runner{cluster, "a", "web", {.has_vip = has_unguarded_vip}};
+  EXPECT_TRUE(cluster.until([&] { return runner.has_name(); }));
+  cluster.run_for(10s);
+  const wire::Hello hello = hello_to_replace(cluster, "b");
+  cluster.kill("b");
+  cluster.kill("c");
+  cluster.run_for(3 * promise_default);
+  Stranger candidate{cluster, "a"};
+  candidate.say(wire::encode(hello));
+  return gets_report_with_vote(candidate, message_as(hello, cluster, "a", Term{1'000}));
+}
+
+TEST(Strangers, get_no_report_on_grants_from_a_former_goose_that_was_cautious) {
+  EXPECT_TRUE(former_goose_reports_grants(false));
+  EXPECT_FALSE(former_goose_reports_grants(true));
 }
 
 // There is a highest term. If a node could raise the term by as much as it wants, there would soon
