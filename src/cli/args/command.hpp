@@ -35,8 +35,6 @@ struct ParsedCommand {
   /// The `argv` of main(). os::show_as() overwrites that memory to change the name that ps(1) shows
   /// for a child process.
   std::span<char* const> main_words{};
-  /// True for `validate`: the settings are only checked, so nothing may be started or changed.
-  bool is_dry_run = false;
 };
 
 /// An example in the help of a command.

@@ -1,8 +1,15 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <span>
+#include <string>
 #include <string_view>
+#include <variant>
+#include <vector>
+
+#include "base/types.hpp"
+#include "cli/args/cli_error.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -76,8 +83,70 @@ enum class Opt : std::uint8_t {
   count,  ///< Not an option: the number of options. It must stay last.
 };
 
-/// The description of one option. The parser, the help and the completions are made from the table
-/// of these in option.cpp.
+class Values;
+struct WorkSettings;
+
+/// Where a setting is allowed.
+enum class Scope : std::uint8_t {
+  none,     ///< It is not a setting: each command lists such options itself.
+  node,     ///< It configures a node.
+  process,  ///< It configures a node, and a service file can set it for the runner.
+  goose,    ///< It is about the goose's work, and does not apply to a service.
+  work,     ///< It is about the work of the goose or of a service.
+  run,      ///< Like `work`, but only `duckduckgoose run` has it.
+  service,  ///< Only a service has it.
+};
+
+/// The headings in the help of a node and of `run`, in their order.
+enum class Group : std::uint8_t {
+  other,
+  service,
+  cluster,
+  network,
+  election,
+  hooks,
+  checks,
+  command,
+  store,
+  general
+};
+
+/// How a value is cleaned up before it is parsed.
+enum class Syntax : std::uint8_t {
+  plain,     ///< Stray quotes and spaces are removed by wire::normalize().
+  verbatim,  ///< It is used as written, as a path or a reason is.
+  shell,     ///< It is a shell command, which is used as written and might contain a password.
+};
+
+/// Whether the machines of a service must agree on a setting: see marks_of().
+enum class Compared : std::uint8_t {
+  no,
+  yes,  ///< A default has no mark, so a runner that predates the setting does not seem to differ.
+  always,  ///< Even the default has a mark, because released runners send one.
+};
+
+/// The parser of a setting, and the field of WorkSettings that it fills.
+struct Field {
+  /// Nothing, a text, a duration, or a number: a count, a boolean or the position of a word.
+  using Value = std::variant<std::monostate, std::string, Duration, int>;
+  Expected<void> (*parse)(const Values& values, Opt opt, WorkSettings& to) = nullptr;
+  Value (*get)(const WorkSettings& from) = nullptr;
+};
+
+/// What an option means as a setting.
+struct Setting {
+  Scope scope = Scope::none;
+  Group group = Group::other;
+  Syntax syntax = Syntax::plain;
+  Field field{};  ///< Null: the setting is not in WorkSettings, or is read together with others.
+  Compared compared = Compared::no;
+  /// An invalid variable is only a warning, because older releases ignore the variable, and an
+  /// upgrade must not stop a service that sets it.
+  bool is_lenient = false;
+};
+
+/// The description of one option. The parser, the help, the completions, the service files and the
+/// comparison between machines are all driven by the table of these in option.cpp.
 struct OptionSpec {
   Opt opt{};
   std::string_view flag{};  ///< The long flag, such as "--port".
@@ -86,10 +155,12 @@ struct OptionSpec {
   std::string_view variable{};
   /// The placeholder for the value in the help, such as "PORT". Empty: the flag takes no value.
   std::string_view value{};
+  Setting setting{};
   /// The line for `-h` and shell completion, without a full stop.
   std::string_view summary{};
-  std::string_view details{};       ///< The sentences that follow the summary in `--help`, if any.
-  std::string_view default_text{};  ///< The default as the help shows it. Empty: there is none.
+  std::string_view details{};  ///< The sentences that follow the summary in `--help`, if any.
+  /// The default in words, if the field does not tell. Use default_of().
+  std::string_view default_text{};
   /// The allowed values, separated by blanks. Empty: any text is allowed.
   std::string_view words{};
   std::string_view short_flag{};  ///< The short flag, such as "-h". Empty: there is none.
@@ -100,21 +171,13 @@ struct OptionSpec {
 [[nodiscard]] std::span<const OptionSpec> all_options();
 [[nodiscard]] const OptionSpec& spec_of(Opt opt);
 
-/// The options that configure a node. Each of them also has an environment variable.
-[[nodiscard]] std::span<const Opt> node_options();
+/// The default as the help shows it. Empty: there is none.
+[[nodiscard]] std::string default_of(const OptionSpec& spec);
 
-/// The options that say what a machine does while it is the goose or has a name: virtual addresses,
-/// hooks, the health check, and their timeouts.
-[[nodiscard]] std::span<const Opt> work_options();
-/// The options that only `duckduckgoose run` has, such as --once and --elector.
-[[nodiscard]] std::span<const Opt> run_options();
-/// The options that only a service has (`run --name`), such as --ready.
-[[nodiscard]] std::span<const Opt> service_options();
-/// The options whose value is a shell command, such as --on-goose.
-[[nodiscard]] std::span<const Opt> hook_options();
-
-/// True for options whose value is used as it was written: commands, paths, reasons and names of
-/// clusters. All other values go through wire::normalize() first.
-[[nodiscard]] bool is_verbatim(Opt opt);
+/// The settings in any of these scopes, in the order of the table.
+[[nodiscard]] std::vector<Opt> settings_in(std::initializer_list<Scope> scopes);
+[[nodiscard]] inline std::vector<Opt> node_options() {
+  return settings_in({Scope::node, Scope::process});
+}
 
 }  // namespace duckduckgoose::cli

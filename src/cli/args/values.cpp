@@ -78,7 +78,7 @@ std::optional<SettingValue> Values::written(Opt opt) const {
 std::optional<SettingValue> Values::find(Opt opt) const {
   auto given = written(opt);
   if (!given || (opt == Opt::host && is_placeholder(given->text))) return std::nullopt;
-  if (!is_verbatim(opt)) given->text = wire::normalize(given->text);
+  if (spec_of(opt).setting.syntax == Syntax::plain) given->text = wire::normalize(given->text);
   return given->text.empty() && !has_flag(opt) ? std::nullopt : given;
 }
 

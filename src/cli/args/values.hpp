@@ -32,9 +32,10 @@ class Values {
 
   Values(Flags flags, Environment environment);
 
-  /// The value of an option, cleaned of stray quotes and blanks unless is_verbatim(). None: neither
-  /// the command line nor the environment gives a value. A --host with an unexpanded placeholder,
-  /// such as $(hostname), also gives none, because all nodes would otherwise have the same host.
+  /// The value of an option, cleaned of stray quotes and blanks if its Syntax is plain. None:
+  /// neither the command line nor the environment gives a value. A --host with an unexpanded
+  /// placeholder, such as $(hostname), also gives none, because all nodes would otherwise have the
+  /// same host.
   [[nodiscard]] std::optional<SettingValue> find(Opt opt) const;
   /// The value of an option exactly as it was written. None: no value was given.
   [[nodiscard]] std::optional<SettingValue> written(Opt opt) const;

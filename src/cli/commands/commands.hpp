@@ -20,7 +20,7 @@ namespace duckduckgoose::cli {
 /// the machine has it. Without CMD the file of the name says what to run.
 ///
 /// An error has exit code 2 for a bad name or an option that only applies to a node, and 78 if
-/// there is no command. The errors of job_in() are passed on.
+/// there is no command. The errors of read_work() are passed on.
 [[nodiscard]] Expected<int> run_name(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_validate(const ParsedCommand& call);
 /// Runs a hidden command, which only other programs call:
@@ -81,16 +81,12 @@ namespace duckduckgoose::cli {
 /// machine than the requested one. It is 75 if the user's command has not stopped in time.
 [[nodiscard]] Expected<int> run_handover_of_record(const ParsedCommand& call);
 
-// The parts of `validate`. Each takes a ParsedCommand::is_dry_run, and returns the first error that
-// would stop the start, or else the warnings.
+// A part of `validate`.
 
-struct NameFile;
-/// Checks the service `name` with this file. The result omits the file's own warnings.
-[[nodiscard]] Expected<std::vector<std::string>> check_service(const ParsedCommand& call,
-                                                               const std::string& name,
-                                                               const NameFile& file);
-/// Checks the settings of a node.
-[[nodiscard]] Expected<std::vector<std::string>> check_node(const ParsedCommand& call);
+struct Machine;
+/// Returns the first error that would keep the node from starting, or else its warnings.
+[[nodiscard]] Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
+                                                            const Machine& machine);
 
 // A part of `history`.
 

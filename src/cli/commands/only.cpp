@@ -353,7 +353,9 @@ Expected<int> run_only(const ParsedCommand& call) {
   if (!is_held) return std::unexpected(is_held.error());
   if (!*is_held) return refuse(*on_duck, {});
 
-  auto containment = containment_in(call);
+  const auto level = call.values.word(Opt::contain);
+  if (!level) return std::unexpected(level.error());
+  auto containment = choose_containment(os::parse_level(level->value_or("")));
   if (!containment) return std::unexpected(containment.error());
   os::adopt_orphans();
   std::signal(SIGCHLD, SIG_DFL);

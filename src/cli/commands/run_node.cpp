@@ -8,6 +8,7 @@
 #include "cli/args/terminal.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/service_config.hpp"
 #include "cli/config/elector_store.hpp"
 #include "cli/config/ignored_settings.hpp"
 #include "cli/config/job.hpp"
@@ -60,7 +61,7 @@ Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const 
 /// Refuses the options of a service. If they were ignored, the user would rely on a delay or a
 /// check that the goose's own command does not have.
 Expected<void> check_no_service_options(const ParsedCommand& call) {
-  for (const Opt opt : service_options()) {
+  for (const Opt opt : settings_in({Scope::service})) {
     const auto given = call.values.find(opt);
     if (!given) continue;
     const bool is_flag = call.values.has_flag(opt);
@@ -111,10 +112,12 @@ Expected<void> check_membership(const node::Settings& settings) {
 
 }  // namespace
 
-Expected<std::vector<std::string>> check_node(const ParsedCommand& call) {
+Expected<std::vector<std::string>> check_node(const ParsedCommand& call, const Machine& machine) {
   auto settings = settings_without_job(call);
   if (!settings) return std::unexpected(settings.error());
-  if (auto can = put(job_in(call), settings->job); !can) return std::unexpected(can.error());
+  const auto work = read_work(call, machine);
+  if (!work) return std::unexpected(work.error());
+  if (wants_job(call)) settings->job = static_cast<const supervise::JobSettings&>(*work);
   if (auto can = node::check(*settings); !can) return refused(can.error());
   if (auto can = node::read_secret(*settings); !can) return refused(can.error());
   if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
@@ -128,13 +131,15 @@ Expected<int> run_node(const ParsedCommand& call) {
   auto settings = settings_without_job(call);
   if (!settings) return std::unexpected(settings.error());
   const bool has_no_keeper = *call.values.is_on(Opt::no_keeper);
-  // The hook's process must start before job_in() chooses a containment.
+  const auto work = read_work(call, local_machine());
+  if (!work) return std::unexpected(work.error());
   const auto on_change = start_change_hook(call, settings->log);
   if (!on_change) return std::unexpected(on_change.error());
   settings->on_change = *on_change;
-  auto job = job_in(call);
-  if (!job) return std::unexpected(job.error());
-  settings->job = *std::move(job);
+  if (wants_job(call)) {
+    if (auto can = put(prepare_job(*work), settings->job); !can)
+      return std::unexpected(can.error());
+  }
   settings->port_of_runner = [usual = port_of_service()](const std::string& name) {
     const bool is_readable = access((std::string{names_folder} + "/" + name).c_str(), R_OK) == 0;
     return is_readable ? port_in_file(name, usual) : std::nullopt;

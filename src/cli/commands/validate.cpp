@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <iterator>
+#include <map>
 #include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "cli/commands/service_config.hpp"
 #include "cli/config/ignored_settings.hpp"
-#include "cli/config/name_file.hpp"
+#include "cli/systemd/unit_notes.hpp"
 #include "names/messages.hpp"
 #include "os/text_file.hpp"
 
@@ -30,7 +33,7 @@ class Validator {
     const Environment environment =
         Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}.changed(
             {}, variables_);
-    const ParsedCommand call{.command = node_, .values = {{}, environment}, .is_dry_run = true};
+    const ParsedCommand call{.command = node_, .values = {{}, environment}};
     warn(path, ignored_settings(call.values));
     // A machine whose services use an external store needs no node.
     const bool has_node = std::ranges::any_of(node_options(), [this](Opt it) {
@@ -38,7 +41,7 @@ class Validator {
              variables_.contains(spec_of(it).variable);
     });
     if (has_node || !variables_.contains(spec_of(Opt::elector).variable)) {
-      auto checked = check_node(call);
+      auto checked = check_node(call, machine_);
       // The package installs this file with all settings commented out.
       if (!checked && variables_.empty()) checked = Warnings{checked.error().message};
       return report(path, checked);
@@ -56,17 +59,7 @@ class Validator {
     if (name.empty() && std::filesystem::equivalent(whole.parent_path(), names_folder, ignored)) {
       name = whole.filename();
     }
-    Values::Flags flags{{Opt::name, name.empty() ? "NAME" : name}};
-    if (!name.empty()) {
-      const bool is_warm = file->settings.contains(spec_of(Opt::warm).variable);
-      const auto can = check_name(name, is_warm ? Capitals::taken : Capitals::refused);
-      if (!can) return report(path, std::unexpected(can.error()));
-    } else if (file->external_store.place.starts_with("kubernetes:")) {
-      flags.clear();  // The name must be that of the Lease, so no placeholder would pass.
-    }
-    const ParsedCommand call{
-        .command = runner_, .values = {flags, Environment{variables_}}, .is_dry_run = true};
-    auto checked = check_service(call, name.empty() ? "NAME" : name, *file);
+    auto checked = check_service(*file, name);
     if (!checked && variables_.contains(checked.error().setting) &&
         !file->settings.contains(checked.error().setting)) {
       checked.error().message += " (inherited from " + std::string{settings_file} + ")";
@@ -98,6 +91,38 @@ class Validator {
   [[nodiscard]] bool has_errors() const { return has_errors_; }
 
  private:
+  Expected<Warnings> check_service(const NameFile& file, const std::string& name) const {
+    Machine machine = machine_;
+    machine.read_file = [&file](const std::string& /*service*/) { return file; };
+    Values::Flags flags{{Opt::name, name.empty() ? "name" : name}};
+    if (name.empty()) {
+      // The file might replace any of the installed ones, so it cannot be compared with them.
+      machine.service_files = [] { return std::map<std::string, std::string>{}; };
+      machine.has_runner = [](const std::string& /*service*/) { return false; };
+      // The name must be that of the Lease, so no placeholder would pass.
+      if (file.external_store.place.starts_with("kubernetes:")) flags.clear();
+    }
+    ServiceConfig config;
+    const ParsedCommand call{.command = runner_, .values = {flags, Environment{variables_}}};
+    if (auto can = read_service(call, machine, config); !can) return std::unexpected(can.error());
+    // The runner finds these notes in the background, because they need many calls to systemd.
+    Warnings warnings;
+    for (const UnitProperties& it : config.units.states) {
+      std::ranges::copy(notes_on_dependencies(it, machine.units).value_or(Warnings{}),
+                        std::back_inserter(warnings));
+    }
+    std::ranges::copy(config.work.warnings, std::back_inserter(warnings));
+    return warnings;
+  }
+
+  /// The packaged units get their privileges from systemd, so the caller's do not matter.
+  static Machine privileged_machine() {
+    Machine machine = local_machine();
+    machine.is_root = true;
+    machine.check_address = os::check_address_is_free;
+    return machine;
+  }
+
   static std::string with_path(const std::string& path, const std::string& message) {
     const bool has_path = message.starts_with(path) || message.contains(" of " + path);
     return has_path ? message : path + ": " + message;
@@ -116,6 +141,7 @@ class Validator {
     has_errors_ = true;
   }
 
+  Machine machine_ = privileged_machine();
   Command node_{};
   Command runner_{.name = "run", .takes_program = true, .options = {Opt::probe_port}};
   std::expected<os::TextFile, int> defaults_ =

@@ -8,8 +8,6 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
-#include "cli/config/check_options.hpp"
-#include "names/messages.hpp"
 #include "os/vip/address_guard.hpp"
 #include "store/fresh.hpp"
 #include "wire/address.hpp"
@@ -18,16 +16,6 @@
 
 namespace duckduckgoose::cli {
 namespace {
-
-std::string text_of(const Values& values, Opt opt) {
-  const auto given = values.find(opt);
-  return given ? given->text : std::string{};
-}
-
-supervise::OnExit on_exit_of(std::string_view word) {
-  if (word == "handover") return supervise::OnExit::handover;
-  return word == "stop" ? supervise::OnExit::stop : supervise::OnExit::restart;
-}
 
 /// The most addresses in --vip. There is a limit because each node sends them to all others.
 constexpr std::size_t addresses_max = 16;
@@ -45,8 +33,8 @@ Expected<void> check_join(const Values& values, const os::VirtualAddress& addres
                               "use the nodes' permanent addresses");
 }
 
-Expected<std::vector<os::VirtualAddress>> virtual_addresses(const ParsedCommand& call) {
-  const Values& values = call.values;
+Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values,
+                                                            const Machine& machine) {
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
   if (words->size() > addresses_max) {
@@ -68,34 +56,31 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const ParsedCommand&
       return std::unexpected(
           CliError{code, fmt::format("{} {}: {}", given.source, word, why), given.source});
     };
-    const auto check = call.is_dry_run ? os::check_address_is_free : os::check_virtual_address;
-    if (const auto can = check(*address); !can) {
+    if (const auto can = machine.check_address(*address); !can) {
       return refuse_address(exit_code::configuration, can.error());
     }
     // While the machine boots, the interface may still be missing. With this exit code the service
     // manager tries again.
-    if (!os::has_interface(*address)) {
+    if (!machine.has_interface(*address)) {
       return refuse_address(exit_code::try_again,
                             "this machine has no interface named " + address->interface);
     }
-    address->is_guarded = !call.is_dry_run && os::AddressGuard::works_for(*address);
     addresses.push_back(*std::move(address));
   }
   return addresses;
 }
 
-void signal_only_first_process(supervise::JobSettings& settings) {
-  settings.programs.kill_mode = os::KillMode::mixed;
-  if (!os::stays_in_shell(settings.programs.command)) return;
+void warn_of_signal_to_shell(WorkSettings& settings) {
+  const os::Job& job = settings.programs;
+  if (job.kill_mode != os::KillMode::mixed || !os::stays_in_shell(job.command)) return;
   settings.warnings.emplace_back(
       "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell that runs the command, so the "
       "programs it started are killed without a clean shutdown; put `exec` before the last "
       "program, as in CMD=cd /srv && exec celery worker");
 }
 
-/// Sets up the command for --warm, or says why that is not possible.
-Expected<void> make_warm(supervise::JobSettings& settings, const Values& values) {
-  os::Job& job = settings.programs;
+Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
+  const os::Job& job = settings.programs;
   const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
   if (!settings.has_command()) {
     return refused("requires a command; add one after --");
@@ -112,29 +97,10 @@ Expected<void> make_warm(supervise::JobSettings& settings, const Values& values)
   if (settings.once || settings.on_exit != supervise::OnExit::restart) {
     return refused("always restarts the command, so it cannot be used with --once or --on-exit");
   }
-  if (values.word(Opt::contain) == "pidns") {
+  if (settings.contain == os::Level::pidns) {
     return refused("cannot be used with --contain pidns, which hides the command from the hooks");
   }
-  if (job.on_goose.empty()) {  // the command uses the library
-    // These hooks are simple commands, so they also run in an image without a shell.
-    job.on_goose = shell_word(own_program()) + " turn begin";
-    job.on_duck = shell_word(own_program()) + " turn end";
-  }
-  job.warm = settings.stop_timeout;
   return {};
-}
-
-Expected<Duration> takeover_delay_in(const Values& values) {
-  const auto delay = values.duration(Opt::takeover_delay);
-  if (!delay) return std::unexpected(delay.error());
-  if (delay->value_or(Duration{0}) == Duration{0}) return Duration{0};
-  const SettingValue given = *values.find(Opt::takeover_delay);
-  if (**delay > names::delay_max) return refuse_value(given, "the maximum takeover delay is 5m");
-  if (!values.find(Opt::elector)) return **delay;
-  return bad_value(
-      given,
-      "a takeover delay is not supported with an external store; set DUCK_GRACE (--grace) to the "
-      "time the service needs to stop, and DUCK_LEASE to at least twice that");
 }
 
 }  // namespace
@@ -145,80 +111,81 @@ Expected<void> check_program(const std::string& word) {
   return refuse(can.error().exit_code, std::move(can.error().message));
 }
 
-Expected<os::Containment> containment_in(const ParsedCommand& call) {
-  const auto word = call.values.word(Opt::contain);
-  if (!word) return std::unexpected(word.error());
-  auto wanted = *word ? os::parse_level(**word) : std::nullopt;
-  if (call.is_dry_run) wanted = os::Level::sweep;  // The other levels create something.
+Expected<os::Containment> choose_containment(std::optional<os::Level> wanted) {
   const auto run_id = store::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto containment = os::Containment::choose(wanted, wire::hex_text(*run_id));
   if (containment) return *std::move(containment);
-  if (!wanted || call.is_dry_run)
-    return refuse(exit_code::configuration, std::move(containment.error()));
+  if (!wanted) return refuse(exit_code::configuration, std::move(containment.error()));
   return refuse(
       exit_code::configuration,
       "cannot use --contain {} on this machine: {}; choose another method or omit --contain",
-      **word, containment.error());
+      os::to_text(*wanted), containment.error());
 }
 
 bool wants_job(const ParsedCommand& call) {
-  const auto is_given = [&call](Opt opt) { return !text_of(call.values, opt).empty(); };
+  const auto is_given = [&call](Opt opt) {
+    return !call.values.find(opt).value_or(SettingValue{}).text.empty();
+  };
   return !call.program.empty() || is_given(Opt::vip) || is_given(Opt::on_goose) ||
          is_given(Opt::on_duck) || is_given(Opt::health) || is_given(Opt::takeover_delay);
 }
 
-Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call) {
+Expected<WorkSettings> read_fields(const Values& values) {
+  WorkSettings work;
+  for (const OptionSpec& it : all_options()) {
+    if (it.setting.field.parse == nullptr || !values.find(it.opt)) continue;
+    const auto parsed = it.setting.field.parse(values, it.opt, work);
+    if (parsed) continue;
+    if (!it.setting.is_lenient || values.has_flag(it.opt)) return std::unexpected(parsed.error());
+    work.warnings.push_back(parsed.error().message + "; using " + default_of(it));
+  }
+  return work;
+}
+
+Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machine) {
   const Values& values = call.values;
-  std::optional<std::string> on_exit, contain, kill_mode;
-  std::optional<Duration> grace, stop_timeout, start_timeout;
-  CheckOptions checks;
-  bool once = false;
-  bool is_warm = false;
+  auto work = read_fields(values);
+  if (!work) return work;
+  if (work->takeover_delay > Duration{0} && values.find(Opt::elector)) {
+    return bad_value(
+        *values.find(Opt::takeover_delay),
+        "a takeover delay is not supported with an external store; set DUCK_GRACE (--grace) to the "
+        "time the service needs to stop, and DUCK_LEASE to at least twice that");
+  }
+  work->programs.command = call.program;
+  work->once = work->once && work->has_command();
+  work->is_warm = work->is_warm && wants_job(call);
   for (const auto& done :
-       {put(values.word(Opt::on_exit), on_exit), put(values.is_on(Opt::once), once),
-        put(values.is_on(Opt::warm), is_warm), put(values.duration(Opt::grace), grace),
-        put(values.duration(Opt::stop_timeout), stop_timeout),
-        put(values.duration(Opt::start_timeout), start_timeout),
-        put(check_options_in(values), checks), put(values.word(Opt::kill_mode), kill_mode),
-        put(values.word(Opt::contain), contain)}) {
+       {work->has_command() ? check_program(call.program.front()) : Expected<void>{},
+        put(virtual_addresses(values, machine), work->programs.addresses),
+        // Unlike the other levels, this one is chosen without creating anything.
+        work->contain == os::Level::pid1
+            ? put(choose_containment(work->contain), work->programs.containment)
+            : Expected<void>{},
+        work->is_warm ? check_warm(*work, values) : Expected<void>{}}) {
     if (!done) return std::unexpected(done.error());
   }
-  const auto delay = takeover_delay_in(values);
-  if (!delay) return std::unexpected(delay.error());
-  if (!wants_job(call)) return std::nullopt;
-  if (!call.program.empty()) {
-    if (auto can = check_program(call.program.front()); !can) return std::unexpected(can.error());
-  }
-  const auto addresses = virtual_addresses(call);
-  if (!addresses) return std::unexpected(addresses.error());
-  const auto containment = containment_in(call);
-  if (!containment) return std::unexpected(containment.error());
-  supervise::JobSettings settings{.programs = {.command = call.program,
-                                               .on_goose = text_of(values, Opt::on_goose),
-                                               .on_duck = text_of(values, Opt::on_duck),
-                                               .health = checks.health,
-                                               .addresses = *addresses,
-                                               .containment = *containment},
-                                  .on_exit = on_exit_of(on_exit.value_or("")),
-                                  .once = once && !call.program.empty(),
-                                  .grace = grace,
-                                  .health_timeout = checks.timeout,
-                                  .health_interval = checks.interval,
-                                  .health_retries = checks.retries,
-                                  .takeover_delay = *delay,
-                                  .warnings = checks.warnings};
-  if (stop_timeout) settings.stop_timeout = *stop_timeout;
-  if (start_timeout) settings.start_timeout = *start_timeout;
-  if (!checks.health.empty()) {
-    settings.programs.health_output = std::make_shared<os::OutputPipe>();
-    if (!settings.programs.health_output->open()) {
-      return refuse(exit_code::system, os::last_error("pipe"));
-    }
-  }
-  if (kill_mode == "mixed") signal_only_first_process(settings);
-  if (const auto can = is_warm ? make_warm(settings, values) : Expected<void>{}; !can) {
+  warn_of_signal_to_shell(*work);
+  return work;
+}
+
+Expected<supervise::JobSettings> prepare_job(const WorkSettings& work) {
+  supervise::JobSettings settings{static_cast<const supervise::JobSettings&>(work)};
+  os::Job& job = settings.programs;
+  for (os::VirtualAddress& it : job.addresses) it.is_guarded = os::AddressGuard::works_for(it);
+  if (auto can = put(choose_containment(work.contain), job.containment); !can) {
     return std::unexpected(can.error());
+  }
+  if (!job.health.empty()) {
+    job.health_output = std::make_shared<os::OutputPipe>();
+    if (!job.health_output->open()) return refuse(exit_code::system, os::last_error("pipe"));
+  }
+  if (work.is_warm) job.warm = work.stop_timeout;
+  if (work.uses_library()) {
+    // These hooks are simple commands, so they also run in an image without a shell.
+    job.on_goose = shell_word(own_program()) + " turn begin";
+    job.on_duck = shell_word(own_program()) + " turn end";
   }
   return settings;
 }

@@ -1,20 +1,27 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
-#include "cli/args/cli_error.hpp"
 #include "cli/args/command.hpp"
-#include "supervise/supervisor/job_settings.hpp"
+#include "cli/args/work_settings.hpp"
+#include "cli/config/machine.hpp"
 
 namespace duckduckgoose::cli {
 
-/// Reads the job from the command line and the environment: the command, hooks, health check and
-/// virtual addresses. None: there is no job. Invalid option values are refused even without a job.
-/// An error has exit code 126 or 127 as in a shell, 2 for an invalid value, and 78 if the requested
-/// --contain is not possible on this machine.
-[[nodiscard]] Expected<std::optional<supervise::JobSettings>> job_in(const ParsedCommand& call);
+/// Parses each setting that has a field in the table of options. An error has exit code 2.
+[[nodiscard]] Expected<WorkSettings> read_fields(const Values& values);
 
-/// True if `call` has a command, --vip, --on-goose, --on-duck or --health.
+/// Reads the command, the hooks, the checks and the virtual IPs, and starts nothing. An error has
+/// exit code 126 or 127 as in a shell, 2 for an invalid value, and 75 or 78 for a virtual IP that
+/// this machine cannot have.
+[[nodiscard]] Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machine);
+
+/// Creates what the work needs at run time, such as its containment. Start all helper processes
+/// first, because the containment would kill them.
+[[nodiscard]] Expected<supervise::JobSettings> prepare_job(const WorkSettings& work);
+
+/// True if `call` has a command, --vip, --on-goose, --on-duck, --health or --takeover-delay.
 [[nodiscard]] bool wants_job(const ParsedCommand& call);
 
 /// Refuses a program that could not be started now, with the exit codes of a shell: 126 if it is
@@ -22,9 +29,9 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<void> check_program(const std::string& word);
 
 /// Chooses the containment: the mechanism by which all processes of a command are found and killed.
-/// It is the one that --contain asks for, or else the best available. The error has exit code 78 if
+/// It is the `wanted` one, or else the best available. The error has exit code 78 if
 /// this machine does not support the requested one.
-[[nodiscard]] Expected<os::Containment> containment_in(const ParsedCommand& call);
+[[nodiscard]] Expected<os::Containment> choose_containment(std::optional<os::Level> wanted);
 
 /// The path of this binary, for commands that systemd or a shell starts.
 [[nodiscard]] std::string own_program();

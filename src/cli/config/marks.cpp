@@ -7,8 +7,9 @@
 #include <ranges>
 #include <set>
 #include <sstream>
-#include <utility>
 
+#include "cli/args/option.hpp"
+#include "wire/input.hpp"
 #include "wire/runner_status.hpp"
 
 namespace duckduckgoose::cli {
@@ -17,11 +18,17 @@ namespace {
 
 constexpr int sharing_services_max = 8;  ///< All marks must fit into one line to the node.
 
-std::string kind_of(const supervise::JobSettings& settings, bool uses_library) {
-  if (uses_library) return "library";
-  if (!settings.unit.empty()) return "unit";
-  if (settings.programs.warm) return "warm";
-  return settings.has_command() ? "command" : "hold";
+std::string kind_of(const WorkSettings& work) {
+  if (work.uses_library()) return "library";
+  if (!work.unit.empty()) return "unit";
+  if (work.is_warm) return "warm";
+  return work.has_command() ? "command" : "hold";
+}
+
+std::string text_to_mark(const Field::Value& value) {
+  if (const auto* const time = std::get_if<Duration>(&value)) return std::to_string(time->count());
+  if (const auto* const number = std::get_if<int>(&value)) return std::to_string(*number);
+  return std::holds_alternative<std::string>(value) ? std::get<std::string>(value) : "";
 }
 
 /// An address of IPv6 has many spellings, and inet_ntop(3) chooses one of them.
@@ -33,45 +40,29 @@ std::string canonical_text(const os::VirtualAddress& address) {
 
 }  // namespace
 
-std::vector<std::string> marks_of(const runner::Settings& runner, const std::string& program,
-                                  std::set<std::string> sharing) {
-  const supervise::JobSettings& settings = *runner.job;
-  const bool uses_library = runner.uses_library;
-  const os::Job& job = settings.programs;
-  std::vector<std::string> marks{"kind=" + kind_of(settings, uses_library)};
+std::vector<std::string> marks_of(const WorkSettings& work, const std::string& program,
+                                  const std::set<std::string>& sharing) {
+  std::vector<std::string> marks{"kind=" + kind_of(work)};
   const auto add = [&marks](std::string_view key, const std::string& text) {
     std::vector<std::string> words;
     std::istringstream blanks_apart{text};
     for (std::string word; blanks_apart >> word;) words.push_back(word);
     if (!words.empty()) marks.push_back(wire::mark_of(key, words));
   };
-  const auto add_number = [&add](std::string_view key, auto number) {
-    add(key, std::to_string(number));
-  };
-  add(settings.unit.empty() ? "command" : "unit", program);
-  add("health", job.health);
-  add("ready", runner.ready ? runner.ready->command : "");
-  add("on_goose", uses_library ? "" : job.on_goose);
-  add("on_duck", uses_library ? "" : job.on_duck);
-  add_number("on_exit", std::to_underlying(settings.on_exit));
-  add_number("kill_mode", std::to_underlying(job.kill_mode));
-  add_number("stop_timeout", settings.stop_timeout.count());
-  add_number("start_timeout", settings.start_timeout.count());
-  add_number("health_timeout", settings.health_timeout.count());
-  // Defaults get no mark, so that runners of older releases do not seem to differ.
-  if (settings.health_interval != supervise::JobSettings::health_interval_default) {
-    add_number("health_interval", settings.health_interval.count());
+  add(work.unit.empty() ? "command" : "unit", program);
+  for (const OptionSpec& it : all_options()) {
+    const Setting& setting = it.setting;
+    if (setting.compared == Compared::no) continue;
+    const Field::Value value = setting.field.get(work);
+    if (setting.compared == Compared::yes && value == setting.field.get(WorkSettings{})) continue;
+    add(wire::to_lower(it.variable.substr(it.variable.find('_') + 1)), text_to_mark(value));
   }
-  if (settings.health_retries != supervise::JobSettings::health_retries_default) {
-    add_number("health_retries", settings.health_retries);
+  // Nodes read these marks, so they are not hashed.
+  if (!work.expects_spare) marks.emplace_back(wire::no_spare_mark);
+  if (work.takeover_delay > Duration{0}) {
+    marks.push_back("delay=" + duckduckgoose::to_text(work.takeover_delay));
   }
-  if (!runner.expects_spare) marks.emplace_back(wire::no_spare_mark);
-  if (settings.grace) add_number("grace", settings.grace->count());
-  if (settings.takeover_delay > Duration{0}) {
-    marks.push_back("delay=" + duckduckgoose::to_text(settings.takeover_delay));
-  }
-  for (const os::VirtualAddress& it : job.addresses) marks.push_back("vip=" + canonical_text(it));
-  sharing.erase(runner.name);
+  for (const auto& it : work.programs.addresses) marks.push_back("vip=" + canonical_text(it));
   for (const std::string& it : sharing | std::views::take(sharing_services_max)) {
     marks.push_back("shares=" + it);
   }

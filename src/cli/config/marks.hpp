@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "runner/settings.hpp"
+#include "cli/args/work_settings.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -13,9 +13,9 @@ namespace duckduckgoose::cli {
 /// spellings of a setting have the same mark.
 ///
 /// `program` is the command as the user has written it, or the ids of the job's units. `sharing`
-/// has the services whose files name one of those units.
-[[nodiscard]] std::vector<std::string> marks_of(const runner::Settings& runner,
+/// has the other services whose files name one of those units.
+[[nodiscard]] std::vector<std::string> marks_of(const WorkSettings& work,
                                                 const std::string& program,
-                                                std::set<std::string> sharing);
+                                                const std::set<std::string>& sharing);
 
 }  // namespace duckduckgoose::cli

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <optional>
 #include <set>
 #include <system_error>
@@ -14,7 +15,8 @@
 #include "cli/args/option.hpp"
 #include "cli/args/terminal.hpp"
 #include "cli/args/values.hpp"
-#include "cli/config/check_options.hpp"
+#include "cli/config/job.hpp"
+#include "names/messages.hpp"
 #include "os/text_file.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
@@ -87,15 +89,18 @@ std::vector<std::pair<int, std::string>> lines_of(std::string_view text) {
   return lines;
 }
 
+/// The row of a DUCK_* variable. Null: there is no such variable.
+const OptionSpec* spec_of_variable(std::string_view variable) {
+  const auto options = all_options();
+  const auto spec = std::ranges::find(options, variable, &OptionSpec::variable);
+  return variable.empty() || spec == options.end() ? nullptr : &*spec;
+}
+
 /// True for the DUCK_* variables that have an effect in the file of a name.
 bool is_for_names(std::string_view variable) {
-  const auto has = [variable](std::span<const Opt> options) {
-    return std::ranges::any_of(options,
-                               [variable](Opt it) { return spec_of(it).variable == variable; });
-  };
-  constexpr std::array others{Opt::port, Opt::priority, Opt::log_level, Opt::log_format};
-  return variable != spec_of(Opt::on_change).variable &&
-         (has(others) || has(work_options()) || has(run_options()) || has(service_options()));
+  const OptionSpec* const spec = spec_of_variable(variable);
+  const Scope scope = spec == nullptr ? Scope::none : spec->setting.scope;
+  return scope != Scope::none && scope != Scope::node && scope != Scope::goose;
 }
 
 constexpr std::string_view duck_prefix = "DUCK_";
@@ -109,7 +114,7 @@ std::string setting_meant_by(std::string_view typed) {
   std::vector<std::string_view> known{words.begin(), words.end()};
   known.insert(known.end(), {"DUCK_CMD", "DUCK_UNIT", "DUCK_HOLD"});
   for (const OptionSpec& it : all_options()) {
-    if (it.variable.empty() || !is_for_names(it.variable)) continue;
+    if (!is_for_names(it.variable)) continue;
     known.push_back(it.variable);
     known.push_back(it.variable.substr(duck_prefix.size()));
   }
@@ -122,8 +127,7 @@ std::string setting_meant_by(std::string_view typed) {
 /// Why a setting has no effect in such a file, and what to write. It gets no effect by itself: the
 /// service has perhaps run without it for long, and a wrong address or check would stop it.
 std::string why_ignored_here(const std::string& key, std::string_view value) {
-  const auto options = all_options();
-  if (std::ranges::find(options, key, &OptionSpec::variable) != options.end()) {
+  if (spec_of_variable(key) != nullptr) {
     return "ignoring " + key + ": it is a node setting and has no effect on a service";
   }
   if (key == "USER" || key == "GROUP") {
@@ -143,9 +147,8 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
 
 /// The warning about an invalid value that does not stop the runner. Empty: there is none.
 std::string why_value_is_ignored(const std::string& key, const std::string& value) {
-  const auto checks =
-      check_options_in(Values{{}, Environment{Environment::Variables{{key, value}}}});
-  return checks && !checks->warnings.empty() ? checks->warnings.front() : "";
+  const auto work = read_fields(Values{{}, Environment{Environment::Variables{{key, value}}}});
+  return work && !work->warnings.empty() ? work->warnings.front() : "";
 }
 
 std::string why_repeated(const std::string& key) {
@@ -156,20 +159,20 @@ std::string why_repeated(const std::string& key) {
 
 /// True if a shell runs the value of this setting.
 bool is_command(std::string_view key) {
-  return key == "CMD" ||
-         std::ranges::any_of(hook_options(), [key](Opt it) { return spec_of(it).variable == key; });
+  const OptionSpec* const spec = spec_of_variable(key);
+  return key == "CMD" || (spec != nullptr && spec->setting.syntax == Syntax::shell);
 }
 
 constexpr std::string_view example = "CMD=/usr/local/bin/worker";
 
-struct Setting {
+struct Assignment {
   std::string key;  ///< In capital letters, with '_'.
   std::string value;
   std::string variable;  ///< The key in the letters that were typed, as curl needs https_proxy.
 };
 
 /// Parses one line. None: the line is no setting.
-std::optional<Setting> setting_in(std::string_view line) {
+std::optional<Assignment> setting_in(std::string_view line) {
   if (line.starts_with("export ") || line.starts_with("export\t")) line = trimmed(line.substr(7));
   const auto parts = key_and_value(line);
   if (!parts) return std::nullopt;
@@ -178,7 +181,7 @@ std::optional<Setting> setting_in(std::string_view line) {
   std::string key = wire::to_upper(variable);
   if (!is_made_of(key, "_")) return std::nullopt;
   std::string value = unquoted(without_comment(trimmed(parts->second), is_command(key)));
-  return Setting{std::move(key), std::move(value), std::move(variable)};
+  return Assignment{std::move(key), std::move(value), std::move(variable)};
 }
 
 bool is_foreign_variable(std::string_view key) {
@@ -277,8 +280,15 @@ std::vector<std::string> units_in_name_file(std::string_view text) {
   return units;
 }
 
-std::vector<std::string> units_in_name_file_at(const std::string& path) {
-  return units_in_name_file(os::text_of_file(path, os::settings_bytes_max));
+std::map<std::string, std::string> texts_of_service_files() {
+  std::map<std::string, std::string> texts;
+  std::error_code error;
+  for (const auto& it : std::filesystem::directory_iterator{names_folder, error}) {
+    const std::string name = it.path().filename();
+    if (!names::is_name(name) || !it.is_regular_file(error)) continue;
+    texts[name] = os::text_of_file(it.path(), os::settings_bytes_max);
+  }
+  return texts;
 }
 
 Expected<NameFile> parse_name_file(std::string_view text, const std::string& path) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,10 +59,10 @@ struct NameFile {
 /// text does not have the setting.
 [[nodiscard]] std::string value_in_name_file(std::string_view text, std::string_view key);
 
-/// The systemd services (UNIT) in the name's file at `path`, as units_in_name_file() finds them. Of
-/// a file that is too long, the first os::settings_bytes_max bytes are read. If such a file were
-/// refused, its units would be unguarded, and could start on a machine that does not have the name.
-[[nodiscard]] std::vector<std::string> units_in_name_file_at(const std::string& path);
+/// The text of each file in names.d, by the name of its service. Of a file that is too long, the
+/// first os::settings_bytes_max bytes are read. If such a file were refused, its units would be
+/// unguarded, and could start on a machine that does not have the name.
+[[nodiscard]] std::map<std::string, std::string> texts_of_service_files();
 
 /// Reads the external store's settings from the file of `name`, even if other lines are wrong. The
 /// file must belong to root or to the calling user, because a command such as `status` runs the

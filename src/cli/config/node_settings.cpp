@@ -172,9 +172,8 @@ LogLevel log_level(std::string_view word) {
 
 /// The value as the log shows it. A hook may have a password in it, and more people read the log.
 std::string shown(Opt opt, const std::string& text) {
-  const auto hooks = hook_options();
   const auto end = text.find_first_of(" =");
-  const bool is_cut = std::ranges::find(hooks, opt) != hooks.end() && end != std::string::npos;
+  const bool is_cut = spec_of(opt).setting.syntax == Syntax::shell && end != std::string::npos;
   return is_cut ? text.substr(0, end) + " ..." : text;
 }
 
@@ -200,10 +199,8 @@ std::vector<node::SettingSource> sources_of(const Values& values, const SettingV
     }
     if (given) note(opt, *given);
   }
-  for (const auto options : {work_options(), run_options()}) {
-    for (const Opt opt : options) {
-      if (const auto given = values.find(opt)) note(opt, *given);
-    }
+  for (const Opt opt : settings_in({Scope::goose, Scope::work, Scope::run})) {
+    if (const auto given = values.find(opt)) note(opt, *given);
   }
   return sources;
 }

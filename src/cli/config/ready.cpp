@@ -2,7 +2,6 @@
 
 #include <vector>
 
-#include "cli/config/check_options.hpp"
 #include "os/process/side_process.hpp"
 #include "store/fresh.hpp"
 #include "wire/ids.hpp"
@@ -10,13 +9,11 @@
 namespace duckduckgoose::cli {
 
 Expected<std::optional<runner::ReadySettings>> start_ready_check(const ParsedCommand& call,
-                                                                 const std::string& name) {
-  const auto checks = check_options_in(call.values);
-  if (!checks) return std::unexpected(checks.error());
-  if (checks->ready.empty()) return std::nullopt;
+                                                                 const std::string& name,
+                                                                 const WorkSettings& work) {
+  if (work.ready.empty()) return std::nullopt;
   runner::ReadySettings settings{
-      .command = checks->ready, .timeout = checks->timeout, .interval = checks->interval};
-  if (call.is_dry_run) return settings;
+      .command = work.ready, .timeout = work.health_timeout, .interval = work.health_interval};
   const auto run_id = store::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto channel = os::start({.name = "ddg-ready",

@@ -3,15 +3,15 @@
 #include <optional>
 #include <string>
 
-#include "cli/args/cli_error.hpp"
 #include "cli/args/command.hpp"
+#include "cli/args/work_settings.hpp"
 #include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {
 
 /// Starts the process that runs the check of --ready for the service `name`. None: there is no such
-/// check. Call this before job_in(), because the containment of the job would kill that process.
+/// check. Call this before prepare_job().
 [[nodiscard]] Expected<std::optional<runner::ReadySettings>> start_ready_check(
-    const ParsedCommand& call, const std::string& name);
+    const ParsedCommand& call, const std::string& name, const WorkSettings& work);
 
 }  // namespace duckduckgoose::cli

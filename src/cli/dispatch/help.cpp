@@ -102,7 +102,7 @@ std::string option_details(const Command& command, Opt opt) {
   if (opt == Opt::timeout) {
     add(fmt::format("Default: {}s", command.timeout / std::chrono::seconds{1}));
   }
-  if (!spec.default_text.empty()) add(fmt::format("Default: {}", spec.default_text));
+  if (const std::string it = default_of(spec); !it.empty()) add("Default: " + it);
   if (!spec.variable.empty()) add(fmt::format("Environment: {}", spec.variable));
   return text;
 }

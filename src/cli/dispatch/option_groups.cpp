@@ -10,27 +10,20 @@ namespace {
 std::vector<OptionGroup> candidate_groups(const Command& command) {
   const bool starts_a_node = command.takes(Opt::join);
   if (starts_a_node) {
-    return {
-        {"Service options", {Opt::name, Opt::unit, Opt::takeover_delay, Opt::expect_spare}},
-        {"Cluster options",
-         {Opt::join, Opt::expect, Opt::cluster, Opt::data, Opt::alone, Opt::leave_on_stop}},
-        {"Network and security options",
-         {Opt::port, Opt::listen, Opt::advertise, Opt::allowed_hosts, Opt::secret_file,
-          Opt::insecure}},
-        {"Election options",
-         {Opt::promise, Opt::priority, Opt::host, Opt::witness, Opt::observer, Opt::no_keeper}},
-        {"Virtual IP and hook options", {Opt::vip, Opt::on_goose, Opt::on_duck, Opt::on_change}},
-        {"Health check options",
-         {Opt::health, Opt::ready, Opt::health_interval, Opt::health_retries, Opt::health_timeout,
-          Opt::start_timeout}},
-        {"Process options",
-         {Opt::on_exit, Opt::once, Opt::warm, Opt::stop_timeout, Opt::grace, Opt::kill_mode,
-          Opt::contain}},
-        {"External store options",
-         {Opt::elector, Opt::lease, Opt::probe_port, Opt::kubernetes_service, Opt::kubernetes_node,
-          Opt::kubernetes_pod}},
-        {"General options", {Opt::log_level, Opt::log_format, Opt::help}},
-    };
+    // In the order of Group.
+    std::vector<OptionGroup> groups{{"Options"},
+                                    {"Service options"},
+                                    {"Cluster options"},
+                                    {"Network and security options"},
+                                    {"Election options"},
+                                    {"Virtual IP and hook options"},
+                                    {"Health check options"},
+                                    {"Process options"},
+                                    {"External store options"},
+                                    {"General options"}};
+    for (const OptionSpec& it : all_options())
+      groups.at(std::to_underlying(it.setting.group)).options.push_back(it.opt);
+    return groups;
   }
   if (!command.takes(Opt::node)) return {};
   return {{"Connection options", {Opt::node, Opt::timeout, Opt::secret_file, Opt::insecure}}};

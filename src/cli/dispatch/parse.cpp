@@ -79,7 +79,8 @@ std::optional<CliError> word_processor_error(const Command& command,
                    text.front() + " instead");
     }
     const auto spec = std::ranges::find(all_options(), word, &OptionSpec::flag);
-    is_text = spec != all_options().end() && spec->has_value() && is_verbatim(spec->opt);
+    is_text =
+        spec != all_options().end() && spec->has_value() && spec->setting.syntax != Syntax::plain;
   }
   return std::nullopt;
 }

@@ -2,13 +2,13 @@
 
 #include <chrono>
 #include <initializer_list>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/types.hpp"
+#include "cli/config/machine.hpp"
 
 /// Asks systemd through systemctl(1). Each call blocks until systemd answers or the call times out.
 namespace duckduckgoose::cli {
@@ -28,10 +28,6 @@ struct SystemctlResult {
 /// Runs systemctl for at most `seconds`. A shell parses `words`, so the caller must quote them. An
 /// output of more than 16 MiB is a failure.
 [[nodiscard]] SystemctlResult systemctl(const std::string& words, int seconds = 3);
-
-/// The properties of a unit by their names, such as "ActiveState", as `systemctl show` prints them.
-/// If a property is printed several times, such as "ExecStopPost", its value has a line for each.
-using UnitProperties = std::map<std::string, std::string, std::less<>>;
 
 /// Parses the output of `systemctl show`, in which an empty line separates one unit from the next.
 [[nodiscard]] std::vector<UnitProperties> parse_properties(std::string_view output);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "cli/config/job.hpp"
 #include "cli/systemd/oneshot_marker.hpp"
 #include "cli/systemd/unit_guard.hpp"
+#include "cli/systemd/unit_order.hpp"
 #include "cli/systemd/unit_record.hpp"
 #include "os/process/cgroup.hpp"
 #include "raft/text.hpp"
@@ -123,9 +125,10 @@ Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
 }
 
 /// Asks systemd for the units, and refuses those that the service cannot run.
-Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request) {
+Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request,
+                                                   const decltype(Machine::units)& ask) {
   const std::string& place = request.place;
-  auto found = ask_systemd_for_all(request.units);
+  auto found = ask(request.units);
   if (!found) return refuse(exit_code::try_again, "systemd is not responding to `systemctl show`");
   for (const UnitProperties& it : *found) {
     if (unstoppable_unit(it, request.name)) continue;
@@ -140,6 +143,22 @@ Expected<std::vector<UnitProperties>> usable_units(const UnitRequest& request) {
     }
   }
   return *std::move(found);
+}
+
+/// The services that will guard the unit after the next reload: those whose files name it, and
+/// those of --unit.
+std::set<std::string> services_that_name(UnitProperties unit, const Machine& machine) {
+  std::set<std::string> services;
+  const auto aliases = words_of(unit, {"Id", "Names"});
+  for (const auto& [name, text] : machine.service_files()) {
+    if (std::ranges::find_first_of(aliases, units_in_name_file(text)) != aliases.end())
+      services.insert(name);
+  }
+  unit["DropInPaths"] = chosen(unit, "DropInPaths", [](const auto& it) {
+    return it.starts_with(runtime_units) && it[runtime_units.size()] == '/';
+  });
+  for (const std::string& it : services_of(unit)) services.insert(it);
+  return services;
 }
 
 }  // namespace
@@ -227,21 +246,28 @@ std::string why_not_in_order(std::span<const UnitProperties> units) {
   return {};
 }
 
-Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request) {
+Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request,
+                                                  const Machine& machine) {
   if (auto can = check_cgroup_kill(request, F_OK); !can) return std::unexpected(can.error());
-  auto found = usable_units(request);
-  // The drop-in files of an installed service impose its present order, which this file replaces.
-  if (!found || std::ranges::any_of(*found, belongs_to_name)) return found;
-  const std::string why_not = why_not_in_order(*found);
-  if (why_not.empty()) return found;
-  return refuse(exit_code::configuration, "{}: {}", request.place, why_not);
+  auto found = usable_units(request, machine.units);
+  if (!found) return found;
+  if (const std::string why = why_not_in_order(in_their_own_order(*found)); !why.empty()) {
+    return refuse(exit_code::configuration, "{}: {}", request.place, why);
+  }
+  for (const UnitProperties& it : *found) {
+    if (unstoppable_unit(it, request.name)) continue;
+    for (const std::string& other : services_that_name(it, machine)) {
+      if (other == request.name || !machine.has_runner(other)) continue;
+      return refuse(exit_code::configuration, shared_unit_error(it, request.name, other));
+    }
+  }
+  return found;
 }
 
-Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
+Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
   const std::string& name = request.name;
   if (auto can = check_cgroup_kill(request, W_OK); !can) return std::unexpected(can.error());
-  auto found = usable_units(request);
-  if (!found) return std::unexpected(found.error());
+  Expected<std::vector<UnitProperties>> found = request.states;
   if (request.is_option &&
       !write_drop_ins(runtime_units, name, request.units, "run --name " + name + " --unit")) {
     return refuse(exit_code::disk, {});
@@ -249,7 +275,7 @@ Expected<std::vector<Unit>> find_units(const UnitRequest& request) {
   if (request.is_option || remove_runtime_drop_ins(request) ||
       !are_guarded_in_order(*found, name)) {
     static_cast<void>(systemctl("daemon-reload", reload_seconds_max));
-    found = usable_units(request);
+    found = usable_units(request, ask_systemd_for_all);
     if (!found) return std::unexpected(found.error());
   }
   if (const std::string why_not = why_not_in_order(*found); !why_not.empty()) {

@@ -21,7 +21,7 @@ struct Unit {
   /// its ExecStop= can end that work, so its start and its stop are never killed or frozen.
   bool is_oneshot = false;
   Duration stop_timeout{};  ///< The unit's TimeoutStopSec=: how long a handover waits for its stop.
-  bool has_started = false;             ///< True if the unit ran when find_units() asked systemd.
+  bool has_started = false;             ///< True if the unit ran when guard_units() asked systemd.
   std::vector<std::string> services{};  ///< The services whose files named the unit at that time.
 
   /// The main name of the unit, which is the same for each alias.
@@ -70,20 +70,21 @@ struct Unit {
 struct UnitRequest {
   std::string name;                ///< The name of the service.
   std::vector<std::string> units;  ///< The names of its units, in the order of their start.
-  /// True if --unit names the units. Then no generator knows of them, so find_units() writes their
+  /// True if --unit names the units. Then no generator knows of them, so guard_units() writes their
   /// drop-in files, which last until the next boot. False: the file of the name has them in UNIT=.
   bool is_option = false;
   bool has_delay = false;  ///< True if the service has a takeover delay.
   std::string place{};     ///< What names the units, for messages: "--unit" or the path of a file.
+  std::vector<UnitProperties> states{};  ///< What systemd said of each unit in read_units().
 };
 
-/// Makes those checks of find_units() that need no drop-in files, and changes nothing. Returns the
-/// properties of the units.
-[[nodiscard]] Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request);
+/// Checks that the service can run its units, and changes nothing. Returns their properties. An
+/// error has exit code 78 and says what to configure, or exit code 75 if systemd does not respond.
+[[nodiscard]] Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request,
+                                                                const Machine& machine);
 
-/// Checks that the name can run its units, and reloads systemd if systemd has not read their
-/// drop-in files yet. An error has exit code 78 and says what to configure, or exit code 75 if
-/// systemd does not answer.
-[[nodiscard]] Expected<std::vector<Unit>> find_units(const UnitRequest& request);
+/// Puts the drop-in files of units that have passed check_units() into effect, with a reload if
+/// necessary, and verifies what systemd has made of them. The errors are as for check_units().
+[[nodiscard]] Expected<std::vector<Unit>> guard_units(const UnitRequest& request);
 
 }  // namespace duckduckgoose::cli

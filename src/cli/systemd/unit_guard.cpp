@@ -20,7 +20,6 @@
 #include "cli/systemd/turn_log.hpp"
 #include "cli/systemd/unit.hpp"
 #include "cli/systemd/unit_record.hpp"
-#include "names/messages.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/program.hpp"
 #include "runner/start_socket.hpp"
@@ -80,14 +79,6 @@ bool is_listening(const std::string& path) {
   path.copy(std::data(address.sun_path), sizeof address.sun_path - 1);
   const Descriptor probe{socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
   return connect(probe.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-}
-
-/// A runner that has failed counts too. If two runners start together and one exits before the
-/// other looks, each machine could otherwise keep a different one, and the unit would run twice.
-bool has_runner(const std::string& name) {
-  if (os::is_runner_enabled(name) || is_listening(start_socket_of(name))) return true;
-  const auto runner = ask_systemd("duckduckgoose@" + name + ".service");
-  return !runner || !has_ended(*runner) || value_of(*runner, "ActiveState") == "failed";
 }
 
 /// A word as ExecCondition= takes it. See "Command lines" in systemd.service(5).
@@ -168,6 +159,22 @@ std::vector<std::string> services_of(const UnitProperties& unit) {
   return services;
 }
 
+/// A runner that has failed counts too. If two runners start together and one exits before the
+/// other looks, each machine could otherwise keep a different one, and the unit would run twice.
+bool has_runner(const std::string& name) {
+  if (os::is_runner_enabled(name) || is_listening(start_socket_of(name))) return true;
+  const auto runner = ask_systemd("duckduckgoose@" + name + ".service");
+  return !runner || !has_ended(*runner) || value_of(*runner, "ActiveState") == "failed";
+}
+
+std::string shared_unit_error(const UnitProperties& unit, const std::string& name,
+                              const std::string& other) {
+  return fmt::format(
+      "{} belongs to two services, {} and {}, so it could run on two machines at once; disable "
+      "the runner of one service, and remove that service's file from {}",
+      value_of(unit, "Id"), name, other, names_folder);
+}
+
 std::string why_shared(const UnitProperties& unit, const std::string& name) {
   const std::vector<std::string> services = services_of(unit);
   for (const std::string& other : services) {
@@ -178,10 +185,7 @@ std::string why_shared(const UnitProperties& unit, const std::string& name) {
           "on two machines at once; restart duckduckgoose@{2}",
           value_of(unit, "Id"), other, name);
     }
-    return fmt::format(
-        "{} belongs to two services, {} and {}, so it could run on two machines at once; disable "
-        "the runner of one service, and remove that service's file from {}",
-        value_of(unit, "Id"), name, other, names_folder);
+    return shared_unit_error(unit, name, other);
   }
   return {};
 }
@@ -202,10 +206,8 @@ int generate_drop_ins(const std::filesystem::path& folder) {
   std::error_code error;
   std::map<std::string, std::vector<std::string>> services;
   std::map<std::string, int> mentions;
-  for (const auto& it : std::filesystem::directory_iterator{names_folder, error}) {
-    const std::string name = it.path().filename();
-    if (!names::is_name(name) || !it.is_regular_file(error)) continue;
-    services[name] = units_in_name_file_at(it.path());
+  for (const auto& [name, text] : texts_of_service_files()) {
+    services[name] = units_in_name_file(text);
     for (const std::string& unit : services[name]) ++mentions[unit];
   }
   bool are_written = true;

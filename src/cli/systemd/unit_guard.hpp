@@ -33,6 +33,13 @@ inline constexpr std::string_view guard_mark = "unit-guard";
 /// The services that guard this unit. There are several if several service files name it.
 [[nodiscard]] std::vector<std::string> services_of(const UnitProperties& unit);
 
+/// True if the runner of the service is enabled, running or failed. This call might ask systemd.
+[[nodiscard]] bool has_runner(const std::string& name);
+
+/// The error message for a unit that belongs to both services.
+[[nodiscard]] std::string shared_unit_error(const UnitProperties& unit, const std::string& name,
+                                            const std::string& other);
+
 /// The error message if a service other than `name` also names the unit and has a runner on this
 /// machine. Empty: there is no such service. This call might ask systemd.
 [[nodiscard]] std::string why_shared(const UnitProperties& unit, const std::string& name);

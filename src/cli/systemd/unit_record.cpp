@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cli/args/terminal.hpp"
-#include "cli/args/values.hpp"
+#include "cli/config/job.hpp"
 #include "cli/config/name_file.hpp"
 #include "cli/systemd/oneshot_stop.hpp"
 #include "cli/systemd/systemd.hpp"
@@ -102,8 +102,8 @@ std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t
 std::optional<Duration> delay_in_file(const std::string& name) {
   const auto file = read_name_file(name);
   if (!file) return std::nullopt;
-  const auto delay = Values{{}, Environment{file->settings}}.duration(Opt::takeover_delay);
-  return delay ? std::optional{delay->value_or(Duration{0})} : std::nullopt;
+  const auto work = read_fields(Values{{}, Environment{file->settings}});
+  return work ? std::optional{work->takeover_delay} : std::nullopt;
 }
 
 void record_runner(const Environment& environment, const std::string& name,

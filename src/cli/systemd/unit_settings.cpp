@@ -1,7 +1,5 @@
 #include "cli/systemd/unit_settings.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <ranges>
@@ -11,7 +9,6 @@
 #include "cli/config/job.hpp"
 #include "cli/systemd/oneshot_marker.hpp"
 #include "cli/systemd/oneshot_stop.hpp"
-#include "cli/systemd/unit_notes.hpp"
 #include "os/process/program.hpp"
 #include "raft/text.hpp"
 #include "wire/error.hpp"
@@ -103,40 +100,27 @@ Expected<void> complete_request(UnitRequest& request, const Values& values, cons
 
 }  // namespace
 
-Expected<std::vector<Unit>> units_to_run(const ParsedCommand& call, const Values& values,
-                                         const NameFile& file, const std::string& name) {
+Expected<UnitRequest> read_units(const ParsedCommand& call, const Values& values,
+                                 const NameFile& file, const std::string& name,
+                                 const Machine& machine) {
   UnitRequest request{.name = name, .units = file.units, .is_option = values.has_flag(Opt::unit)};
   if (request.is_option) {
     if (auto can = put(units_of_option(call), request.units); !can) {
       return std::unexpected(can.error());
     }
   }
-  if (request.units.empty()) return std::vector<Unit>{};
+  if (request.units.empty()) return request;
   if (auto can = complete_request(request, values, file); !can) return std::unexpected(can.error());
-  if (geteuid() != 0) {
+  if (!machine.is_root) {
     return refuse(exit_code::configuration,
                   "{} requires the runner to run as root (the unit still runs as its own user); {}",
                   setting_of(request),
                   request.is_option ? "run this command with sudo"
                                     : "remove User= from duckduckgoose@" + name);
   }
-  return find_units(request);
-}
-
-Expected<std::vector<std::string>> validate_units(const Values& values, const NameFile& file,
-                                                  const std::string& name) {
-  std::vector<std::string> warnings;
-  if (file.units.empty()) return warnings;
-  UnitRequest request{.name = name, .units = file.units};
-  if (auto can = complete_request(request, values, file); !can) return std::unexpected(can.error());
-  const auto units = check_units(request);
-  if (!units) return std::unexpected(units.error());
-  for (const UnitProperties& it : *units) {
-    const auto notes = notes_on_dependencies(
-        it, [](const std::vector<std::string>& others) { return ask_systemd_for_all(others); });
-    if (notes) warnings.insert(warnings.end(), notes->begin(), notes->end());
-  }
-  return warnings;
+  if (auto can = put(check_units(request, machine), request.states); !can)
+    return std::unexpected(can.error());
+  return request;
 }
 
 std::vector<std::string> unit_command(const std::string& verb, std::span<const Unit> units) {

@@ -13,18 +13,11 @@
 /// Turns UNIT= or --unit into the command and the on-duck hook of a runner.
 namespace duckduckgoose::cli {
 
-/// The units of --unit, or else those of the `file` of the service `name`, as find_units() has
-/// checked them. Empty: the service has no unit. `values` has the options of `call` and the
-/// settings of the file.
-[[nodiscard]] Expected<std::vector<Unit>> units_to_run(const ParsedCommand& call,
-                                                       const Values& values, const NameFile& file,
-                                                       const std::string& name);
-
-/// The counterpart of units_to_run() for `validate`. It changes nothing, and returns
-/// the warnings about the units of `file`.
-[[nodiscard]] Expected<std::vector<std::string>> validate_units(const Values& values,
-                                                                const NameFile& file,
-                                                                const std::string& name);
+/// The units of --unit, or else those of the `file` of the service `name`, once check_units() has
+/// accepted them. `values` has the options of `call` and the settings of the file.
+[[nodiscard]] Expected<UnitRequest> read_units(const ParsedCommand& call, const Values& values,
+                                               const NameFile& file, const std::string& name,
+                                               const Machine& machine);
 
 /// The words of the hidden command `unit follow` or `unit end` for these units. `verb` is "follow"
 /// or "end".

@@ -54,6 +54,8 @@ enum class Level {
 /// keeper. If the chooser dies or hangs, its child (the node) can kill the programs too.
 class Containment {
  public:
+  /// A placeholder in settings that have only been read. Replace it with the result of choose().
+  Containment() = default;
   /// Creates a containment with the level `wanted`. If `wanted` is none, the level is the best
   /// available of cgroup, pid1 and sweep. `run_id` becomes DUCK_RUN_ID in the environment of all
   /// started processes. The error says why `wanted` is not available.
@@ -127,9 +129,9 @@ class Containment {
   [[nodiscard]] bool kill_own(pid_t except) const;
   [[nodiscard]] bool is_spared(pid_t child) const;
 
-  Level level_;
+  Level level_ = Level::sweep;
   std::string run_id_;
-  pid_t chooser_;  ///< The process that has called choose().
+  pid_t chooser_ = 0;  ///< The process that has called choose().
   /// The start time of the process `chooser_`, in the unit of Process::started.
   std::uint64_t began_ = 0;
   /// The children that the process `chooser_` had before choose(). They are never killed.

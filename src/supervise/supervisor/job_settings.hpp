@@ -29,11 +29,9 @@ struct JobSettings {
   Duration stop_timeout = std::chrono::seconds{8};
   /// How long health checks may fail after the first start: see RestartPolicy.
   Duration start_timeout = std::chrono::seconds{10};
-  static constexpr Duration health_timeout_default = std::chrono::seconds{2};
-  Duration health_timeout = health_timeout_default;  ///< A check that takes longer is killed.
-  static constexpr Duration health_interval_default = std::chrono::seconds{2};
+  Duration health_timeout = std::chrono::seconds{2};  ///< A check that takes longer is killed.
   /// The time between the starts of two checks. A check that takes longer delays the next one.
-  Duration health_interval = health_interval_default;
+  Duration health_interval = std::chrono::seconds{2};
   static constexpr int health_retries_default = 3;
   /// The number of consecutive failed health checks after which another machine should try.
   int health_retries = health_retries_default;

@@ -235,13 +235,13 @@ TEST(NodeSettings, are_read_with_the_source_of_each) {
   }
   EXPECT_THAT(
       sources,
-      ElementsAre("port=4002 --port", "listen=[::1] DUCK_LISTEN",
-                  "join=localhost:4001,[::1]:4003 DUCK_JOIN", "cluster=default default",
-                  "data=/data DUCK_DATA", "promise=250ms DUCK_PROMISE", "witness=yes --witness",
-                  "host=the host of its address default", "priority=100 default",
-                  "observer=no default", "allowed-hosts=a,b DUCK_ALLOWED_HOSTS",
-                  "leave-on-stop=no default", "log-level=info default", "log-format=auto default",
-                  "no-keeper=no default", "secret-file=none default", "insecure=no default"));
+      ElementsAre("join=localhost:4001,[::1]:4003 DUCK_JOIN", "cluster=default default",
+                  "data=/data DUCK_DATA", "leave-on-stop=no default", "port=4002 --port",
+                  "listen=[::1] DUCK_LISTEN", "allowed-hosts=a,b DUCK_ALLOWED_HOSTS",
+                  "secret-file=none default", "insecure=no default", "promise=250ms DUCK_PROMISE",
+                  "priority=100 default", "host=the host of its address default",
+                  "witness=yes --witness", "observer=no default", "no-keeper=no default",
+                  "log-level=info default", "log-format=auto default"));
 }
 
 TEST(NodeSettings, listen_on_all_addresses_for_nodes_of_other_hosts) {

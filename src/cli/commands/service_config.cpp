@@ -1,0 +1,145 @@
+#include "cli/commands/service_config.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "cli/config/job.hpp"
+#include "cli/config/kubernetes.hpp"
+#include "cli/config/node_settings.hpp"
+#include "cli/systemd/unit_guard.hpp"
+#include "cli/systemd/unit_settings.hpp"
+#include "os/process/program.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// The options of a node that a runner has as well. It finds its node by the port.
+constexpr std::array shared_options{Opt::data, Opt::log_level, Opt::log_format, Opt::port,
+                                    Opt::priority};
+constexpr std::size_t without_node = 3;  ///< With --elector there are only the first ones.
+
+/// Refuses an option that would change nothing, because the node runs already, or because there is
+/// none.
+Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
+  const auto shared =
+      std::span{shared_options}.first(has_elector ? without_node : shared_options.size());
+  for (const Opt opt : node_options()) {
+    const bool is_shared = std::ranges::find(shared, opt) != shared.end();
+    if (is_shared || !call.values.has_flag(opt)) continue;
+    const std::string flag{spec_of(opt).flag};
+    if (has_elector) {
+      return refuse(
+          exit_code::usage,
+          "{} is a node option and cannot be used with --elector, which does not use nodes", flag);
+    }
+    return refuse(exit_code::usage,
+                  "{} is a node option, but `run --name` uses the existing local node; pass the "
+                  "option to the `duckduckgoose` command that starts that node",
+                  flag);
+  }
+  if (!call.values.has_flag(Opt::on_change)) return {};
+  return refuse(exit_code::usage,
+                "--on-change applies to the cluster's goose, not to a service; pass it to the "
+                "`duckduckgoose` command that starts the local node");
+}
+
+/// The environment for a name. The settings of the node are often in the environment of the whole
+/// machine, and a DUCK_VIP there is the address of the goose. So what a name runs, and how, is only
+/// in its own file and on the command line. If the environment has an elector, it means this
+/// command, because no node has one.
+Environment environment_for(const ParsedCommand& call, const Environment::Variables& own) {
+  if (call.values.find(Opt::elector)) return call.values.environment().changed({}, own);
+  std::vector<std::string_view> without{spec_of(Opt::priority).variable};
+  for (const Opt opt : settings_in({Scope::goose, Scope::work, Scope::run, Scope::service})) {
+    without.push_back(spec_of(opt).variable);
+  }
+  return call.values.environment().changed(without, own);
+}
+
+/// Names the file if the error is about one of its settings. Otherwise people would look for it in
+/// /etc/default/duckduckgoose.
+CliError with_place(CliError why, const NameFile& file) {
+  if (file.settings.contains(why.setting)) why.message = file.path + ": " + why.message;
+  return why;
+}
+
+/// A command of --warm may give its name to the library, which takes capital letters.
+Capitals capitals_for(const ParsedCommand& call, const std::string& name, const Machine& machine) {
+  if (call.values.is_on(Opt::warm).value_or(false)) return Capitals::taken;
+  if (!call.program.empty() || !check_name(name, Capitals::taken)) return Capitals::refused;
+  const auto file = machine.read_file(name);
+  return file && file->settings.contains("DUCK_WARM") ? Capitals::taken : Capitals::refused;
+}
+
+/// Reads all that the service file can change.
+Expected<void> read_settings(const ParsedCommand& call, const Machine& machine,
+                             ServiceConfig& config) {
+  const NameFile& file = config.file;
+  const Values& values = config.values = call.values.in(environment_for(call, file.settings));
+  if (auto can = put(read_units(call, values, file, config.name, machine), config.units); !can)
+    return can;
+  ParsedCommand whole = call;
+  whole.values = values;
+  if (!file.command.empty()) whole.program = os::by_shell(file.command);
+  if (!config.units.units.empty()) whole.program = unit_command("follow", {});
+  if (!config.elector) {  // It might be set in the file.
+    if (auto can = put(Elector::in(whole), config.elector); !can) return can;
+  }
+  if (config.elector)
+    config.elector->add_variables_of(file.external_store, call.values.environment());
+  int priority = 0;
+  for (const auto& done :
+       {put(publisher_in(values), config.make_publisher), put(values.port(), config.port),
+        put(priority_in(values), priority), put(log_settings_in(values), config.log),
+        put(read_work(whole, machine), config.work)}) {
+    if (!done) return done;
+  }
+  config.priority = static_cast<std::uint8_t>(priority);
+  if (config.port == 0) {
+    return refuse(exit_code::usage,
+                  "--port 0 cannot be used for a service; specify the port of the local node");
+  }
+  WorkSettings& work = config.work;
+  config.has_job = wants_job(whole);
+  if (!work.has_command() && !work.ready.empty() && work.programs.health.empty()) {
+    work.warnings.emplace_back(
+        "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
+        "too, for example to the same check");
+  }
+  return {};
+}
+
+}  // namespace
+
+Expected<void> read_service(const ParsedCommand& call, const Machine& machine,
+                            ServiceConfig& config) {
+  if (auto can = put(Elector::in(call), config.elector); !can) return can;
+  const auto given = call.values.find(Opt::name);
+  config.name = config.elector ? config.elector->name() : given.value_or(SettingValue{}).text;
+  // A Lease may have a name with more kinds of characters.
+  if (auto can = check_name(config.name, capitals_for(call, config.name, machine)); !can && given)
+    return can;
+  if (auto can = check_options(call, config.elector.has_value()); !can) return can;
+  if (call.program.empty() && !call.values.has_flag(Opt::unit)) {
+    if (auto can = put(machine.read_file(config.name), config.file); !can) return can;
+  }
+  const auto can = read_settings(call, machine, config);
+  return can ? can : std::unexpected(with_place(can.error(), config.file));
+}
+
+Machine local_machine() {
+  return {.is_root = geteuid() == 0,
+          .check_address = os::check_virtual_address,
+          .has_interface = os::has_interface,
+          .read_file = [](const std::string& name) { return read_name_file(name); },
+          .service_files = texts_of_service_files,
+          .has_runner = has_runner,
+          .units = ask_systemd_for_all};
+}
+
+}  // namespace duckduckgoose::cli
