@@ -11,9 +11,13 @@
 #include "cli/config/job.hpp"
 #include "cli/config/kubernetes.hpp"
 #include "cli/config/node_settings.hpp"
+#include "cli/config/shell_warnings.hpp"
 #include "cli/systemd/unit_guard.hpp"
 #include "cli/systemd/unit_settings.hpp"
+#include "net/address.hpp"
 #include "os/process/program.hpp"
+#include "wire/check_url.hpp"
+#include "wire/input.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -76,6 +80,52 @@ Capitals capitals_for(const ParsedCommand& call, const std::string& name, const 
   return file && file->settings.contains("DUCK_WARM") ? Capitals::taken : Capitals::refused;
 }
 
+/// True if both checks are URLs with the same host and port, on this machine.
+bool probe_same_local_port(const std::string& one, const std::string& other) {
+  const auto first = wire::parse_check_url(one);
+  const auto second = wire::parse_check_url(other);
+  return first && second && wire::to_text(first->address) == wire::to_text(second->address) &&
+         net::is_loopback(first->address.host);
+}
+
+/// Warns of each of the service's virtual IPs that another file in names.d has too.
+void warn_of_shared_addresses(ServiceConfig& config, const Machine& machine) {
+  if (config.work.programs.addresses.empty()) return;
+  for (const auto& [other, text] : machine.service_files()) {
+    if (other == config.name) continue;
+    for (const std::string& word : wire::items_in(value_in_name_file(text, "DUCK_VIP"))) {
+      const auto address = os::parse_virtual_address(word);
+      if (!address || std::ranges::count(config.work.programs.addresses, address->bytes,
+                                         &os::VirtualAddress::bytes) == 0)
+        continue;
+      config.work.warnings.push_back(fmt::format(
+          "the virtual IP {} is also set in {}/{}, so two machines might hold it at the same time; "
+          "if that file is a backup copy, move it to another directory",
+          address->text, names_folder, other));
+    }
+  }
+}
+
+void warn_of_risks(ServiceConfig& config, const Machine& machine) {
+  WorkSettings& work = config.work;
+  if (!work.has_command() && !work.ready.empty() && work.programs.health.empty()) {
+    work.warnings.emplace_back(
+        "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
+        "too, for example to the same check");
+  }
+  if (work.has_command() && !work.is_warm &&
+      probe_same_local_port(work.ready, work.programs.health)) {
+    work.warnings.emplace_back(
+        "DUCK_READY probes the same local port as DUCK_HEALTH, but the service does not run on a "
+        "spare; if that is the service's own port, no machine will ever be ready");
+  }
+  if (const std::string flaw = flaw_in_command(config.file.command, false, machine);
+      !flaw.empty()) {
+    work.warnings.push_back("CMD: " + flaw);
+  }
+  warn_of_shared_addresses(config, machine);
+}
+
 /// Reads all that the service file can change.
 Expected<void> read_settings(const ParsedCommand& call, const Machine& machine,
                              ServiceConfig& config) {
@@ -104,13 +154,8 @@ Expected<void> read_settings(const ParsedCommand& call, const Machine& machine,
     return refuse(exit_code::usage,
                   "--port 0 cannot be used for a service; specify the port of the local node");
   }
-  WorkSettings& work = config.work;
   config.has_job = wants_job(whole);
-  if (!work.has_command() && !work.ready.empty() && work.programs.health.empty()) {
-    work.warnings.emplace_back(
-        "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
-        "too, for example to the same check");
-  }
+  warn_of_risks(config, machine);
   return {};
 }
 
@@ -136,6 +181,7 @@ Machine local_machine() {
   return {.is_root = geteuid() == 0,
           .check_address = os::check_virtual_address,
           .has_interface = os::has_interface,
+          .check_program = check_program,
           .read_file = [](const std::string& name) { return read_name_file(name); },
           .service_files = texts_of_service_files,
           .has_runner = has_runner,

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <functional>
 #include <iterator>
 #include <map>
+#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -12,9 +14,11 @@
 
 #include "cli/commands/service_config.hpp"
 #include "cli/config/ignored_settings.hpp"
+#include "cli/config/job.hpp"
 #include "cli/systemd/unit_notes.hpp"
 #include "names/messages.hpp"
 #include "os/text_file.hpp"
+#include "wire/error.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -41,7 +45,7 @@ class Validator {
              variables_.contains(spec_of(it).variable);
     });
     if (has_node || !variables_.contains(spec_of(Opt::elector).variable)) {
-      auto checked = check_node(call, machine_);
+      auto checked = check_node(call, machine_of_units());
       // The package installs this file with all settings commented out.
       if (!checked && variables_.empty()) checked = Warnings{checked.error().message};
       return report(path, checked);
@@ -91,8 +95,9 @@ class Validator {
   [[nodiscard]] bool has_errors() const { return has_errors_; }
 
  private:
-  Expected<Warnings> check_service(const NameFile& file, const std::string& name) const {
-    Machine machine = machine_;
+  [[nodiscard]] Expected<Warnings> check_service(const NameFile& file,
+                                                 const std::string& name) const {
+    Machine machine = machine_of_units();
     machine.read_file = [&file](const std::string& /*service*/) { return file; };
     Values::Flags flags{{Opt::name, name.empty() ? "name" : name}};
     if (name.empty()) {
@@ -115,10 +120,22 @@ class Validator {
     return warnings;
   }
 
+  /// Looks a program up in the PATH that systemd gives to the packaged units.
+  [[nodiscard]] Expected<void> check_program_of_unit(const std::string& program) const {
+    if (program.contains('/')) return check_program(program);
+    std::istringstream path{Environment{variables_}.find("PATH").value_or(
+        "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")};
+    for (std::string folder; std::getline(path, folder, ':');) {
+      if (check_program(std::filesystem::path{folder} / program)) return {};
+    }
+    return refuse(exit_code::not_found, "cannot find program {} in PATH", wire::quoted(program));
+  }
+
   /// The packaged units get their privileges from systemd, so the caller's do not matter.
-  static Machine privileged_machine() {
+  [[nodiscard]] Machine machine_of_units() const {
     Machine machine = local_machine();
     machine.is_root = true;
+    machine.check_program = std::bind_front(&Validator::check_program_of_unit, this);
     machine.check_address = os::check_address_is_free;
     return machine;
   }
@@ -141,7 +158,6 @@ class Validator {
     has_errors_ = true;
   }
 
-  Machine machine_ = privileged_machine();
   Command node_{};
   Command runner_{.name = "run", .takes_program = true, .options = {Opt::probe_port}};
   std::expected<os::TextFile, int> defaults_ =

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/args/terminal.hpp"
+#include "cli/config/shell_warnings.hpp"
 #include "os/vip/address_guard.hpp"
 #include "store/fresh.hpp"
 #include "wire/address.hpp"
@@ -77,6 +78,18 @@ void warn_of_signal_to_shell(WorkSettings& settings) {
       "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell that runs the command, so the "
       "programs it started are killed without a clean shutdown; put `exec` before the last "
       "program, as in CMD=cd /srv && exec celery worker");
+}
+
+/// These are not errors, because the program might be installed or mounted later.
+void warn_of_commands(WorkSettings& work, const Values& values, const Machine& machine) {
+  for (const OptionSpec& it : all_options()) {
+    const auto given = it.setting.syntax == Syntax::shell ? values.find(it.opt) : std::nullopt;
+    if (!given) continue;
+    const bool is_check = it.setting.group == Group::checks;
+    if (is_check && os::is_url_check(std::get<std::string>(it.setting.field.get(work)))) continue;
+    const std::string flaw = flaw_in_command(given->text, is_check, machine);
+    if (!flaw.empty()) work.warnings.push_back(given->source + ": " + flaw);
+  }
 }
 
 Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
@@ -167,6 +180,7 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
     if (!done) return std::unexpected(done.error());
   }
   warn_of_signal_to_shell(*work);
+  warn_of_commands(*work, values, machine);
   return work;
 }
 

@@ -21,6 +21,8 @@ struct Machine {
   bool is_root = false;  ///< The runner has the privileges of root.
   std::function<std::expected<void, std::string>(const os::VirtualAddress&)> check_address;
   std::function<bool(const os::VirtualAddress&)> has_interface;
+  /// Fails if a shell of the runner could not start this program.
+  std::function<Expected<void>(const std::string& program)> check_program;
   std::function<Expected<NameFile>(const std::string& service)> read_file;
   /// The text of every file in names.d, by the name of its service.
   std::function<std::map<std::string, std::string>()> service_files;

@@ -59,6 +59,48 @@ class Validate(unit_test.WithScript):
         code, err = self.check("HOLD=yes\nDUCK_READY=true\nDUCK_HEALHT=x\nDUCK_HEALTH_RETRIES=0")
         self.assertEqual((code, err.count("warning: "), err.count(str(self.file))), (0, 3, 3), err)
 
+    def test_warns_of_what_can_never_work_as_the_runner_does(self) -> None:
+        (NAMES / "proxy").write_text("HOLD=yes\nDUCK_VIP=10.0.0.6@lo, 10.0.0.7/32@lo")
+        self.addCleanup((NAMES / "proxy").unlink)
+        for text, warning in (
+                ("HOLD=yes\nDUCK_HEALTH=localhost:80/healthz", "DUCK_HEALTH: it looks like a URL"),
+                ("CMD=true\nDUCK_READY=/none/ready", "DUCK_READY: cannot find program"),
+                ("CMD=mailr --queue mail", "CMD: cannot find program"),
+                ('CMD=sleep "infinity', "CMD: it has a quote that is not closed"),
+                ("CMD=true\nDUCK_READY=tcp://localhost:80\nDUCK_HEALTH=http://localhost/",
+                 "the same local port"),
+                ("HOLD=yes\nDUCK_VIP=10.0.0.7@lo", f"is also set in {NAMES}/proxy")):
+            with self.subTest(text):
+                (NAMES / "web").write_text(text)
+                code, _, err = self.validate("--name", "web")
+                self.assertEqual((code, err.count("warning: ")), (0, 1), err)
+                self.assertIn(warning, err)
+                runner = self.node().start("run", "--name", "web")
+                self.assert_says(runner, warning)
+                runner.process.terminate()
+                runner.wait()
+
+    def test_refuses_a_unit_of_another_service_that_has_a_runner(self) -> None:
+        (NAMES / "shop").write_text("UNIT=web")
+        self.addCleanup((NAMES / "shop").unlink)
+        for state, expected in ("active", INVALID), ("inactive", 0):
+            self.on("show", f"case $2 in *@shop*) echo ActiveState={state}; exit;; esac")
+            code, err = self.check("UNIT=web", "--name", "web")
+            self.assertEqual((code, "web and shop" in err), (expected, expected != 0), err)
+        self.assertEqual(self.check("UNIT=web", "--name", "shop"), (0, ""))
+
+    def test_tells_the_order_of_the_units_from_that_of_the_installed_service(self) -> None:
+        own, ours = self.home / "web.service", self.home / "zz-duckduckgoose-web.conf"
+        ours.write_text("[Unit]\nAfter=db.service\n")
+        self.unit_is("active", "both", After="db.service", FragmentPath=own, DropInPaths=ours)
+        with open(self.home / "both", "a", encoding="ascii") as both:
+            both.write("\nId=db.service\nLoadState=loaded\nActiveState=active\n")
+        self.on("show", 'case "$*" in *db.service*) cat both; exit;; esac')
+        for text, expected in ("", 0), ("After=a.target \\\n  db.service\n", INVALID):
+            own.write_text(text)
+            code, err = self.check("UNIT=web db", "--name", "web")
+            self.assertEqual((code, "wrong order" in err), (expected, expected != 0), err)
+
     def test_an_inherited_error_names_the_file_that_causes_it(self) -> None:
         DEFAULTS.write_text("DUCK_PORT=abc")
         for text, is_inherited in (("HOLD=yes", True), ("HOLD=yes\nDUCK_PORT=xyz", False)):

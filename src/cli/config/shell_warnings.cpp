@@ -1,0 +1,94 @@
+#include "cli/config/shell_warnings.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "cli/args/values.hpp"
+#include "os/process/command_line.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// Splits a shell command into its words, which keep their quotes, and single operator characters.
+/// None: a quote is not closed.
+std::optional<std::vector<std::string>> tokens_of(std::string_view text) {
+  std::vector<std::string> tokens(1);
+  std::string closers;  // Of the open quotes and substitutions, the innermost last.
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    const char closer = closers.empty() ? ' ' : closers.back();
+    if (closers.empty() && c == '#' && tokens.back().empty()) {
+      i = std::min(text.find('\n', i), text.size());
+    } else if (closers.empty() && std::string_view{" \t\n;&|<>()"}.contains(c)) {
+      if (c != ' ' && c != '\t') tokens.emplace_back(1, c);
+      tokens.emplace_back();
+    } else {
+      const std::size_t first = i;
+      if (c == closer && !closers.empty()) {
+        closers.pop_back();
+      } else if (closer != '\'') {
+        if (c == '\\') ++i;
+        if (text.substr(first).starts_with("$(")) {
+          ++i;
+          closers += ')';
+        }
+        if (c == '`' || (closer != '"' && (c == '"' || c == '\''))) closers += c;
+      }
+      tokens.back() += text.substr(first, i - first + 1);
+    }
+  }
+  std::erase(tokens, "");
+  return closers.empty() ? std::optional{tokens} : std::nullopt;
+}
+
+/// The first program that the shell starts. Empty: that cannot be told without running it.
+std::string program_in(const std::vector<std::string>& tokens) {
+  const auto is_separator = [](const std::string& it) { return it == "&" || it == ";"; };
+  bool has_moved = false;
+  for (auto it = tokens.begin(); it != tokens.end(); ++it) {
+    if (*it == "cd") {
+      has_moved = true;
+      it = std::find_if(it, tokens.end(), is_separator);
+      if (it == tokens.end()) break;
+    }
+    const bool is_assignment = it->find('=') < it->find_first_of("/:?\"'");
+    if (*it == "exec" || is_separator(*it) || (is_assignment && !it->starts_with("PATH=")))
+      continue;
+    const auto words = os::simple_command(*it);
+    const bool defines_function = std::next(it) != tokens.end() && *std::next(it) == "(";
+    // A number is the descriptor of a redirection, as in `exec 2>&1`.
+    if (!words || defines_function || whole_number(*it, 0, 9)) break;
+    const std::string& word = words->front();
+    return has_moved && word.contains('/') && !word.starts_with('/') ? "" : word;
+  }
+  return {};
+}
+
+/// "localhost:8080/healthz", "htp://localhost", "localhost/healthz" and "10.0.0.1", but neither a
+/// path nor the shell's `:`.
+bool looks_like_url(std::string_view word) {
+  const std::string_view start = word.substr(0, word.find('/'));
+  if (start.size() < 2 || start.find_first_of("=$`") != std::string_view::npos) return false;
+  return start.contains(':') || start == "localhost" ||
+         word.substr(start.size()).starts_with("//") ||
+         (start.contains('.') && start.size() > 2 && start.size() < word.size());
+}
+
+}  // namespace
+
+std::string flaw_in_command(std::string_view command, bool is_check, const Machine& machine) {
+  if (command.contains("<<")) return {};  // A here-document can contain any quotes.
+  const auto tokens = tokens_of(command);
+  if (!tokens) return "it has a quote that is not closed, so the shell will reject it";
+  if (is_check && !tokens->empty() && looks_like_url(tokens->front()) &&
+      !machine.check_program(tokens->front())) {
+    return "it looks like a URL, but will be run as a shell command and fail; a URL must start "
+           "with http://, https:// or tcp://";
+  }
+  const std::string program = program_in(*tokens);
+  const auto can = program.empty() ? Expected<void>{} : machine.check_program(program);
+  return can ? "" : can.error().message;
+}
+
+}  // namespace duckduckgoose::cli
