@@ -85,9 +85,10 @@ std::string take_value(std::string_view& text) {
   std::size_t kept = 0;  // The length without trailing spaces.
   char quote = 0;
   bool is_bare = false;
-  for (; !text.empty() && (quote != 0 || text.front() != '\n'); text.remove_prefix(1)) {
+  for (; !text.empty() && (quote != 0 || (text.front() != '\n' && text.front() != '\r'));
+       text.remove_prefix(1)) {
     const char c = text.front();
-    const bool is_space = quote == 0 && (c == ' ' || c == '\t' || c == '\r');
+    const bool is_space = quote == 0 && (c == ' ' || c == '\t');
     if (quote != 0 ? c == quote : !is_bare && (c == '"' || c == '\'')) {
       quote = quote == 0 ? c : char{0};
     } else if (!is_space || is_bare) {
@@ -201,7 +202,8 @@ Environment::Variables variables_in_environment_file(std::string_view text) {
   while (!text.empty()) {
     text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
     const bool is_comment = text.starts_with('#') || text.starts_with(';');
-    const std::size_t end = std::min(text.find_first_of(is_comment ? "\n" : "=\n"), text.size());
+    const std::size_t end =
+        std::min(text.find_first_of(is_comment ? "\r\n" : "=\r\n"), text.size());
     std::string name{text.substr(0, end)};
     text.remove_prefix(end);
     if (!text.starts_with('=')) continue;

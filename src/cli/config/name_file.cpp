@@ -213,7 +213,18 @@ std::string cannot_be_read(const std::string& path, int error) {
   return "cannot read " + path + " (" + why + ")";
 }
 
+/// Such a file cannot be accepted, because an older generator would not find and guard its units.
+bool has_only_carriage_returns(std::string_view text) {
+  text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+  return !text.contains('\n') && trimmed(text).contains('\r');
+}
+
 Expected<NameFile> parse_whole_file(const os::TextFile& file, const std::string& path) {
+  if (has_only_carriage_returns(wire::in_utf8(file.text))) {
+    return refuse(exit_code::configuration,
+                  "{} uses carriage returns (CR) as line ends; save it with Unix line ends (LF)",
+                  path);
+  }
   if (!file.is_cut) return parse_name_file(file.text, path);
   return refuse(exit_code::configuration,
                 "{} is larger than 1 MiB; it should contain only a few lines, such as {}", path,

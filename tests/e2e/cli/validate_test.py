@@ -101,6 +101,14 @@ class Validate(unit_test.WithScript):
             code, err = self.check("UNIT=web db", "--name", "web")
             self.assertEqual((code, "wrong order" in err), (expected, expected != 0), err)
 
+    def test_names_carriage_returns_as_the_cause(self) -> None:
+        for text in "# mail\rCMD=true\r", "CMD=true\rDUCK_PRIORITY=1\r\n":
+            code, err = self.check(text)
+            self.assertEqual((code, "(CR)" in err), (INVALID, True), err)
+        self.assertEqual(self.check("HOLD=yes\r"), (0, ""))
+        DEFAULTS.write_text("# systemd accepts them\rDUCK_ALONE=yes\rDUCK_PORT=abc\r")
+        self.assertIn('DUCK_PORT: invalid port "abc"', self.validate(DEFAULTS)[2])
+
     def test_an_inherited_error_names_the_file_that_causes_it(self) -> None:
         DEFAULTS.write_text("DUCK_PORT=abc")
         for text, is_inherited in (("HOLD=yes", True), ("HOLD=yes\nDUCK_PORT=xyz", False)):
