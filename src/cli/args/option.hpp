@@ -79,6 +79,8 @@ enum class Opt : std::uint8_t {
   since,
   nodes,
   show_once,
+  strict,
+  node_file,
   help,
   count,  ///< Not an option: the number of options. It must stay last.
 };

@@ -6,6 +6,7 @@
 #include <functional>
 #include <iterator>
 #include <map>
+#include <set>
 #include <sstream>
 #include <string>
 #include <system_error>
@@ -28,17 +29,23 @@ using Warnings = std::vector<std::string>;
 /// Checks files with the environment that the packaged systemd units would have, not the caller's.
 class Validator {
  public:
+  /// `node_file` is `settings_file`, or a file that is to replace it.
+  Validator(std::string node_file, bool is_strict)
+      : node_file_{std::move(node_file)}, is_strict_{is_strict} {}
+
   void check_node_file() {
-    const std::string path{settings_file};
-    if (!defaults_ && defaults_.error() != ENOENT) {
+    const std::string& path = node_file_;
+    if (!defaults_ && (defaults_.error() != ENOENT || path != settings_file)) {
       return report(path, refuse(exit_code::configuration, "cannot read the file: {}",
-                                 std::generic_category().message(defaults_.error())));
+                                 defaults_.error() == 0
+                                     ? "not a regular file"
+                                     : std::generic_category().message(defaults_.error())));
     }
     const Environment environment =
         Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}.changed(
             {}, variables_);
     const ParsedCommand call{.command = node_, .values = {{}, environment}};
-    warn(path, ignored_settings(call.values));
+    warn(path, ignored_settings(call.values, path));
     // A machine whose services use an external store needs no node.
     const bool has_node = std::ranges::any_of(node_options(), [this](Opt it) {
       return it != Opt::log_level && it != Opt::log_format &&
@@ -66,7 +73,7 @@ class Validator {
     auto checked = check_service(*file, name);
     if (!checked && variables_.contains(checked.error().setting) &&
         !file->settings.contains(checked.error().setting)) {
-      checked.error().message += " (inherited from " + std::string{settings_file} + ")";
+      checked.error().message += " (inherited from " + node_file_ + ")";
     }
     report(path, checked);
   }
@@ -92,7 +99,7 @@ class Validator {
     }
   }
 
-  [[nodiscard]] bool has_errors() const { return has_errors_; }
+  [[nodiscard]] bool has_errors() const { return !invalid_.empty(); }
 
  private:
   [[nodiscard]] Expected<Warnings> check_service(const NameFile& file,
@@ -145,27 +152,43 @@ class Validator {
     return has_path ? message : path + ": " + message;
   }
 
-  static void warn(const std::string& path, const Warnings& warnings) {
-    for (const std::string& it : warnings) print_error("warning: " + with_path(path, it));
+  void warn(const std::string& path, const Warnings& warnings) {
+    for (const std::string& it : warnings) {
+      print_error((is_strict_ ? "error: " : "warning: ") + with_path(path, it));
+      if (is_strict_) invalid_.insert(path);
+    }
   }
 
   void report(const std::string& path, const Expected<Warnings>& result) {
     if (result) {
       warn(path, *result);
-      return print_line(path + ": ok");
+    } else {
+      print_error("error: " + with_path(path, result.error().message));
+      invalid_.insert(path);
     }
-    print_error("error: " + with_path(path, result.error().message));
-    has_errors_ = true;
+    if (!invalid_.contains(path)) print_line(path + ": ok");
   }
 
+  std::string node_file_;
+  bool is_strict_;
   Command node_{};
   Command runner_{.name = "run", .takes_program = true, .options = {Opt::probe_port}};
   std::expected<os::TextFile, int> defaults_ =
-      os::read_text_file(std::string{settings_file}, os::settings_bytes_max);
+      os::read_text_file(node_file_, os::settings_bytes_max);
   Environment::Variables variables_ =
       variables_in_environment_file(defaults_ ? defaults_->text : "");
-  bool has_errors_ = false;
+  std::set<std::string> invalid_;  ///< The paths with an error.
 };
+
+/// Neither file has to exist.
+bool is_same_file(const std::filesystem::path& one, const std::filesystem::path& other) {
+  std::error_code ignored;
+  const auto whole = [&ignored](const std::filesystem::path& it) {
+    return std::filesystem::weakly_canonical(std::filesystem::absolute(it, ignored), ignored);
+  };
+  return std::filesystem::equivalent(one, other, ignored) ||
+         (!whole(one).empty() && whole(one) == whole(other));
+}
 
 }  // namespace
 
@@ -178,18 +201,18 @@ Expected<int> run_validate(const ParsedCommand& call) {
                   paths.size());
   }
   if (*name && paths.empty()) paths.push_back(std::string{names_folder} + "/" + **name);
-  Validator validator;
+  const auto copy = call.values.find(Opt::node_file);
+  const std::string node_file = copy ? copy->text : std::string{settings_file};
+  Validator validator{node_file, call.values.has_flag(Opt::strict)};
+  if (copy || paths.empty()) validator.check_node_file();
   for (const std::string& path : paths) {
-    if (path == settings_file) {
-      validator.check_node_file();
+    if (is_same_file(path, node_file)) {
+      if (!copy) validator.check_node_file();
     } else {
       validator.check_service_file(path, name->value_or(""));
     }
   }
-  if (paths.empty()) {
-    validator.check_node_file();
-    validator.check_installed_services();
-  }
+  if (paths.empty() && !copy) validator.check_installed_services();
   return validator.has_errors() ? exit_code::configuration : exit_code::success;
 }
 

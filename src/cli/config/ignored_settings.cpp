@@ -115,8 +115,8 @@ bool comes_from(const std::string& path, const Environment& environment,
 
 }  // namespace
 
-std::string why_ignored(std::string_view text, std::string_view option) {
-  const std::string file{settings_file};
+std::string why_ignored(std::string_view text, std::string_view option, std::string_view path) {
+  const std::string file{path};
   const wire::Encoding encoding = wire::encoding_of(text);
   if (encoding == wire::Encoding::utf16) {
     return "systemd cannot read " + file + " because it is encoded in UTF-16; save it as UTF-8";
@@ -148,10 +148,11 @@ std::string why_ignored(std::string_view text, std::string_view option) {
   return {};
 }
 
-std::string why_lines_are_ignored(const Environment& environment, std::string_view option) {
+std::string why_lines_are_ignored(const Environment& environment, std::string_view option,
+                                  std::string_view path) {
   const bool is_service = environment.has("DUCK_ALONE");  // its unit sets that
   if (!is_service) return {};
-  return why_ignored(os::text_of_file(std::string{settings_file}, os::settings_bytes_max), option);
+  return why_ignored(os::text_of_file(std::string{path}, os::settings_bytes_max), option, path);
 }
 
 std::optional<std::string> why_join_is_lost(const Environment& environment) {
@@ -173,11 +174,11 @@ std::string how_to_name_cluster(const Environment& environment) {
          alone;
 }
 
-std::vector<std::string> ignored_settings(const Values& values) {
+std::vector<std::string> ignored_settings(const Values& values, std::string_view path) {
   const Environment& environment = values.environment();
   std::vector<std::string> messages;
   for (const auto& it : environment.unknown()) messages.push_back(it.warning());
-  messages.push_back(why_lines_are_ignored(environment));
+  messages.push_back(why_lines_are_ignored(environment, "", path));
   const auto hosts = values.find(Opt::allowed_hosts);
   if (hosts && hosts->text.contains('*')) {
     messages.push_back(hosts->source + ": wildcards (*) never match; list each host name in full");

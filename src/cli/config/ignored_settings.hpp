@@ -16,13 +16,15 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 
 /// Says why systemd ignores a setting in `text`, which is the content of `settings_file`. Empty:
 /// systemd ignores none. With an `option`, such as "JOIN", only lines that mean this setting count.
-[[nodiscard]] std::string why_ignored(std::string_view text, std::string_view option = "");
+[[nodiscard]] std::string why_ignored(std::string_view text, std::string_view option = "",
+                                      std::string_view path = settings_file);
 
 /// Says why systemd ignores a setting in this machine's `settings_file`, as why_ignored() does. The
 /// result is also empty if this process does not run as the systemd service, because only the
 /// service reads that file.
 [[nodiscard]] std::string why_lines_are_ignored(const Environment& environment,
-                                                std::string_view option = "");
+                                                std::string_view option = "",
+                                                std::string_view path = settings_file);
 
 /// Explains why a DUCK_JOIN that the user has written did not reach this process: the variable is
 /// misspelt, or systemd ignores its line. The message ends with a full stop or a question mark.
@@ -35,7 +37,8 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 
 /// One warning for each setting of a node that has no effect: unknown variables, lines that systemd
 /// ignores, and placeholders that nothing has replaced.
-[[nodiscard]] std::vector<std::string> ignored_settings(const Values& values);
+[[nodiscard]] std::vector<std::string> ignored_settings(const Values& values,
+                                                        std::string_view path = settings_file);
 /// Reports ignored_settings() before a node starts.
 void warn_of_ignored_settings(const ParsedCommand& call);
 

@@ -12,12 +12,11 @@ const std::vector<Command> occasional_table{
      .details =
          "Report the errors and warnings that a runner would report for each service FILE, without "
          "starting or changing anything. A file can be anywhere and have any name; use --name to "
-         "say which service it is for. Checks that require the file to be installed are "
-         "skipped.\n\n"
+         "say which service it is for, so that it can be compared with the other services.\n\n"
          "Without FILE, check /etc/default/duckduckgoose and every file in "
          "/etc/duckduckgoose/names.d, or only the file of the service given by --name.\n\n"
-         "The exit code is 0 if there are no errors, even if there are warnings, and 78 otherwise.",
-     .options = {Opt::name},
+         "The exit code is 78 if there is an error, or a warning with --strict, and 0 otherwise.",
+     .options = {Opt::name, Opt::node_file, Opt::strict},
      .examples = {{"duckduckgoose validate", "Check the whole configuration of this machine"},
                   {"duckduckgoose validate --name web /tmp/web.new",
                    "Check a file before installing it as the service web"}},

@@ -1,5 +1,6 @@
 """`duckduckgoose validate`. Needs root, for an /etc and a /run of its own."""
 
+import os
 import pathlib
 import subprocess
 
@@ -108,6 +109,25 @@ class Validate(unit_test.WithScript):
         self.assertEqual(self.check("HOLD=yes\r"), (0, ""))
         DEFAULTS.write_text("# systemd accepts them\rDUCK_ALONE=yes\rDUCK_PORT=abc\r")
         self.assertIn('DUCK_PORT: invalid port "abc"', self.validate(DEFAULTS)[2])
+
+    def test_strict_turns_warnings_into_errors(self) -> None:
+        for line in "VIP=10.0.0.7@lo", "DUCK_HEALT=true", "DUCK_HEALTH=htp://localhost/":
+            self.file.write_text(f"HOLD=yes\n{line}")
+            code, out, err = self.validate("--strict", "--name", "web", self.file)
+            self.assertEqual((code, out, err.count("error: ")), (INVALID, "", 1), err)
+        self.assertEqual(self.check("HOLD=yes", "--strict"), (0, ""))
+
+    def test_recognises_the_node_file_by_any_path_or_as_a_copy(self) -> None:
+        DEFAULTS.write_text("DUCK_ALONE=yes")
+        link = self.home / "link"
+        link.symlink_to(DEFAULTS)
+        for path in link, "/etc/default//duckduckgoose", os.path.relpath(DEFAULTS):
+            self.assertEqual(self.validate(path), (0, f"{DEFAULTS}: ok\n", ""))
+        self.assertEqual(self.check("DUCK_ALONE=yes", "--node-file"), (0, ""))
+        self.assertEqual(self.check("DUCK_ALONE=yes\nDUCK_PORT=abc", "--node-file")[0], INVALID)
+        self.assertIn(f"line 2 of {self.file}",
+                      self.check("DUCK_ALONE=yes\nexport DUCK_PORT=1", "--node-file")[1])
+        self.assertEqual(self.validate("--node-file", self.home / "none")[0], INVALID)
 
     def test_an_inherited_error_names_the_file_that_causes_it(self) -> None:
         DEFAULTS.write_text("DUCK_PORT=abc")
