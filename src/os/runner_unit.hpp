@@ -42,6 +42,12 @@ inline constexpr std::string_view enabled_units = "/etc/systemd/system/multi-use
   return text_of_file(failed_stop_of(name), bytes_max);
 }
 
+/// The path of an empty file that exists while the last run of the service's on-duck hook has
+/// failed. Like failed_stop_of(), it outlives the runner.
+[[nodiscard]] inline std::string failed_hook_of(std::string_view name) {
+  return run_folder_of(name) + "/failed-hook";
+}
+
 /// True if `systemctl enable` or `add-wants` has made a link by which a boot starts the runner of a
 /// service.
 [[nodiscard]] inline bool is_runner_enabled(std::string_view name) {

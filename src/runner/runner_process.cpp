@@ -300,6 +300,9 @@ void RunnerProcess::report_state() {
   lease_source_->set_failures(aside.kept(net::Loop::now()) != nullptr, aside.distrust().until);
   lease_source_->set_link(driver_->link_state());
   lease_source_->report(report);
+  if (settings_.record_hook && (report.on_duck_failure || driver_->supervisor().is_clean())) {
+    settings_.record_hook(report.on_duck_failure.has_value());
+  }
   const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
   const std::string& line = lease_source_->has_lease() || !ready_check_
                                 ? driver_->supervisor().service().health().last_line()

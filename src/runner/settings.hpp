@@ -73,6 +73,8 @@ struct Settings {
   std::string active_socket{};  ///< The path of the ActiveSocket, for a unit. Empty: there is none.
   /// Returns the present problems of the unit. The call must not block. Empty: there is no unit.
   std::function<UnitProblems()> unit_problems{};
+  /// Records whether the on-duck hook has failed, for the time after this runner has exited.
+  std::function<void(bool has_failed)> record_hook{};
   /// What messages call the job's on-duck hook, which might be ours instead of the user's.
   std::string last_hook = "the on-duck hook";
   bool expects_spare = true;  ///< False if --expect-spare says that no spare needs to be ready.

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <iterator>
 #include <optional>
 #include <set>
@@ -175,6 +176,9 @@ int run(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& co
   const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
   const Environment& environment = config.values.environment();
   const auto port = elector ? std::nullopt : std::optional{config.port};
+  if (is_runner_unit(environment, settings.name)) {
+    settings.record_hook = std::bind_front(record_last_hook, settings.name);
+  }
   record_groups(settings.name, units);
   record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code = keeper::keep(

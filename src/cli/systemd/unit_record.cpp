@@ -106,6 +106,15 @@ std::optional<Duration> delay_in_file(const std::string& name) {
   return work ? std::optional{work->takeover_delay} : std::nullopt;
 }
 
+void record_last_hook(const std::string& name, bool has_failed) {
+  const std::string path = os::failed_hook_of(name);
+  if (has_failed) {
+    const std::ofstream marker{path};
+  } else {
+    unlink(path.c_str());
+  }
+}
+
 void record_runner(const Environment& environment, const std::string& name,
                    std::optional<std::uint16_t> port, std::optional<int> exit_code) {
   if (!is_runner_unit(environment, name)) return;

@@ -34,6 +34,9 @@ void record_groups(const std::string& name, std::span<const Unit> units);
 [[nodiscard]] std::optional<std::uint16_t> port_in_file(const std::string& name,
                                                         std::uint16_t usual);
 
+/// Creates or removes os::failed_hook_of().
+void record_last_hook(const std::string& name, bool has_failed);
+
 /// The takeover delay in the file of a service. None: the file is unreadable or invalid.
 [[nodiscard]] std::optional<Duration> delay_in_file(const std::string& name);
 

@@ -45,6 +45,13 @@ bool is_wanted(const std::string& name, const wire::UnitRecord& record) {
   return !record.enabled && !wire::failure_in(record).empty() && access(file.c_str(), F_OK) == 0;
 }
 
+/// The failed stop that an earlier runner has left, and how to clean it up. Empty: there is none.
+std::string why_work_might_remain(const std::string& name) {
+  std::string why = os::why_stop_failed(name);
+  if (!why.empty() || access(os::failed_hook_of(name).c_str(), F_OK) != 0) return why;
+  return "its on-duck hook failed, so the service might still be running; fix the hook";
+}
+
 }  // namespace
 
 RunnerUnits::RunnerUnits(const Context& context, Listener listener)
@@ -92,7 +99,7 @@ void RunnerUnits::poll() {
       if (!record->result) foreign_.push_back(name);
     } else if (missing_.size() == names::names_max || !is_wanted(name, *record)) {
       continue;
-    } else if (const auto why = record->result ? os::why_stop_failed(name) : ""; !why.empty()) {
+    } else if (const auto why = record->result ? why_work_might_remain(name) : ""; !why.empty()) {
       missing_[name] = {failed, fmt::format("{} and start duckduckgoose@{}", why, name)};
     } else if (std::string failure = wire::failure_in(*record); !failure.empty()) {
       missing_[name] = {failed, std::move(failure)};
@@ -109,7 +116,7 @@ void RunnerUnits::poll() {
   for (auto& [name, it] : missing_) {
     const auto old = before.find(name);
     it.since = old != before.end() && old->second.state == it.state ? old->second.since : now;
-    it.stop_failed = !os::why_stop_failed(name).empty();
+    it.stop_failed = !why_work_might_remain(name).empty();
     it.delay = context_.settings.delay_of_runner(name);
   }
   timer_ = context_.loop.timer_at(now + (missing_.empty() ? idle_interval : interval),

@@ -32,7 +32,7 @@ class RunnerUnits {
     std::string why{};                ///< The reason, as a clause.
     Instant since{};                  ///< When this node first saw the service in this state.
     std::optional<Duration> delay{};  ///< The takeover delay in the service file, if it tells.
-    bool stop_failed = false;         ///< A oneshot unit has not stopped cleanly.
+    bool stop_failed = false;         ///< The last stop of the service has failed.
     bool operator==(const Missing&) const = default;
   };
   /// The services without a runner at the last poll, by their names.

@@ -178,6 +178,24 @@ class Units(StatesTest):
         self.until_machines("stopped")
         self.assertEqual(self.b.command("disable", self.name)[0], 0)
 
+    def test_disable_fails_until_a_failed_hook_has_succeeded_in_the_next_runner(self):
+        text = f"HOLD=yes\nDUCK_ON_DUCK=test ! -e {self.switch}\n"
+        runner = self.start_unit(text)
+        self.until_state("running")
+        self.switch.touch()
+        runner.signal(signal.SIGTERM)
+        self.end_unit(runner)
+        self.until_machines("failed")
+        code, _, err = self.b.command("disable", self.name)
+        self.assertEqual((code, "did not stop cleanly" in err), (1, True), err)
+        self.switch.unlink()
+        runner = self.start_unit(text)
+        self.until_machines("waiting")
+        runner.signal(signal.SIGTERM)
+        self.end_unit(runner)
+        self.until_machines("stopped")
+        self.assertEqual(self.b.command("disable", self.name)[0], 0)
+
     def test_a_runner_that_has_failed_is_known_until_it_is_repaired_or_disabled(self):
         self.end_unit(self.start_unit("CDM=sleep 1000\n"))
         text = self.until_findings("runner_failed", "name_nowhere")
