@@ -197,11 +197,16 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
   const bool was_disabled = node_.engine.config().find_disabled(name) != nullptr;
   const std::optional<NodeId> last = facts_.name_exchange.last_holder_of(name);
   node_.edit(
-      [this, name, seen] { return with_enabled(node_.engine.config(), name, seen); },
+      [=, this]() -> Edit {
+        // A `disable` might still be on its way. Only a new stamp shows that it is older.
+        if (!was_disabled) return RenewVersion{};
+        return with_enabled(node_.engine.config(), name, seen);
+      },
       [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
         if (answer.outcome != Outcome::in_force)
           return on_result(node_.edit_refusal(answer, "Cannot enable " + name + ": "));
         if (node_.engine.config().find_disabled(name) == nullptr) {
+          facts_.name_exchange.switches().note_enabled(name, node_.engine.config().stamp);
           const std::string place = was_disabled ? " " + placement_text(name, last) : "";
           return on_result(in_force(name + " is enabled." + place));
         }

@@ -63,7 +63,7 @@ class NameExchange {
   }
   [[nodiscard]] RunnerUnits& units() { return units_; }
   [[nodiscard]] RunnerSync& sync() { return sync_; }
-  [[nodiscard]] const SwitchWatch& switches() const { return switches_; }
+  [[nodiscard]] SwitchWatch& switches() { return switches_; }
   /// Gives a hold on a name: until the returned time this machine keeps the name, and no other
   /// machine gets it. None: this machine does not have the name.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);

@@ -14,13 +14,17 @@ std::vector<std::string> SwitchWatch::follow(const Configuration& config) {
   std::ranges::set_symmetric_difference(before, disabled_, std::back_inserter(changed));
   for (const std::string& name : changed) {
     enabled_in_.erase(name);
-    if (config.find_disabled(name) == nullptr) enabled_in_[name] = config.stamp;
+    if (config.find_disabled(name) == nullptr) note_enabled(name, config.stamp);
   }
-  while (enabled_in_.size() > enabled_max) {
+  return changed;
+}
+
+void SwitchWatch::note_enabled(const std::string& name, ConfigVersion stamp) {
+  enabled_in_[name] = stamp;
+  if (enabled_in_.size() > enabled_max) {
     enabled_in_.erase(
         std::ranges::min_element(enabled_in_, {}, [](const auto& it) { return it.second; }));
   }
-  return changed;
 }
 
 bool SwitchWatch::was_enabled_after(const std::string& name, ConfigVersion stamp) const {

@@ -14,6 +14,9 @@ class SwitchWatch {
   /// Returns the services that have been disabled or enabled since the previous call.
   [[nodiscard]] std::vector<std::string> follow(const Configuration& config);
 
+  /// Records an `enable`, even one that has found the service enabled already.
+  void note_enabled(const std::string& name, ConfigVersion stamp);
+
   /// True if this process has seen `name` enabled in a configuration that is newer than `stamp`.
   [[nodiscard]] bool was_enabled_after(const std::string& name, ConfigVersion stamp) const;
 

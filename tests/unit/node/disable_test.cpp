@@ -64,6 +64,15 @@ TEST_F(DisabledService, is_not_disabled_again_by_a_request_that_predates_enable)
   EXPECT_EQ(post("c", "disable").status, 200U);
 }
 
+TEST_F(DisabledService, is_not_disabled_by_a_request_that_enable_has_overtaken) {
+  const NameRunner holder{cluster, "b", "db"};
+  ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
+  const std::string delayed = wire::to_json(wire::DisableRequest{{}, cluster.status("c").config});
+  EXPECT_EQ(post("c", "enable").status, 200U);
+  EXPECT_THAT(post("c", "disable", delayed).body, HasSubstr("stale_disable"));
+  EXPECT_EQ(post("c", "disable").status, 200U);
+}
+
 TEST_F(DisabledService, request_is_not_sent_to_the_next_goose) {
   NameRunner holder{cluster, "b", "db"};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
