@@ -280,7 +280,7 @@ constexpr auto table = std::to_array<OptionSpec>({
     {Opt::strict, "--strict", "", "", {},
      "Treat warnings as errors"},
     {Opt::node_file, "--node-file", "", "FILE", {.syntax = verbatim},
-     "File to check in place of /etc/default/duckduckgoose"},
+     "Check FILE in place of the node's configuration file"},
     {Opt::confirm, "--confirm", "", "NAME", {.syntax = verbatim},
      "Name of the cluster, to skip the confirmation prompt"},
 });

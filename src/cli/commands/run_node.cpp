@@ -121,7 +121,7 @@ Expected<std::vector<std::string>> check_node(const ParsedCommand& call, const M
   if (auto can = node::check(*settings); !can) return refused(can.error());
   if (auto can = node::read_secret(*settings); !can) return refused(can.error());
   if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
-  return settings->job ? settings->job->warnings : std::vector<std::string>{};
+  return work->warnings;
 }
 
 Expected<int> run_node(const ParsedCommand& call) {
@@ -139,6 +139,9 @@ Expected<int> run_node(const ParsedCommand& call) {
   if (wants_job(call)) {
     if (auto can = put(prepare_job(*work), settings->job); !can)
       return std::unexpected(can.error());
+  } else {  // Otherwise the supervisor logs them.
+    for (const std::string& it : work->warnings)
+      report(&call.command, call.values, LogLevel::warn, it);
   }
   settings->port_of_runner = [usual = port_of_service()](const std::string& name) {
     const bool is_readable = access((std::string{names_folder} + "/" + name).c_str(), R_OK) == 0;

@@ -80,12 +80,9 @@ Capitals capitals_for(const ParsedCommand& call, const std::string& name, const 
   return file && file->settings.contains("DUCK_WARM") ? Capitals::taken : Capitals::refused;
 }
 
-/// True if both checks are URLs with the same host and port, on this machine.
-bool probe_same_local_port(const std::string& one, const std::string& other) {
-  const auto first = wire::parse_check_url(one);
-  const auto second = wire::parse_check_url(other);
-  return first && second && wire::to_text(first->address) == wire::to_text(second->address) &&
-         net::is_loopback(first->address.host);
+bool is_local_url(const std::string& check) {
+  const auto url = wire::parse_check_url(check);
+  return url && net::is_loopback(url->address.host);
 }
 
 /// Warns of each of the service's virtual IPs that another file in names.d has too.
@@ -113,11 +110,11 @@ void warn_of_risks(ServiceConfig& config, const Machine& machine) {
         "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
         "too, for example to the same check");
   }
-  if (work.has_command() && !work.is_warm &&
-      probe_same_local_port(work.ready, work.programs.health)) {
+  if (work.has_command() && !work.is_warm && work.ready == work.programs.health &&
+      is_local_url(work.ready)) {
     work.warnings.emplace_back(
-        "DUCK_READY probes the same local port as DUCK_HEALTH, but the service does not run on a "
-        "spare; if that is the service's own port, no machine will ever be ready");
+        "DUCK_READY probes the same local URL as DUCK_HEALTH, but the service does not run on a "
+        "spare; if that is the service's own URL, no machine will ever be ready");
   }
   if (const std::string flaw = flaw_in_command(config.file.command, false, machine);
       !flaw.empty()) {

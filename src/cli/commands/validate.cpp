@@ -127,9 +127,11 @@ class Validator {
     return warnings;
   }
 
-  /// Looks a program up in the PATH that systemd gives to the packaged units.
+  /// Looks a program up with the PATH and the working directory that systemd gives to the packaged
+  /// units.
   [[nodiscard]] Expected<void> check_program_of_unit(const std::string& program) const {
-    if (program.contains('/')) return check_program(program);
+    if (program.contains('/'))
+      return check_program((std::filesystem::path{"/"} / program).lexically_normal());
     std::istringstream path{Environment{variables_}.find("PATH").value_or(
         "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")};
     for (std::string folder; std::getline(path, folder, ':');) {

@@ -42,27 +42,39 @@ std::optional<std::vector<std::string>> tokens_of(std::string_view text) {
   return closers.empty() ? std::optional{tokens} : std::nullopt;
 }
 
-/// The first program that the shell starts. Empty: that cannot be told without running it.
-std::string program_in(const std::vector<std::string>& tokens) {
-  const auto is_separator = [](const std::string& it) { return it == "&" || it == ";"; };
+/// The programs that the shell is sure to start, up to the end of the first pipeline that has one.
+/// A later command might be guarded by that pipeline, or depend on what it has installed.
+std::vector<std::string> programs_in(const std::vector<std::string>& tokens) {
+  const auto is_one_of = [](const std::string& word, std::string_view list) {
+    return list.contains(" " + word + " ");
+  };
+  std::vector<std::string> programs;
+  bool is_argument = false;
   bool has_moved = false;
-  for (auto it = tokens.begin(); it != tokens.end(); ++it) {
-    if (*it == "cd") {
-      has_moved = true;
-      it = std::find_if(it, tokens.end(), is_separator);
-      if (it == tokens.end()) break;
-    }
-    const bool is_assignment = it->find('=') < it->find_first_of("/:?\"'");
-    if (*it == "exec" || is_separator(*it) || (is_assignment && !it->starts_with("PATH=")))
+  for (auto it = tokens.begin(); it != tokens.end() && !it->starts_with("PATH="); ++it) {
+    const std::string next = std::next(it) == tokens.end() ? "" : *std::next(it);
+    if (is_one_of(*it, " < > ")) {
+      if (next == "&") ++it;
+      is_argument = true;
+    } else if (is_one_of(*it, " ; & | \n ")) {
+      if (*it == "|" ? next == "|" : !programs.empty()) break;
+      is_argument = false;
+    } else if (is_argument || is_one_of(*it, " exec env ") ||
+               it->find('=') < it->find_first_of("/:?\"'")) {
       continue;
-    const auto words = os::simple_command(*it);
-    const bool defines_function = std::next(it) != tokens.end() && *std::next(it) == "(";
-    // A number is the descriptor of a redirection, as in `exec 2>&1`.
-    if (!words || defines_function || whole_number(*it, 0, 9)) break;
-    const std::string& word = words->front();
-    return has_moved && word.contains('/') && !word.starts_with('/') ? "" : word;
+    } else if (is_one_of(*it, " cd echo export set true ulimit umask ") ||
+               whole_number(*it, 0, 9)) {
+      has_moved = has_moved || *it == "cd";  // A digit belongs to a redirection, as in `exec 2>&1`.
+      is_argument = true;
+    } else {
+      const auto words = os::simple_command(*it);
+      if (!words || next == "(") break;
+      if (has_moved && it->contains('/') && !words->front().starts_with('/')) break;
+      programs.push_back(words->front());
+      is_argument = true;
+    }
   }
-  return {};
+  return programs;
 }
 
 /// "localhost:8080/healthz", "htp://localhost", "localhost/healthz" and "10.0.0.1", but neither a
@@ -86,9 +98,10 @@ std::string flaw_in_command(std::string_view command, bool is_check, const Machi
     return "it looks like a URL, but will be run as a shell command and fail; a URL must start "
            "with http://, https:// or tcp://";
   }
-  const std::string program = program_in(*tokens);
-  const auto can = program.empty() ? Expected<void>{} : machine.check_program(program);
-  return can ? "" : can.error().message;
+  for (const std::string& program : programs_in(*tokens)) {
+    if (const auto can = machine.check_program(program); !can) return can.error().message;
+  }
+  return {};
 }
 
 }  // namespace duckduckgoose::cli

@@ -68,8 +68,8 @@ class Validate(unit_test.WithScript):
                 ("CMD=true\nDUCK_READY=/none/ready", "DUCK_READY: cannot find program"),
                 ("CMD=mailr --queue mail", "CMD: cannot find program"),
                 ('CMD=sleep "infinity', "CMD: it has a quote that is not closed"),
-                ("CMD=true\nDUCK_READY=tcp://localhost:80\nDUCK_HEALTH=http://localhost/",
-                 "the same local port"),
+                ("CMD=true\nDUCK_READY=http://localhost/\nDUCK_HEALTH=http://localhost/",
+                 "the same local URL"),
                 ("HOLD=yes\nDUCK_VIP=10.0.0.7@lo", f"is also set in {NAMES}/proxy")):
             with self.subTest(text):
                 (NAMES / "web").write_text(text)
@@ -125,6 +125,8 @@ class Validate(unit_test.WithScript):
             self.assertEqual(self.validate(path), (0, f"{DEFAULTS}: ok\n", ""))
         self.assertEqual(self.check("DUCK_ALONE=yes", "--node-file"), (0, ""))
         self.assertEqual(self.check("DUCK_ALONE=yes\nDUCK_PORT=abc", "--node-file")[0], INVALID)
+        self.assertIn("DUCK_ON_CHANGE: cannot find",
+                      self.check("DUCK_ALONE=yes\nDUCK_ON_CHANGE=notify", "--node-file")[1])
         self.assertIn(f"line 2 of {self.file}",
                       self.check("DUCK_ALONE=yes\nexport DUCK_PORT=1", "--node-file")[1])
         self.assertEqual(self.validate("--node-file", self.home / "none")[0], INVALID)

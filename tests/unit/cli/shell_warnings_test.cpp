@@ -31,7 +31,11 @@ TEST(ShellWarnings, accept_what_a_shell_can_run) {
                               "$HOME/app",
                               "~/app",
                               "[ -x /none ] && /none",
-                              "exec 2>&1; app",
+                              "curl -O x && ./x",
+                              "curl || app",
+                              "export PATH=/opt; app",
+                              ". /etc/app; app",
+                              "env -i app",
                               "f() { app; }; f",
                               "(app)",
                               "! app",
@@ -43,8 +47,10 @@ TEST(ShellWarnings, accept_what_a_shell_can_run) {
 }
 
 TEST(ShellWarnings, name_a_missing_program) {
-  for (const char* command : {"/bin/ap", "/bin/ap -x >/dev/null 2>&1", "exec /bin/ap",
-                              "A=1 '/bin/ap'", "cd /srv && exec /bin/ap", "cd /srv; /bin/ap|cat"}) {
+  for (const char* command :
+       {"/bin/ap", "/bin/ap -x >/dev/null 2>&1", "exec /bin/ap", "A=1 '/bin/ap'",
+        "cd /srv && exec /bin/ap", "cd /srv; /bin/ap|cat", "set -e; /bin/ap", "true && /bin/ap",
+        "curl 2>&1 | /bin/ap", "env A=1 /bin/ap", "exec 2>&1; /bin/ap"}) {
     EXPECT_EQ(flaw_on_small_machine(command), "no /bin/ap") << command;
   }
 }
