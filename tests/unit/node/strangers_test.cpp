@@ -307,8 +307,7 @@ bool former_goose_reports_grants(bool has_unguarded_vip) {
   EXPECT_TRUE(cluster.until([&] { return runner.has_name(); }));
   cluster.run_for(10s);
   const wire::Hello hello = hello_to_replace(cluster, "b");
-  cluster.kill("b");
-  cluster.kill("c");
+  for (const char* voter : {"b", "c"}) cluster.kill(voter);
   cluster.run_for(3 * promise_default);
   Stranger candidate{cluster, "a"};
   candidate.say(wire::encode(hello));
