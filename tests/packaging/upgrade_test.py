@@ -411,12 +411,20 @@ class WithTakeoverDelay(Upgrade):
         self.assertEqual(visits, [machine for machine, _ in itertools.groupby(starts)])
 
 
-class ServicesFromNewest(WithEachKindOfService):
+class FromNewest:
+    """Starts from the newest release, whose pages have the same headings as today's."""
+
     commit = building.NEWEST
+    install_heading = machines.NamesTest.install_heading
+    last_heading = machines.NamesTest.last_heading
 
 
-class GroupFromNewest(WithTakeoverDelay):
-    commit = building.NEWEST
+class ServicesFromNewest(FromNewest, WithEachKindOfService):
+    pass
+
+
+class GroupFromNewest(FromNewest, WithTakeoverDelay):
+    pass
 
 
 if __name__ == "__main__":
