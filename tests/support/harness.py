@@ -176,10 +176,11 @@ class Node:
     def runs(self):
         return self.process is not None and self.process.poll() is None
 
-    def status(self, limit=5):
+    def status(self, limit=5, query=""):
         """The answer to GET /status. None: there is no answer."""
+        url = f"http://{self.address}/status{query}"
         try:
-            with urllib.request.urlopen(f"http://{self.address}/status", timeout=limit) as answer:
+            with urllib.request.urlopen(url, timeout=limit) as answer:
                 return json.load(answer)
         except (OSError, ValueError, http.client.HTTPException):
             return None

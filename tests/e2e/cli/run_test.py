@@ -297,15 +297,23 @@ class End(RunTest):
         harness.until("another one runs it", lambda: len({x.split()[1] for x in self.lines()}) > 1)
 
     def test_hands_over_with_once(self):
+        def finish(node):
+            pathlib.Path(f"{self.book}.{node.status()['id']}").touch()
+            self.assertEqual(node.wait(), 4, node.words())
+
         # The last node runs alone, within the promises that it got before.
         first, *rest = self.cluster_of_three("--once", DUCK_PROMISE=harness.LONG, cmd=self.script(
-            'echo "run $DUCK_ID" >>$BOOK; while [ ! -e $BOOK.end ]; do sleep 0.02; done; exit 4'))
-        pathlib.Path(f"{self.book}.end").touch()
-        self.assertEqual(first.wait(), 4, first.words())
+            'echo "run $DUCK_ID" >>$BOOK; until [ -e $BOOK.$DUCK_ID ]; do sleep 0.02; done\n'
+            'exit 4'))
+        finish(first)
         harness.until("the next one is told why", lambda: any(
             f"{first.address} finished its command and handed over" in it.words() for it in rest))
-        for node in rest:
-            self.assertEqual(node.wait(), 4, node.words())
+        # A goose hands over only to a node that has answered it, so wait for the last one's answer.
+        second = harness.until("a goose has a quorum", lambda: next(
+            (it for it in rest if it.is_goose() and it.status(query="?confirm=quorum")), None))
+        rest.remove(second)
+        finish(second)
+        finish(rest[0])
         self.assertEqual(len(set(self.lines())), 3)
 
     def test_by_the_keeper_gives_75_with_once(self):
