@@ -15,6 +15,10 @@ import time
 LIMIT = 50  # seconds, for each answer
 
 
+class CommandError(AssertionError):
+    """Chromium answered a command with an error."""
+
+
 def program():
     """The path of the browser. None: there is none."""
     return shutil.which("chromium") or shutil.which("google-chrome")
@@ -27,7 +31,7 @@ class Browser:
         words = [program(), "--headless", "--remote-debugging-pipe", f"--user-data-dir={folder}",
                  "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
                  "--disable-background-networking", "--disable-component-update",
-                 "--hide-scrollbars"]
+                 "--hide-scrollbars", "about:blank"]
         if os.geteuid() == 0:
             words.append("--no-sandbox")  # Without it Chromium refuses to run as root.
         their_input, self.output = os.pipe()
@@ -47,6 +51,8 @@ class Browser:
         self.session = attached["sessionId"]
         for domain in "Page", "Runtime", "Log":
             self.call(f"{domain}.enable")
+        # The web UI makes no requests while it is hidden, so it must always count as visible.
+        self.call("Emulation.setFocusEmulationEnabled", enabled=True)
 
     def close(self):
         with contextlib.suppress(OSError, AssertionError):
@@ -84,7 +90,7 @@ class Browser:
                 raise AssertionError(f"{method}: no answer in {LIMIT} s")
             if answer.get("id") == self.number:
                 if "error" in answer:
-                    raise AssertionError(f"{method}: {answer['error']['message']}")
+                    raise CommandError(f"{method}: {answer['error']['message']}")
                 return answer["result"]
             self.events.append(answer)
 
@@ -102,14 +108,15 @@ class Browser:
             self.events.append(event)
 
     def open(self, url):
-        self.call("Page.navigate", url=url)
+        if error := self.call("Page.navigate", url=url).get("errorText"):
+            raise AssertionError(f"cannot open {url}: {error}")
 
     def run(self, script):
         """The value of a JavaScript expression. None also while another page is loading."""
         try:
             answer = self.call("Runtime.evaluate", expression=script, returnByValue=True,
                                awaitPromise=True, userGesture=True)
-        except AssertionError:
+        except CommandError:
             return None
         return answer["result"].get("value")
 

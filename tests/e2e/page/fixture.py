@@ -19,7 +19,9 @@ class PageTest(harness.ClusterTest):
 
     def setUp(self):
         super().setUp()
-        self.browser.open("about:blank")  # The page of the last test still looks for its nodes.
+        # The last test's page is still looking for its nodes. Its redirect might abort this
+        # navigation, which open() would treat as a failure.
+        self.browser.call("Page.navigate", url="about:blank")
         self.browser.errors()
         self.browser.events.clear()
         self.page = None
@@ -38,7 +40,9 @@ class PageTest(harness.ClusterTest):
         try:
             harness.until(f"the page shows {parts}, and not {without}", seen)
         except AssertionError as error:
-            raise AssertionError(f"{error}. It shows:\n{self.browser.text()}") from None
+            where = self.run_in_page("[location.href, document.visibilityState]")
+            raise AssertionError(f"{error}. The page at {where} shows:\n{self.browser.text()}\n"
+                                 f"Browser errors: {self.browser.errors()}") from None
 
     def fake_node(self, **changes):
         """One more fake node. It has the page and the state of a real one."""
