@@ -38,8 +38,8 @@ PROGRAM = path_argument(1)
 LIMIT, LONG = 50, "60s"
 PROMISE = "4s"  # The default here. With 1 s a goose on a busy machine can lose its lease.
 # Below the ports that the kernel gives to outgoing connections. With many tests at once there are
-# always some of those.
-PORTS = range(10000, 30000)
+# always some of those. Above 10080, which Chromium refuses to connect to.
+PORTS = range(10081, 30000)
 RANDOM = random.SystemRandom()
 RESERVED = []  # One socket for each port of free_port()
 PAUSE = 0.01  # between two polls for an event
@@ -216,10 +216,11 @@ class ClusterTest(unittest.TestCase):
     def run(self, result=None):
         # If a process outlives this test, scripts/test uses the variable to name the test.
         os.environ["DDG_TEST"] = self.id().replace("__main__", pathlib.Path(sys.argv[0]).stem)
-        failures_before = len(result.failures) + len(result.errors)
+        failures, errors = len(result.failures), len(result.errors)
         super().run(result)
-        if len(result.failures) + len(result.errors) > failures_before:
-            print(self.logs_text, file=sys.stderr)
+        if problems := result.failures[failures:] + result.errors[errors:]:
+            # The cause comes first, because an excerpt of a long output might end within the logs.
+            print(*(trace for _, trace in problems), self.logs_text, sep="\n", file=sys.stderr)
 
     def tearDown(self):
         self.logs_text = "\n".join(f"--- {node.log.name}\n{node.words()}"
