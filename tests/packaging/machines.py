@@ -137,8 +137,13 @@ class Machine:
     def run(self, text):
         """Like call(), but the command must succeed. Returns only the output."""
         code, output = self.call(text)
-        assert code == 0, f"{self.name}: {text}\n{output}"
+        assert code == 0, f"{self.name}: {text}\n{output}{self.why_units_failed(output)}"
         return output
+
+    def why_units_failed(self, output):
+        """systemctl reports that a job failed, but only the journal has the cause."""
+        return "".join(self.call(f"journalctl --unit={it} --output=short-precise --lines=20")[1]
+                       for it in re.findall(r"Job for (\S+) failed", output))
 
     def until_printed(self, lines, text):
         harness.until(f"{self.name} prints {lines}",
