@@ -8,6 +8,7 @@ begins and when it ends, so the order of the lines shows whether two copies over
 
 import concurrent.futures
 import json
+import threading
 
 from tests.packaging import machines
 from tests.support import harness, pages
@@ -41,8 +42,13 @@ ExecStart=/sbin/start-stop-daemon -Sbm --pidfile /run/%N.pid --startas /usr/loca
 ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
 """
 DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
+# Responds as slowly as systemd does when several reloads are queued, while the hold file exists.
+SLOW_SYSTEMCTL = """#!/bin/sh
+if [ "$1" = show ] && [ -e /shared/hold-busy-show ]; then sleep 4; fi
+exec /bin/systemctl "$@"
+"""
 UNITS = {
-    "init": INIT_SCRIPT, "simple": COMPOSE, "masked": ONESHOT,
+    "busy": ONESHOT, "init": INIT_SCRIPT, "simple": COMPOSE, "masked": ONESHOT,
     "stubborn": INIT_SCRIPT.replace("KillMode=process", "TimeoutStopSec=infinity"),
     "template@": ONESHOT.replace("%N", "%p"),
     "failed": ONESHOT, "interrupted": ONESHOT + "SuccessExitStatus=SIGTERM\n",
@@ -73,8 +79,10 @@ class Case:
         """The unit starts on a, and b is its spare."""
         file = f"/etc/duckduckgoose/names.d/{self.name}"
         for machine in self.a, self.b:
-            machine.run(f"printf 'UNIT={self.name}{instance}\\n{lines}' >{file}; "
-                        f"systemctl enable --now duckduckgoose@{self.name}")
+            # Each start reloads systemd, and a queue of reloads would stall the other cases' units.
+            with self.test.starting[machine]:
+                machine.run(f"printf 'UNIT={self.name}{instance}\\n{lines}' >{file}; "
+                            f"systemctl enable --now duckduckgoose@{self.name}")
             harness.until(f"{self.name} is on a", lambda: self.status().get("mode") == "goose"
                           or self.lines(), 2 * harness.LIMIT)
 
@@ -98,6 +106,16 @@ class Case:
             return status["mode"] != "goose" or status.get("state") == "stopping"
         harness.until(f"{self.name} leaves a", has_begun)
 
+    def busy(self) -> None:
+        """The runner waits for systemd, also to learn that the copy of its file is unused."""
+        self.switch("hold", "show", True)
+        self.test.c.run("install slow-systemctl /usr/local/bin/systemctl; "
+                        "printf 'UNIT=busy\\nDUCK_TAKEOVER_DELAY=10s' | "
+                        "tee /etc/duckduckgoose/names.d/busy{,.bak}; "
+                        "systemctl enable --now duckduckgoose@busy")
+        self.switch("hold", "show", False)
+        self.until_lines(["c begin"])
+
     def init(self) -> None:
         self.switch("hold", "end", True)
         self.start()
@@ -120,6 +138,7 @@ class Case:
     def simple(self) -> None:
         self.switch("hold", "begin", True)
         self.start("DUCK_TAKEOVER_DELAY=30s")
+        self.a.until_printed(["running"], "systemctl show --value --property=SubState simple")
         self.begin_move()
         self.switch("hold", "begin", False)
         self.until_lines(MOVED)
@@ -222,9 +241,11 @@ class Case:
 class Oneshot(machines.MachinesTest):
     def test_units_run_on_exactly_one_machine(self) -> None:
         self.follow(pages.section("install.md", "Set up three machines"))
-        self.a, self.b, _ = self.machines.values()
+        self.a, self.b, self.c = self.machines.values()
+        self.starting = {it: threading.Lock() for it in (self.a, self.b)}
         self.a.run("duckduckgoose set promise 3s")  # A busy machine can be late by a second or two.
         (self.shared / "package/work").write_text(WORK)
+        (self.shared / "package/slow-systemctl").write_text(SLOW_SYSTEMCTL)
         for name, text in UNITS.items():
             (self.shared / f"package/{name}.service").write_text(text)
         self.on_each("install work /usr/local/bin; cp *.service /usr/lib/systemd/system")

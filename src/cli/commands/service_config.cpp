@@ -175,14 +175,15 @@ Expected<void> read_service(const ParsedCommand& call, const Machine& machine,
 }
 
 Machine local_machine() {
-  return {.is_root = geteuid() == 0,
-          .check_address = os::check_virtual_address,
-          .has_interface = os::has_interface,
-          .check_program = check_program,
-          .read_file = [](const std::string& name) { return read_name_file(name); },
-          .service_files = texts_of_service_files,
-          .has_runner = has_runner,
-          .units = ask_systemd_for_all};
+  return {
+      .is_root = geteuid() == 0,
+      .check_address = os::check_virtual_address,
+      .has_interface = os::has_interface,
+      .check_program = check_program,
+      .read_file = [](const std::string& name) { return read_name_file(name); },
+      .service_files = texts_of_service_files,
+      .has_runner = [](const std::string& name) { return has_runner(name, startup_seconds_max); },
+      .units = ask_systemd_at_startup};
 }
 
 }  // namespace duckduckgoose::cli

@@ -147,8 +147,8 @@ bool queue_job(const std::string& job, const std::string& unit) {
   return false;
 }
 
-std::optional<UnitProperties> ask_systemd(const std::string& unit) {
-  auto all = ask_systemd_for_all({unit});
+std::optional<UnitProperties> ask_systemd(const std::string& unit, int seconds) {
+  auto all = ask_systemd_for_all({unit}, seconds);
   return all ? std::optional{std::move(all->front())} : std::nullopt;
 }
 
@@ -172,15 +172,20 @@ std::vector<UnitProperties> parse_properties(std::string_view output) {
 }
 
 std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
-    const std::vector<std::string>& units) {
+    const std::vector<std::string>& units, int seconds) {
   // systemctl parses "-.mount" as an option unless it follows "--".
   std::string words = units.size() == 1 && !units.front().starts_with('-') ? "show" : "show --";
   for (const std::string& unit : units) words += " " + shell_word(unit);
-  const SystemctlResult reply = systemctl(words);
+  const SystemctlResult reply = systemctl(words, seconds);
   if (!reply.is_ok) return std::nullopt;
   auto all = parse_properties(reply.output);
   if (all.size() != units.size()) return std::nullopt;
   return all;
+}
+
+std::optional<std::vector<UnitProperties>> ask_systemd_at_startup(
+    const std::vector<std::string>& units) {
+  return ask_systemd_for_all(units, startup_seconds_max);
 }
 
 }  // namespace duckduckgoose::cli

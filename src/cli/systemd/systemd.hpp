@@ -20,6 +20,12 @@ inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};
 /// The maximum interval while a oneshot unit is stopping. Waiting eats into the takeover delay.
 inline constexpr Duration oneshot_backoff_max = unit_backoff_max / 4;
 
+/// How long to wait for a response from systemd when a failover might depend on it.
+inline constexpr int reply_seconds_max = 3;
+/// How long a runner waits for systemd at startup. systemd does not respond during a reload, and
+/// runners that start together each request one.
+inline constexpr int startup_seconds_max = 60;
+
 /// The result of one run of systemctl.
 struct SystemctlResult {
   bool is_ok = false;    ///< systemctl exited with 0, and `output` is complete.
@@ -28,7 +34,7 @@ struct SystemctlResult {
 };
 /// Runs systemctl for at most `seconds`. A shell parses `words`, so the caller must quote them.
 /// More than 16 MiB of output is treated as a failure.
-[[nodiscard]] SystemctlResult systemctl(const std::string& words, int seconds = 3);
+[[nodiscard]] SystemctlResult systemctl(const std::string& words, int seconds = reply_seconds_max);
 
 /// Parses the output of `systemctl show`, in which an empty line separates one unit from the next.
 [[nodiscard]] std::vector<UnitProperties> parse_properties(std::string_view output);
@@ -66,10 +72,14 @@ struct ExecCommand {
 bool queue_job(const std::string& job, const std::string& unit);
 
 /// Fetches a unit's properties. None: systemd is not responding.
-[[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit);
+[[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit,
+                                                        int seconds = reply_seconds_max);
 /// Fetches the properties of several units in one call, and returns one item per unit. None:
 /// systemd is not responding.
 [[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
+    const std::vector<std::string>& units, int seconds = reply_seconds_max);
+/// Like ask_systemd_for_all(), but waits for up to `startup_seconds_max`.
+[[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_at_startup(
     const std::vector<std::string>& units);
 
 }  // namespace duckduckgoose::cli

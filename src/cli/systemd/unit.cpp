@@ -25,7 +25,6 @@ namespace duckduckgoose::cli {
 namespace {
 
 constexpr Duration stop_timeout_max = std::chrono::minutes{4};
-constexpr int reload_seconds_max = 60;
 constexpr std::string_view service = ".service";
 constexpr std::string_view oneshot_prefix = "oneshot:";
 /// The directory for units and drop-ins that last until the next boot. See systemd.unit(5).
@@ -88,7 +87,7 @@ bool are_guarded_in_order(std::span<const UnitProperties> units, const std::stri
 /// Explains why the unit is not guarded by this service alone. Empty: it is.
 std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
   if (std::ranges::count(services_of(unit), name) > 0) {
-    const std::string why = why_shared(unit, name);
+    const std::string why = why_shared(unit, name, startup_seconds_max);
     return why.empty() ? why_drop_in_is_overridden(unit) : why;
   }
   return fmt::format(
@@ -305,8 +304,8 @@ Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
         !write_drop_ins(runtime_units, name, request.units, "run --name " + name + " --unit")) {
       return refuse(exit_code::disk, {});
     }
-    static_cast<void>(systemctl("daemon-reload", reload_seconds_max));
-    const auto before = std::exchange(found, usable_units(request, ask_systemd_for_all));
+    static_cast<void>(systemctl("daemon-reload", startup_seconds_max));
+    const auto before = std::exchange(found, usable_units(request, ask_systemd_at_startup));
     if (!found) return std::unexpected(found.error());
     must_reload = !std::ranges::equal(*before, *found, {}, is_oneshot, is_oneshot);
   }

@@ -189,9 +189,9 @@ bool is_held_by_a_runner(const std::string& id) {
 
 /// A failed runner counts too. Otherwise, if two runners start together and one exits before the
 /// other checks, a different runner could survive on each machine, and the unit would run twice.
-bool has_runner(const std::string& name) {
+bool has_runner(const std::string& name, int seconds) {
   if (os::is_runner_enabled(name) || is_listening(start_socket_of(name))) return true;
-  const auto runner = ask_systemd("duckduckgoose@" + name + ".service");
+  const auto runner = ask_systemd("duckduckgoose@" + name + ".service", seconds);
   return !runner || value_of(*runner, "ActiveState") != "inactive" || runner->contains("Job");
 }
 
@@ -203,10 +203,10 @@ std::string shared_unit_error(const UnitProperties& unit, const std::string& nam
       value_of(unit, "Id"), name, other, names_folder);
 }
 
-std::string why_shared(const UnitProperties& unit, const std::string& name) {
+std::string why_shared(const UnitProperties& unit, const std::string& name, int seconds) {
   const std::vector<std::string> services = services_of(unit);
   for (const std::string& other : services) {
-    if (other == name || !has_runner(other)) continue;
+    if (other == name || !has_runner(other, seconds)) continue;
     if (std::ranges::count(services, name) == 0) {
       return fmt::format(
           "{0} has moved to service {1}, but the runner for {2} still manages it, so it could run "

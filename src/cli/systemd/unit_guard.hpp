@@ -20,16 +20,18 @@ namespace duckduckgoose::cli {
 /// it.
 [[nodiscard]] bool is_held_by_a_runner(const std::string& id);
 
-/// True if the runner of the service is enabled, running or failed. This call might ask systemd.
-[[nodiscard]] bool has_runner(const std::string& name);
+/// True if the runner of the service is enabled, running or failed. This call might ask systemd,
+/// and also returns true if systemd does not respond within `seconds`.
+[[nodiscard]] bool has_runner(const std::string& name, int seconds);
 
 /// The error message for a unit that belongs to both services.
 [[nodiscard]] std::string shared_unit_error(const UnitProperties& unit, const std::string& name,
                                             const std::string& other);
 
 /// The error message if a service other than `name` also names the unit and has a runner on this
-/// machine. Empty: there is no such service. This call might ask systemd.
-[[nodiscard]] std::string why_shared(const UnitProperties& unit, const std::string& name);
+/// machine. Empty: there is no such service. `seconds` is passed to has_runner().
+[[nodiscard]] std::string why_shared(const UnitProperties& unit, const std::string& name,
+                                     int seconds);
 
 /// Writes the drop-in file for each of the `units` of `name` into the unit directory `folder`.
 /// `origin` becomes a comment that names their source. If `orders` is set, each unit is ordered

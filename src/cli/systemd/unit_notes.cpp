@@ -272,7 +272,7 @@ bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
     at_dependencies = notes.has_value();
     if (notes) on_dependencies.insert(on_dependencies.end(), notes->begin(), notes->end());
     if (others.trouble.empty()) others.trouble = trouble_of_unit(unit, state);
-    if (others.trouble.empty()) others.trouble = why_shared(state, name_);
+    if (others.trouble.empty()) others.trouble = why_shared(state, name_, reply_seconds_max);
     add_notes_on_copies(name_, state, others.risks);
     if (std::string note = note_on_work(unit, state); !note.empty()) {
       others.risks.push_back(std::move(note));
