@@ -157,6 +157,19 @@ class Services(ServicesTest):
             self.browser.look_like(width, 800)
             self.assertLessEqual(self.run_in_page("document.scrollingElement.scrollWidth"), width)
 
+    def test_fit_on_a_phone_at_any_time_of_day(self):
+        """The labels of the time axis move with the clock, and the date at midnight is wider."""
+        self.browser.look_like(320, 800)
+        self.show(service("web"))
+        self.until_shown("web running on a")
+        too_wide = self.run_in_page("""[...Array(24 * 60).keys()].filter((minutes) => {
+          const now = new Date(2026, 11, 28).getTime() + minutes * minute, begin = now - 3 * hour;
+          const percent = (time) => 100 * (time - begin) / (now - begin);
+          document.querySelector('#services .plot').replaceWith(plotOf({ begin, now, percent }));
+          return document.scrollingElement.scrollWidth > 320;
+        })""")
+        self.assertEqual(too_wide, [])
+
 
 class Disabled(ServicesTest):
     FIRST = {"goose": C, "token": 6, "from": at("00:00"), "until": at("30:01"), "cause": "",

@@ -254,7 +254,8 @@ function plotOf({ begin, now, percent }, bars = []) {
   const plot = make("div", { className: "plot" });
   const isNarrow = innerWidth < (document.body.matches(".services") ? 1100 : 720);
   for (const [time, text] of ticks(begin, now, isNarrow ? 4 : 8)) {
-    if (percent(time) > 97) continue;  // The label would not fit.
+    const isDate = text.length > "00:00".length;
+    if (percent(time) > (isDate ? 92 : 97)) continue;  // The label would not fit.
     const line = make("div", { className: "tick", ariaHidden: "true" }, make("span", {}, text));
     line.style.left = `${percent(time)}%`;
     plot.append(line);
