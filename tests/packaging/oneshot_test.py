@@ -48,7 +48,8 @@ if [ "$1" = show ] && [ -e /shared/hold-busy-show ]; then sleep 4; fi
 exec /bin/systemctl "$@"
 """
 UNITS = {
-    "busy": ONESHOT, "init": INIT_SCRIPT, "simple": COMPOSE, "masked": ONESHOT,
+    "busy": ONESHOT, "init": INIT_SCRIPT, "masked": ONESHOT,
+    "simple": COMPOSE + "ExecStartPre=/usr/local/bin/work %N-setup begin\n",
     "stubborn": INIT_SCRIPT.replace("KillMode=process", "TimeoutStopSec=infinity"),
     "template@": ONESHOT.replace("%N", "%p"),
     "failed": ONESHOT, "interrupted": ONESHOT + "SuccessExitStatus=SIGTERM\n",
@@ -136,8 +137,13 @@ class Case:
         self.test.assertEqual(self.a.call("pgrep --full 'work [s]tubborn daemon'"), (1, ""))
 
     def simple(self) -> None:
+        """The runner waits only 15 s for ExecStart=, so that must not begin before b is ready."""
+        self.switch("hold", "setup-begin", True)
         self.switch("hold", "begin", True)
         self.start("DUCK_TAKEOVER_DELAY=30s")
+        self.b.until_printed(['...waiting as a spare for simple"'],
+                             "journalctl --unit=duckduckgoose@simple --output=cat")
+        self.switch("hold", "setup-begin", False)
         self.a.until_printed(["running"], "systemctl show --value --property=SubState simple")
         self.begin_move()
         self.switch("hold", "begin", False)

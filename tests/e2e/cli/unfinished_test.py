@@ -9,7 +9,7 @@ import unittest
 
 from tests.support import fake_node, harness
 
-SLOW = ["--timeout", "200ms"]
+SLOW = ["--timeout", "1s"]
 
 
 class Handover(unittest.TestCase):

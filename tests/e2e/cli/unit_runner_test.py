@@ -4,6 +4,7 @@ As in unit_test.py, a script stands in for systemctl. tests/packaging/oneshot_te
 units_test.py use a real systemd.
 """
 
+import itertools
 import json
 import os
 import pathlib
@@ -199,8 +200,23 @@ class SecondServiceFile(UnitRunnerTest):
                      {"type": "ask", "number": 1, "is": "waits"}):
             print(json.dumps(line), file=lines)
         harness.until("it has the name", lambda: json.loads(lines.readline())["type"] == "call")
-        print(json.dumps({"type": "ask", "number": 2, "is": "waits"}), file=lines)
-        self.assert_says(self.runs(self.goose), "level=error event=name_twice")
+        numbers = itertools.count(2)
+
+        def ask(state: dict) -> dict:
+            number = next(numbers)
+            other.sendall(json.dumps({"type": "ask", "number": number} | state).encode() + b"\n")
+            return next(it for it in map(json.loads, lines) if it.get("number") == number)
+
+        grant = ask({"is": "waits"})
+        self.unit_is("inactive")
+        runner = self.runner(self.goose.port)
+
+        def has_logged() -> bool:
+            """Renews the other lease too, because the runner can take longer than that to start."""
+            ask({"is": "runs", "token": grant["token"], "cluster_id": grant["cluster_id"],
+                 "left_us": grant["lasts_us"]})
+            return "level=error event=name_twice" in runner.words()
+        harness.until("it logs the conflict", has_logged)
 
 
 if __name__ == "__main__":
