@@ -23,7 +23,11 @@ class Rounds:
         first = self.node(folder).start(DUCK_PROMISE=f"{self.promise_ms}ms")
         others = [self.node(folder).start(DUCK_JOIN=first.address) for _ in range(2)]
         self.nodes = [first, *others]
-        self.until_whole()
+        try:
+            self.until_whole()
+        except BaseException:
+            self.kill_all()  # The caller has no object to clean up yet.
+            raise
         self.pollers = pollers.Pollers(self.nodes, self.promise_ms, seed)
 
     @staticmethod
