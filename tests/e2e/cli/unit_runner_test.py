@@ -191,20 +191,24 @@ class SecondServiceFile(UnitRunnerTest):
         other.settimeout(harness.LIMIT)
         harness.until("the node listens", lambda: other.connect_ex(
             f"/run/duckduckgoose/{self.goose.port}.sock") == 0)
-        lines = other.makefile("rw", buffering=1)
+        lines = other.makefile()
         self.addCleanup(lines.close)
+
+        def send(message: dict) -> None:
+            other.sendall(json.dumps(message).encode() + b"\n")
+
         for line in ({"type": "runner", "protocol": [1, 1], "version": "0.1.0", "run": "0" * 32,
                       "name": "old", "priority": 100, "has_vip": False},
                      {"type": "report", "trouble": "", "state": "running", "job": ["kind=unit"],
                       "units": ["web.service"]},
                      {"type": "ask", "number": 1, "is": "waits"}):
-            print(json.dumps(line), file=lines)
+            send(line)
         harness.until("it has the name", lambda: json.loads(lines.readline())["type"] == "call")
         numbers = itertools.count(2)
 
         def ask(state: dict) -> dict:
             number = next(numbers)
-            other.sendall(json.dumps({"type": "ask", "number": number} | state).encode() + b"\n")
+            send({"type": "ask", "number": number} | state)
             return next(it for it in map(json.loads, lines) if it.get("number") == number)
 
         grant = ask({"is": "waits"})
@@ -217,6 +221,7 @@ class SecondServiceFile(UnitRunnerTest):
                  "left_us": grant["lasts_us"]})
             return "level=error event=name_twice" in runner.words()
         harness.until("it logs the conflict", has_logged)
+        self.until_job("start --no-block web.service")
 
 
 if __name__ == "__main__":
