@@ -117,7 +117,12 @@ void RunnerProcess::wait_for_lock() {
   lock_backoff_ = std::min(2 * lock_backoff_, lock_backoff_max);
 }
 
+void RunnerProcess::warn_if_failed(const os::RunDirectory::Result& result) {
+  if (!result) log_.repeat(LogLevel::warn, "name", "run directory", result.error());
+}
+
 void RunnerProcess::begin() {
+  if (settings_.record_units) warn_if_failed(settings_.record_units());
   if (settings_.uses_library) {
     library_.emplace(loop_, *lease_source_, directory_->path() + "/line");
     if (const auto why = library_->listen(); !why.empty()) return end({exit_code::disk, why});
@@ -319,7 +324,7 @@ void RunnerProcess::report_state() {
   lease_source_->report(report);
   report_changes();
   if (settings_.record_hook && (report.on_duck_failure || driver_->supervisor().is_clean())) {
-    settings_.record_hook(report.on_duck_failure.has_value());
+    warn_if_failed(settings_.record_hook(report.on_duck_failure.has_value()));
   }
   const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
   const std::string& line = lease_source_->has_lease() || !ready_check_

@@ -47,6 +47,7 @@ class RunnerProcess {
   void on_work(const keeper::FromKeeper& message);
   void lock_directory();
   void wait_for_lock();
+  void warn_if_failed(const os::RunDirectory::Result& result);
   void begin();
   [[nodiscard]] bool may_start_unit() const;
   void poll_unit();

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "os/runner_unit.hpp"
+#include "os/run_directory.hpp"
 #include "raft/text.hpp"
 
 namespace duckduckgoose::runner {
@@ -131,7 +131,8 @@ void add_cause_of_stop(const RunnerFacts& facts, StateFacts& to) {
 }  // namespace
 
 std::string why_unit_may_run(const Settings& settings) {
-  return settings.job->unit.empty() ? "" : os::why_stop_failed(settings.name);
+  if (settings.job->unit.empty()) return {};
+  return os::RunDirectory{settings.name}.read(os::RunDirectory::failed_stop);
 }
 
 names::Report report_of(const RunnerFacts& facts) {

@@ -13,6 +13,7 @@
 #include "names/messages.hpp"
 #include "net/loop.hpp"
 #include "os/liveness.hpp"
+#include "os/run_directory.hpp"
 #include "supervise/driver/endpoint_publisher.hpp"
 #include "supervise/supervisor/job_settings.hpp"
 
@@ -88,7 +89,10 @@ struct Settings {
   /// Reports whether this runner has no lease and is not stopping its units. It must not block.
   std::function<void(bool is_spare)> set_spare{};
   /// Records whether the on-duck hook has failed, so that this is known after the runner exits.
-  std::function<void(bool has_failed)> record_hook{};
+  std::function<os::RunDirectory::Result(bool has_failed)> record_hook{};
+  /// Records the units for the other processes of the service. It is called once this runner has
+  /// the lock, because the files belong to another runner until then.
+  std::function<os::RunDirectory::Result()> record_units{};
   /// Queues a call of the on-change hook with these variables, without blocking. False: the hook's
   /// process has exited. Empty: there is no such hook.
   std::function<bool(const std::vector<std::string>& variables)> on_change{};

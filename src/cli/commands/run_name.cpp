@@ -34,6 +34,7 @@
 #include "net/local.hpp"
 #include "os/process/change_hook.hpp"
 #include "os/process/command_line.hpp"
+#include "os/run_directory.hpp"
 #include "raft/text.hpp"
 #include "runner/run.hpp"
 #include "store/directory.hpp"
@@ -58,10 +59,9 @@ std::vector<std::string> marker_directories_for(const Values& values, const std:
                                                 const std::string& elector,
                                                 const std::string& data) {
   if (values.find(Opt::elector) && values.find(Opt::data)) return {data + "/names/" + name};
-  const std::string mine = "/duckduckgoose-names/" + name + "/" + elector;
-  std::vector<std::string> folders{"/run" + mine};
+  std::vector folders{os::RunDirectory{name}.path(elector)};
   if (const auto runtime = values.environment().find("XDG_RUNTIME_DIR")) {
-    folders.push_back(*runtime + mine);
+    folders.push_back(*runtime + "/duckduckgoose-names/" + name + "/" + elector);
   }
   if (!data.empty()) folders.push_back(data + "/names/" + name);
   return folders;
@@ -198,7 +198,9 @@ int run(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& co
   if (is_runner_unit(environment, settings.name)) {
     settings.record_hook = std::bind_front(record_last_hook, settings.name);
   }
-  if (!settings.schedule) record_groups(settings.name, units);
+  if (!settings.schedule) {
+    settings.record_units = [&] { return record_units(settings.name, units, *settings.job); };
+  }
   record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code = keeper::keep(
       settings.job->programs, log, runner_main, settings.ignore,

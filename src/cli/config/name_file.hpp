@@ -9,6 +9,7 @@
 #include "cli/args/cli_error.hpp"
 #include "cli/args/environment.hpp"
 #include "os/runner_unit.hpp"
+#include "os/text_file.hpp"
 
 namespace duckduckgoose::cli {
 

@@ -1,63 +1,49 @@
 #include "cli/systemd/oneshot_marker.hpp"
 
-#include <unistd.h>
+#include <fmt/format.h>
 
-#include <cstdio>
 #include <filesystem>
-#include <fstream>
-#include <system_error>
-#include <tuple>
 
 #include "cli/systemd/systemd.hpp"
-#include "os/runner_unit.hpp"
 
 namespace duckduckgoose::cli {
-namespace {
-
-bool is_file(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
-
-}  // namespace
 
 OneshotMarker::OneshotMarker(const std::string& name, const std::string& id)
-    : started_{folder_of(name) + "/" + id + ".started"},
-      stopped_{folder_of(name) + "/" + id + ".stopped"},
-      doubt_{folder_of(name) + "/" + id + ".starting"} {}
+    : directory_{name},
+      started_{fmt::format("{}/{}.started", os::RunDirectory::oneshots, id)},
+      stopped_{fmt::format("{}/{}.stopped", os::RunDirectory::oneshots, id)},
+      doubt_{fmt::format("{}/{}.starting", os::RunDirectory::oneshots, id)} {}
 
 std::optional<OneshotMarker> OneshotMarker::of_own_unit(const std::string& name) {
-  std::error_code ignored;  // a service without oneshot units has no directory
-  for (const auto& it : std::filesystem::directory_iterator{folder_of(name), ignored}) {
-    if (const std::string id = it.path().stem(); is_own_unit(id)) return OneshotMarker{name, id};
+  for (const std::filesystem::path file : os::RunDirectory{name}.list(os::RunDirectory::oneshots)) {
+    if (const std::string id = file.stem(); is_own_unit(id)) return OneshotMarker{name, id};
   }
   return std::nullopt;
 }
 
-std::string OneshotMarker::folder_of(const std::string& name) {
-  return os::run_folder_of(name) + "/oneshot";
+os::RunDirectory::Result OneshotMarker::create() const {
+  return exists() ? os::RunDirectory::Result{} : directory_.write(stopped_, "");
 }
 
-bool OneshotMarker::create() const {
-  std::error_code ignored;  // opening the file will fail instead
-  std::filesystem::create_directories(std::filesystem::path{stopped_}.parent_path(), ignored);
-  return is_file(started_) || std::ofstream{stopped_}.is_open();
-}
+bool OneshotMarker::exists() const { return directory_.has(started_) || directory_.has(stopped_); }
 
-bool OneshotMarker::exists() const { return is_file(started_) || is_file(stopped_); }
-
-void OneshotMarker::remove() const {
-  for (const std::string& it : {started_, stopped_, doubt_}) unlink(it.c_str());
+os::RunDirectory::Result OneshotMarker::remove() const {
+  for (const std::string& it : {started_, stopped_}) {
+    if (auto removed = directory_.remove(it); !removed) return removed;
+  }
+  return directory_.remove(doubt_);
 }
 
 WorkRecord OneshotMarker::read() const {
-  if (!is_file(started_)) return WorkRecord::stopped;
-  return is_file(doubt_) ? WorkRecord::in_doubt : WorkRecord::started;
+  if (!directory_.has(started_)) return WorkRecord::stopped;
+  return directory_.has(doubt_) ? WorkRecord::in_doubt : WorkRecord::started;
 }
 
-void OneshotMarker::write(WorkRecord record) const {
-  const auto& [from, to] =
-      record == WorkRecord::stopped ? std::tie(started_, stopped_) : std::tie(stopped_, started_);
-  static_cast<void>(std::rename(from.c_str(), to.c_str()));
-  if (record == WorkRecord::in_doubt) return std::ofstream{doubt_}.close();
-  unlink(doubt_.c_str());
+bool OneshotMarker::write(WorkRecord record) const {
+  return print_if_failed(record == WorkRecord::stopped ? directory_.rename(started_, stopped_)
+                                                       : directory_.rename(stopped_, started_)) &&
+         print_if_failed(record == WorkRecord::in_doubt ? directory_.write(doubt_, "")
+                                                        : directory_.remove(doubt_));
 }
 
 }  // namespace duckduckgoose::cli

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cli/systemd/unit_report.hpp"
+#include "os/run_directory.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -23,20 +24,20 @@ class OneshotMarker {
   /// The marker of the unit that this process runs in. None: that is not a oneshot unit of the
   /// service `name`.
   [[nodiscard]] static std::optional<OneshotMarker> of_own_unit(const std::string& name);
-  /// The directory that holds a service's markers.
-  [[nodiscard]] static std::string folder_of(const std::string& name);
 
-  /// Creates the file unless it exists. False: it could not be created, and errno says why.
-  [[nodiscard]] bool create() const;
+  /// Creates the file unless it exists.
+  [[nodiscard]] os::RunDirectory::Result create() const;
   [[nodiscard]] bool exists() const;
-  void remove() const;
+  [[nodiscard]] os::RunDirectory::Result remove() const;
 
   [[nodiscard]] WorkRecord read() const;
-  void write(WorkRecord record) const;
+  /// False: the record could not be changed, and the reason was printed.
+  bool write(WorkRecord record) const;
   /// The file that an operator must remove to lift a block while the record is `in_doubt`.
-  [[nodiscard]] const std::string& doubt_file() const { return doubt_; }
+  [[nodiscard]] std::string doubt_file() const { return directory_.path(doubt_); }
 
  private:
+  os::RunDirectory directory_;
   std::string started_;
   std::string stopped_;
   std::string doubt_;

@@ -1,31 +1,29 @@
 #include "cli/systemd/stop_times.hpp"
 
 #include <algorithm>
-#include <fstream>
+#include <sstream>
 #include <utility>
 
 #include "cli/config/name_file.hpp"
 #include "cli/systemd/systemd.hpp"
 #include "cli/systemd/turn_log.hpp"
 #include "os/clock.hpp"
-#include "os/runner_unit.hpp"
+#include "os/text_file.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::cli {
-namespace {
 
-std::string times_file_of(const std::string& name) { return os::run_folder_of(name) + "/times"; }
-
-}  // namespace
-
-void StopTimes::save(const std::string& name, Duration takeover_delay, Duration stop_timeout) {
-  std::ofstream{times_file_of(name)} << takeover_delay.count() << ' ' << stop_timeout.count();
+os::RunDirectory::Result StopTimes::save(const std::string& name, Duration takeover_delay,
+                                         Duration stop_timeout) {
+  return os::RunDirectory{name}.write_or_remove(
+      os::RunDirectory::times,
+      std::to_string(takeover_delay.count()) + " " + std::to_string(stop_timeout.count()));
 }
 
 StopTimes::StopTimes(std::string name) : name_{std::move(name)} {
   std::string delay;
   std::string timeout;
-  std::ifstream{times_file_of(name_)} >> delay >> timeout;
+  std::istringstream{os::RunDirectory{name_}.read(os::RunDirectory::times)} >> delay >> timeout;
   takeover_delay_ = Duration{number_in(delay)};
   stop_timeout_ = Duration{number_in(timeout)};
   is_saved_ = !delay.empty();

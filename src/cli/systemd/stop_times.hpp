@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/types.hpp"
+#include "os/run_directory.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -12,7 +13,9 @@ class StopTimes {
  public:
   /// Saves the runner's timeouts for the commands that stop the units of `name`. They cannot be
   /// passed as arguments, because the binary might be downgraded while the runner is running.
-  static void save(const std::string& name, Duration takeover_delay, Duration stop_timeout);
+  [[nodiscard]] static os::RunDirectory::Result save(const std::string& name,
+                                                     Duration takeover_delay,
+                                                     Duration stop_timeout);
 
   explicit StopTimes(std::string name);
 

@@ -138,6 +138,11 @@ std::optional<UnitProperties> ask_about_own_unit(int attempts) {
   return unit;
 }
 
+bool print_if_failed(const os::RunDirectory::Result& result) {
+  if (!result) print_error(result.error());
+  return result.has_value();
+}
+
 bool queue_job(const std::string& job, const std::string& unit) {
   const SystemctlResult reply = systemctl(job + " --no-block " + shell_word(unit) + " 2>&1");
   if (reply.is_ok) return true;

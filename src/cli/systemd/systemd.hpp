@@ -10,6 +10,7 @@
 
 #include "base/types.hpp"
 #include "cli/config/machine.hpp"
+#include "os/run_directory.hpp"
 
 /// Talks to systemd through systemctl(1). Each call blocks until it completes or times out.
 namespace duckduckgoose::cli {
@@ -66,6 +67,9 @@ struct ExecCommand {
 /// The properties of the unit that this process runs in. None: systemd did not start this process,
 /// or did not respond to any of the `attempts`. Resets this process's environment.
 [[nodiscard]] std::optional<UnitProperties> ask_about_own_unit(int attempts);
+
+/// Prints the error, if there is one. False: there was an error.
+bool print_if_failed(const os::RunDirectory::Result& result);
 
 /// Queues a systemd job, such as "start", without waiting for it to finish. False: the job was not
 /// queued, and the reason was printed.

@@ -2,26 +2,28 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
 #include <sstream>
 
-#include "cli/systemd/unit.hpp"
-#include "os/process/processes.hpp"
+#include "cli/systemd/systemd.hpp"
 
 namespace duckduckgoose::cli {
 
-TurnLog::TurnLog(const std::string& name) : path_{started_file_of(name)} {}
+void TurnLog::begin() const { print_if_failed(directory_.write(os::RunDirectory::started, "")); }
+
+void TurnLog::end() const { print_if_failed(directory_.remove(os::RunDirectory::started)); }
 
 void TurnLog::add(std::string_view event, const std::string& detail) const {
-  if (!has(event, detail)) std::ofstream{path_, std::ios::app} << event << ' ' << detail << '\n';
+  if (has(event, detail)) return;
+  print_if_failed(
+      directory_.append(os::RunDirectory::started, fmt::format("{} {}", event, detail)));
 }
 
 bool TurnLog::has(std::string_view event, const std::string& detail) const {
-  return os::contents_of(path_).contains(fmt::format("{} {}\n", event, detail));
+  return directory_.read(os::RunDirectory::started).contains(fmt::format("{} {}\n", event, detail));
 }
 
 std::optional<std::string> TurnLog::first(std::string_view event) const {
-  std::istringstream lines{os::contents_of(path_)};
+  std::istringstream lines{directory_.read(os::RunDirectory::started)};
   for (std::string word, detail; lines >> word >> detail;) {
     if (word == event) return detail;
   }

@@ -4,15 +4,21 @@
 #include <string>
 #include <string_view>
 
+#include "os/run_directory.hpp"
+
 namespace duckduckgoose::cli {
 
-/// The log in started_file_of(), which the guard, `unit follow` and `unit end` use to tell each
+/// The log in RunDirectory::started, which the guard, `unit follow` and `unit end` use to tell each
 /// other what has happened since a service's units last started. Each line is "EVENT DETAIL".
-/// Writing is best effort, because /run might be full.
+/// A failed write is only reported, because a full /run must not stop the service.
 class TurnLog {
  public:
-  explicit TurnLog(const std::string& name);
+  explicit TurnLog(const std::string& name) : directory_{name} {}
 
+  /// Starts an empty log.
+  void begin() const;
+  /// Removes the log, once the units have completely stopped.
+  void end() const;
   /// Appends the line, unless it is already there.
   void add(std::string_view event, const std::string& detail) const;
   [[nodiscard]] bool has(std::string_view event, const std::string& detail) const;
@@ -27,7 +33,7 @@ class TurnLog {
   static constexpr std::string_view stopping = "stopping";
 
  private:
-  std::string path_;
+  os::RunDirectory directory_;
 };
 
 }  // namespace duckduckgoose::cli

@@ -128,12 +128,9 @@ Expected<void> make_markers(const UnitRequest& request, std::span<const UnitProp
     if (unstoppable_unit(states[i], request.name)) continue;
     const OneshotMarker marker{request.name, value_of(states[i], "Id")};
     for (const OneshotMarker& it : {marker, OneshotMarker{request.name, request.units[i]}}) {
-      if (!is_oneshot(states[i])) {
-        it.remove();  // The unit's type might have changed.
-      } else if (!it.create()) {
-        return refuse(exit_code::disk,
-                      os::last_error("writing to " + OneshotMarker::folder_of(request.name)));
-      }
+      // The unit's type might have changed.
+      const auto done = is_oneshot(states[i]) ? it.create() : it.remove();
+      if (!done) return refuse(exit_code::disk, done.error());
     }
     if (report_of(states[i]).has_started()) marker.write(WorkRecord::started);
   }

@@ -8,7 +8,6 @@
 #include "base/types.hpp"
 #include "cli/args/cli_error.hpp"
 #include "cli/systemd/systemd.hpp"
-#include "os/runner_unit.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -33,20 +32,6 @@ struct Unit {
 };
 
 [[nodiscard]] std::vector<std::string> names_of(std::span<const Unit> units);
-
-/// The socket on which a service's runner tells the guard whether its units can start.
-[[nodiscard]] inline std::string start_socket_of(std::string_view name) {
-  return os::run_folder_of(name) + "/start.sock";
-}
-/// The socket on which a service's runner learns whether all its units are active.
-[[nodiscard]] inline std::string active_socket_of(std::string_view name) {
-  return os::run_folder_of(name) + "/active.sock";
-}
-/// The path of a marker file that exists from when the service's units start until they have
-/// completely stopped.
-[[nodiscard]] inline std::string started_file_of(std::string_view name) {
-  return os::run_folder_of(name) + "/started";
-}
 
 /// Parses a TimeoutStopUSec value, such as "1min 30s" or "infinity". Capped at 4 min.
 [[nodiscard]] Duration stop_timeout_in(const std::string& text);

@@ -1,10 +1,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
 #include <ranges>
 #include <thread>
 #include <utility>
@@ -19,19 +16,17 @@
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
+#include "os/run_directory.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
 
-/// Publishes why a oneshot unit's work might still be running: see os::failed_stop_of(). The node
-/// runs as a separate user, so the file must be world-readable.
+/// Publishes why a oneshot unit's work might still be running. Empty: it has stopped.
 void publish(const std::string& name, const std::string& why_unconfirmed) {
-  constexpr mode_t mode = 0644;
-  const std::string path = os::failed_stop_of(name);
-  if (why_unconfirmed.empty()) return static_cast<void>(unlink(path.c_str()));
-  if (os::why_stop_failed(name) == why_unconfirmed) return;  // a reader could see a partial rewrite
-  std::ofstream{path} << why_unconfirmed;
-  chmod(path.c_str(), mode);
+  const os::RunDirectory directory{name};
+  constexpr std::string_view file = os::RunDirectory::failed_stop;
+  print_if_failed(why_unconfirmed.empty() ? directory.remove(file)
+                                          : directory.write(file, why_unconfirmed));
 }
 
 /// Steps a UnitStop until it is over, and returns its last step.
@@ -88,7 +83,7 @@ int stop_units(const std::string& name, std::span<const Unit> units, bool had_tu
 }  // namespace
 
 int end_units(const std::string& name, std::span<const Unit> units) {
-  const std::string started_file = started_file_of(name);
+  const std::string started_file = os::RunDirectory{name}.path(os::RunDirectory::started);
   const Descriptor started{open(started_file.c_str(), O_RDONLY | O_CLOEXEC)};
   const bool had_turn = started.is_open() && flock(started.get(), LOCK_EX) == 0;
   // Kill them all first, because waiting for each one can take a long time.
@@ -96,7 +91,7 @@ int end_units(const std::string& name, std::span<const Unit> units) {
     if (!it.is_oneshot) perform(GroupAction::freeze, it);
   }
   const int exit_code = stop_units(name, units, had_turn, false);
-  if (exit_code == exit_code::success) unlink(started_file.c_str());
+  if (exit_code == exit_code::success) TurnLog{name}.end();
   return exit_code;
 }
 

@@ -1,11 +1,9 @@
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstddef>
-#include <fstream>
 #include <set>
 #include <utility>
 #include <vector>
@@ -21,6 +19,7 @@
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
+#include "os/run_directory.hpp"
 #include "runner/active_socket.hpp"
 
 namespace duckduckgoose::cli {
@@ -67,7 +66,7 @@ class UnitFollower {
     for (const Unit& it : units_) {
       if (!it.is_oneshot) perform(GroupAction::thaw, it);
     }
-    std::ofstream{started_file_of(name_)}.close();
+    TurnLog{name_}.begin();
     for (bool can_continue = apply(group_.begin()); can_continue;) {
       if (has_new_sigterm()) {
         backoff_ = unit_backoff_min;
@@ -129,7 +128,8 @@ class UnitFollower {
     if (!group_.is_running()) {
       active_.close();
     } else if (!active_.is_open()) {
-      active_ = runner::announce_active(active_socket_of(name_));
+      active_ =
+          runner::announce_active(os::RunDirectory{name_}.path(os::RunDirectory::active_socket));
     }
     if (effects.job == UnitJob::none) return true;
     if (!effects.transitions.empty() || effects.job == UnitJob::start) backoff_ = unit_backoff_min;
@@ -194,7 +194,7 @@ class UnitFollower {
       print_error(fmt::format("{0} {1}; see `systemctl status {0}`", units_[i].name, failure));
       has_failed = true;
     }
-    unlink(started_file_of(name_).c_str());
+    TurnLog{name_}.end();
     return has_failed ? exit_code::try_again : exit_code::success;
   }
 

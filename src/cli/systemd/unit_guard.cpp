@@ -25,6 +25,8 @@
 #include "cli/systemd/unit_record.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/program.hpp"
+#include "os/run_directory.hpp"
+#include "os/runner_unit.hpp"
 #include "runner/start_socket.hpp"
 
 namespace duckduckgoose::cli {
@@ -39,11 +41,13 @@ constexpr int recorder_attempts = 5;
 /// Asks the runner over a local socket, because the unit might have no network access and the
 /// service could belong to any node on this machine. None: no runner is listening.
 std::optional<bool> may_start(const std::string& name) {
-  const Descriptor started{open(started_file_of(name).c_str(), O_RDONLY | O_CLOEXEC)};
+  const os::RunDirectory directory{name};
+  const Descriptor started{
+      open(directory.path(os::RunDirectory::started).c_str(), O_RDONLY | O_CLOEXEC)};
   const bool is_ending = started.is_open() && flock(started.get(), LOCK_SH | LOCK_NB) != 0;
   if (is_ending) return false;
   if (started.is_open()) flock(started.get(), LOCK_UN);  // `unit end` waits for the lock
-  const auto answer = runner::ask_for_start(start_socket_of(name));
+  const auto answer = runner::ask_for_start(directory.path(os::RunDirectory::start_socket));
   if (!answer) return std::nullopt;
   if (answer == runner::StartAnswer::disabled) {
     print_error(fmt::format(
@@ -67,20 +71,10 @@ std::optional<std::string> own_unit_in(const std::string& name) {
   return std::nullopt;
 }
 
-/// The services whose runners have started since boot.
-std::vector<std::string> started_services() {
-  std::vector<std::string> services;
-  std::error_code ignored;
-  for (const auto& it : std::filesystem::directory_iterator{os::run_folders, ignored}) {
-    services.push_back(it.path().filename());
-  }
-  return services;
-}
-
 /// The service `name`, followed by the other services whose runners manage this process's unit.
 std::vector<std::string> services_to_ask(const std::string& name) {
   std::vector services{name};
-  for (const std::string& other : started_services()) {
+  for (const std::string& other : os::RunDirectory::services()) {
     if (other != name && own_unit_in(other)) services.push_back(other);
   }
   return services;
@@ -100,13 +94,6 @@ int refuse_in(const std::optional<UnitProperties>& unit, bool must_fail) {
   const auto exit = must_fail ? failing_exit(settings) : refusing_exit(settings);
   if (exit && exit->is_signal) std::raise(exit->number);
   return exit ? exit->number : exit_code::no;
-}
-
-bool is_listening(const std::string& path) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  path.copy(std::data(address.sun_path), sizeof address.sun_path - 1);
-  const Descriptor probe{socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
-  return connect(probe.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
 }
 
 /// Returns false if the file could not be written. The file is then removed, because the runner
@@ -140,7 +127,9 @@ int check_start(const std::string& name) {
     const auto marker = OneshotMarker::of_own_unit(service);
     const auto answer = may_start(service);
     if (answer == true) {
-      if (marker) marker->write(WorkRecord::started);
+      // Without the record, a start that fails halfway would not block the next machine.
+      if (marker && !marker->write(WorkRecord::started))
+        return refuse_in(ask_about_own_unit(1), true);
       if (const auto id = own_unit_in(service)) TurnLog{service}.add(TurnLog::permitted, *id);
       return exit_code::success;
     }
@@ -156,7 +145,7 @@ int check_start(const std::string& name) {
 
 int record_stop() {
   std::vector<OneshotMarker> markers;
-  for (const std::string& service : started_services()) {
+  for (const std::string& service : os::RunDirectory::services()) {
     const auto marker = OneshotMarker::of_own_unit(service);
     if (marker && marker->read() != WorkRecord::stopped) markers.push_back(*marker);
   }
@@ -179,18 +168,26 @@ int record_stop() {
   return refuse_in(unit, true);
 }
 
+bool is_runner_listening(const std::string& name) {
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  const std::string path = os::RunDirectory{name}.path(os::RunDirectory::start_socket);
+  path.copy(std::data(address.sun_path), sizeof address.sun_path - 1);
+  const Descriptor probe{socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
+  return connect(probe.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+}
+
 bool is_held_by_a_runner(const std::string& id) {
-  return std::ranges::any_of(started_services(), [&id](const std::string& service) {
-    return access(started_file_of(service).c_str(), F_OK) == 0 &&
+  return std::ranges::any_of(os::RunDirectory::services(), [&id](const std::string& service) {
+    return os::RunDirectory{service}.has(os::RunDirectory::started) &&
            std::ranges::count(recorded_units(service), id, &Unit::name) > 0 &&
-           is_listening(start_socket_of(service));
+           is_runner_listening(service);
   });
 }
 
 /// A failed runner counts too. Otherwise, if two runners start together and one exits before the
 /// other checks, a different runner could survive on each machine, and the unit would run twice.
 bool has_runner(const std::string& name, int seconds) {
-  if (os::is_runner_enabled(name) || is_listening(start_socket_of(name))) return true;
+  if (os::is_runner_enabled(name) || is_runner_listening(name)) return true;
   const auto runner = ask_systemd("duckduckgoose@" + name + ".service", seconds);
   return !runner || value_of(*runner, "ActiveState") != "inactive" || runner->contains("Job");
 }
@@ -246,7 +243,8 @@ int generate_drop_ins(const std::filesystem::path& folder) {
   for (const auto& [name, units] : services) {
     const bool is_copy =
         std::ranges::any_of(units, [&](const auto& it) { return mentions[it] > 1; }) &&
-        !os::is_runner_enabled(name) && !std::filesystem::exists(os::run_folder_of(name), error);
+        !os::is_runner_enabled(name) &&
+        !std::filesystem::exists(os::RunDirectory{name}.path(), error);
     const std::string origin = std::string{names_folder} + "/" + name;
     are_written = write_drop_ins(folder, name, units, origin, !is_copy) && are_written;
   }

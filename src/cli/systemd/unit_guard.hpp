@@ -16,6 +16,8 @@ namespace duckduckgoose::cli {
 /// other stop, so that only an operator can make it inactive. Returns the exit code.
 [[nodiscard]] int record_stop();
 
+/// True if a live runner on this machine manages units for the service `name`.
+[[nodiscard]] bool is_runner_listening(const std::string& name);
 /// True if a live runner on this machine has started the unit `id` and has not finished stopping
 /// it.
 [[nodiscard]] bool is_held_by_a_runner(const std::string& id);

@@ -17,6 +17,7 @@
 #include "cli/systemd/unit_guard.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
+#include "os/runner_unit.hpp"
 #include "raft/text.hpp"
 
 namespace duckduckgoose::cli {

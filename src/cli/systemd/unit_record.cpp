@@ -1,22 +1,18 @@
 #include "cli/systemd/unit_record.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstddef>
-#include <cstdio>
-#include <fstream>
+#include <ranges>
 #include <utility>
 #include <vector>
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/job.hpp"
 #include "cli/config/name_file.hpp"
+#include "cli/systemd/stop_times.hpp"
 #include "cli/systemd/systemd.hpp"
 #include "cli/systemd/unit_commands.hpp"
-#include "os/descriptor.hpp"
+#include "cli/systemd/unit_guard.hpp"
+#include "os/runner_unit.hpp"
 #include "os/text_file.hpp"
 #include "wire/address.hpp"
 #include "wire/runner_status.hpp"
@@ -26,37 +22,35 @@ namespace duckduckgoose::cli {
 
 namespace {
 
-/// The node runs as a separate user, so the file is made world-readable regardless of the umask.
 void write_unit_record(const std::string& name, wire::UnitRecord record) {
-  constexpr mode_t mode = 0644;
   record.enabled = os::is_runner_enabled(name);
-  const std::string text = wire::to_json(record);
-  const std::string path = os::unit_record_of(name);
-  const std::string draft = path + ".new";
-  unlink(draft.c_str());
-  const Descriptor file{open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)};
-  const bool is_written = file.is_open() && fchmod(file.get(), mode) == 0 &&
-                          std::cmp_equal(write(file.get(), text.data(), text.size()), text.size());
-  // An outdated record would be worse than none.
-  if (!is_written || std::rename(draft.c_str(), path.c_str()) != 0) unlink(path.c_str());
+  print_if_failed(
+      os::RunDirectory{name}.write_or_remove(os::RunDirectory::unit_record, wire::to_json(record)));
 }
-
-/// The file has one Unit::group_word() per line, last unit first.
-std::string group_file_of(const std::string& name) { return os::run_folder_of(name) + "/group"; }
 
 }  // namespace
 
-void record_groups(const std::string& name, std::span<const Unit> units) {
+os::RunDirectory::Result record_units(const std::string& name, std::span<const Unit> units,
+                                      const supervise::JobSettings& settings) {
+  // A service with the same name in a second cluster has its own lock, but shares the directory.
+  if (units.empty() && is_runner_listening(name)) return {};
+  const os::RunDirectory directory{name};
   // Without a oneshot unit, nothing else would remove the file left by an earlier runner.
-  if (std::ranges::none_of(units, &Unit::is_oneshot)) unlink(os::failed_stop_of(name).c_str());
-  if (units.empty()) return static_cast<void>(unlink(group_file_of(name).c_str()));
-  std::ofstream file{group_file_of(name)};
+  if (std::ranges::none_of(units, &Unit::is_oneshot)) {
+    print_if_failed(directory.remove(os::RunDirectory::failed_stop));
+  }
+  if (units.empty()) return directory.remove(os::RunDirectory::groups);
   // Older releases read the whole file as one path, so there is no trailing newline.
-  for (std::size_t i = units.size(); i-- > 0;) file << units[i].group_word() << (i > 0 ? "\n" : "");
+  std::string text;
+  for (const Unit& it : units | std::views::reverse)
+    text += (text.empty() ? "" : "\n") + it.group_word();
+  const auto saved = StopTimes::save(name, settings.takeover_delay, settings.stop_timeout);
+  const auto written = directory.write_or_remove(os::RunDirectory::groups, text);
+  return written ? saved : written;
 }
 
 std::vector<Unit> recorded_units(const std::string& name) {
-  const std::string text = os::text_of_file(group_file_of(name), os::settings_bytes_max);
+  const std::string text = os::RunDirectory{name}.read(os::RunDirectory::groups);
   std::vector<Unit> units;
   for (const std::string_view line : lines_in(text)) {
     if (line.empty()) continue;
@@ -80,13 +74,10 @@ std::optional<Duration> delay_in_file(const std::string& name) {
   return work ? std::optional{work->takeover_delay} : std::nullopt;
 }
 
-void record_last_hook(const std::string& name, bool has_failed) {
-  const std::string path = os::failed_hook_of(name);
-  if (has_failed) {
-    const std::ofstream marker{path};
-  } else {
-    unlink(path.c_str());
-  }
+os::RunDirectory::Result record_last_hook(const std::string& name, bool has_failed) {
+  const os::RunDirectory directory{name};
+  constexpr std::string_view file = os::RunDirectory::failed_hook;
+  return has_failed ? directory.write(file, "") : directory.remove(file);
 }
 
 void record_runner(const Environment& environment, const std::string& name,

@@ -9,6 +9,8 @@
 #include "base/types.hpp"
 #include "cli/args/environment.hpp"
 #include "cli/systemd/unit.hpp"
+#include "os/run_directory.hpp"
+#include "supervise/supervisor/job_settings.hpp"
 
 /// Writes a service's wire::UnitRecord. A failed write is not an error for the runner, because the
 /// record is only informational.
@@ -16,7 +18,7 @@ namespace duckduckgoose::cli {
 
 /// True if this process was started by the unit duckduckgoose@NAME.
 [[nodiscard]] inline bool is_runner_unit(const Environment& environment, const std::string& name) {
-  return environment.find("RUNTIME_DIRECTORY") == os::run_folder_of(name);
+  return environment.find("RUNTIME_DIRECTORY") == os::RunDirectory{name}.path();
 }
 
 /// Records that the runner for `name` has started, or has exited with `exit_code`. Does nothing
@@ -24,8 +26,10 @@ namespace duckduckgoose::cli {
 void record_runner(const Environment& environment, const std::string& name,
                    std::optional<std::uint16_t> port, std::optional<int> exit_code);
 
-/// Records the control groups of the service's units for recorded_units(). `units` can be empty.
-void record_groups(const std::string& name, std::span<const Unit> units);
+/// Records the service's units for recorded_units(), and their StopTimes. `units` can be empty.
+[[nodiscard]] os::RunDirectory::Result record_units(const std::string& name,
+                                                    std::span<const Unit> units,
+                                                    const supervise::JobSettings& settings);
 /// The units recorded by the latest runner for `name`, in stop order.
 [[nodiscard]] std::vector<Unit> recorded_units(const std::string& name);
 
@@ -34,8 +38,8 @@ void record_groups(const std::string& name, std::span<const Unit> units);
 [[nodiscard]] std::optional<std::uint16_t> port_in_file(const std::string& name,
                                                         std::uint16_t usual);
 
-/// Creates or removes os::failed_hook_of().
-void record_last_hook(const std::string& name, bool has_failed);
+/// Creates or removes RunDirectory::failed_hook.
+[[nodiscard]] os::RunDirectory::Result record_last_hook(const std::string& name, bool has_failed);
 
 /// The takeover delay in the service file. None: the file is unreadable or invalid.
 [[nodiscard]] std::optional<Duration> delay_in_file(const std::string& name);

@@ -7,8 +7,8 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/job.hpp"
-#include "cli/systemd/stop_times.hpp"
 #include "os/process/program.hpp"
+#include "os/run_directory.hpp"
 #include "raft/text.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
@@ -48,7 +48,8 @@ std::string end_command(std::span<const Unit> units, const std::string& name) {
   std::string text;
   if (std::ranges::none_of(units, &Unit::is_oneshot)) {
     for (const Unit& it : units) text += "[ ! -e " + shell_word(it.group) + " ] && ";
-    text += "[ ! -e " + shell_word(started_file_of(name)) + " ] ||";
+    text +=
+        "[ ! -e " + shell_word(os::RunDirectory{name}.path(os::RunDirectory::started)) + " ] ||";
   }
   for (const std::string& word : unit_command("end", units)) text += " " + shell_word(word);
   return text;
@@ -117,8 +118,9 @@ void add_units(std::span<const Unit> units, const Values& values, runner::Settin
   os::Job& job = settings.programs;
   const bool is_first_since_boot = !std::filesystem::exists(runner.marker_directories.front());
   if (is_first_since_boot) stop_units_of_systemd(units);
-  runner.start_socket = start_socket_of(runner.name);
-  runner.active_socket = active_socket_of(runner.name);
+  const os::RunDirectory directory{runner.name};
+  runner.start_socket = directory.path(os::RunDirectory::start_socket);
+  runner.active_socket = directory.path(os::RunDirectory::active_socket);
   for (const Unit& it : units) {
     if (!it.is_oneshot) job.containment.add_service(os::Cgroup::at(it.group));
   }
@@ -128,7 +130,6 @@ void add_units(std::span<const Unit> units, const Values& values, runner::Settin
   if (!values.find(Opt::stop_timeout)) {
     settings.stop_timeout = std::max(settings.stop_timeout, stop_timeout_of(units));
   }
-  StopTimes::save(runner.name, settings.takeover_delay, settings.stop_timeout);
 }
 
 }  // namespace duckduckgoose::cli

@@ -8,6 +8,7 @@
 #include <set>
 #include <system_error>
 
+#include "os/run_directory.hpp"
 #include "os/runner_unit.hpp"
 #include "os/text_file.hpp"
 #include "wire/unit_record_file.hpp"
@@ -43,8 +44,9 @@ bool is_wanted(const std::string& name, const wire::UnitRecord& record) {
 
 /// Describes an earlier runner's failed stop and how to clean up after it. Empty: there is none.
 std::string why_work_might_remain(const std::string& name) {
-  std::string why = os::why_stop_failed(name);
-  if (!why.empty() || access(os::failed_hook_of(name).c_str(), F_OK) != 0) return why;
+  const os::RunDirectory directory{name};
+  std::string why = directory.read(os::RunDirectory::failed_stop);
+  if (!why.empty() || !directory.has(os::RunDirectory::failed_hook)) return why;
   return "its on-duck hook failed, so the service might still be running; fix the hook";
 }
 
@@ -77,7 +79,7 @@ void RunnerUnits::poll() {
   const auto before = std::exchange(missing_, {});
   auto detached_before = std::exchange(detached_since_, {});
   foreign_.clear();
-  const std::set<std::string> started = services_in(os::run_folders);
+  const std::set<std::string> started = services_in(os::RunDirectory::parent);
   for (const std::string& name : services_in(os::enabled_units, "duckduckgoose@", ".service")) {
     if (started.contains(name) || listener_.is_attached(name) ||
         missing_.size() == names::names_max)

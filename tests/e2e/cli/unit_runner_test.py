@@ -141,6 +141,40 @@ class SafetyNet(UnitRunnerTest):
         self.assert_says(runner, "level=error event=name_twice")
         harness.until("it kills the unit", self.is_killed)
 
+    def test_gives_up_a_stop_once_the_service_is_active_here(self) -> None:
+        runner = self.runs(self.goose)
+        self.until_state("running")
+        self.addCleanup(self.goose.command, "enable", "web")
+        self.assertEqual(self.goose.command("disable", "web")[0], 0, runner.words())
+        (self.home / "calls").write_text("")
+        self.on("stop", ":")
+        self.unit_is("active")
+        self.until_job("stop --no-block web.service")
+        self.goose.command("enable", "web")
+        self.until_state("running")
+        # The safety net reports this change, so its earlier polls are over when the finding shows.
+        self.unit_is("active", UpheldBy="first.service")
+        self.until_surveyed("findings", "first.service")
+        (self.home / "calls").write_text("")
+        self.unit_is("active", UpheldBy="second.service")
+        self.until_surveyed("findings", "second.service")
+        self.assertEqual(self.jobs(), [])
+
+
+class SecondRunner(UnitRunnerTest):
+    def test_leaves_the_files_of_the_first_runner_alone(self) -> None:
+        self.runs(self.goose, DELAY, **ONESHOT)
+        self.until_state("running")
+        (RUN / "failed-stop").write_text("web.service failed")
+        files = [RUN / it for it in ("group", "times", "failed-stop")]
+        before = [it.read_text() for it in files]
+        for port, words in (self.goose.port, "another runner"), (harness.free_port(), "no node"):
+            second = Runner(self.folder, port)
+            self.nodes.append(second)
+            second.start_for("web", "--", "sleep", "infinity")
+            self.assert_says(second, words)
+            self.assertEqual([it.read_text() for it in files], before)
+
 
 class SecondServiceFile(UnitRunnerTest):
     def other_runner_is(self, state: str) -> None:
