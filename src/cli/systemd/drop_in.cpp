@@ -23,8 +23,22 @@ constexpr std::string_view recorder_mark = "--record-stop";
 /// The exit code with which an ExecCondition= fails its unit. See systemd.service(5).
 constexpr int condition_fails_unit = 255;
 
-bool is_guard(const ExecCommand& command) { return command.words.ends_with(guard_mark); }
-bool is_recorder(const ExecCommand& command) { return command.words.ends_with(recorder_mark); }
+/// True if the command ends with exactly these arguments.
+bool has_arguments(const ExecCommand& command, const std::vector<std::string>& arguments) {
+  std::string text;
+  for (const std::string& it : arguments) text += " " + it;
+  return (" " + command.words).ends_with(text);
+}
+
+bool is_guard(const ExecCommand& command) {
+  constexpr std::string_view option = "--name ";
+  const std::size_t at = command.words.rfind(option);
+  if (at == std::string::npos) return false;
+  const std::string rest = command.words.substr(at + option.size());
+  return has_arguments(command, guard_of(rest.substr(0, rest.find(' '))));
+}
+
+bool is_recorder(const ExecCommand& command) { return has_arguments(command, recorder_words()); }
 
 /// A command with full privileges. See "Command lines" in systemd.service(5).
 std::string command_line(const std::string& program, const std::vector<std::string>& words) {

@@ -71,6 +71,16 @@ TEST(Guard, refuses_with_an_exit_that_the_unit_does_not_count_as_a_success) {
   EXPECT_TRUE(why_guard_is_lost(listing(all + " 255")).contains("its SuccessExitStatus="));
 }
 
+TEST(DropIn, commands_are_not_confused_with_similar_commands_of_the_unit) {
+  EXPECT_TRUE(has_guard(unit_with({})));
+  for (const char* const words : {"/opt/app/unit-guard", "check --name web unit-guard"}) {
+    EXPECT_FALSE(has_guard(unit_with({{"ExecCondition", command(words)}}))) << words;
+  }
+  const UnitProperties unit = unit_with({{"ExecStop", command("appctl --record-stop")}});
+  EXPECT_FALSE(has_recorder(unit));
+  EXPECT_TRUE(has_stop_command(unit));
+}
+
 TEST(DropIn, that_another_file_overrides_names_the_directive_and_the_file) {
   EXPECT_EQ(why_drop_in_is_overridden(unit_with({{"SuccessExitStatus", "1"}})), "");
   EXPECT_EQ(why_drop_in_is_overridden(unit_with({{"ExecStop", command("down")}})), "");
