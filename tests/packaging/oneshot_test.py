@@ -10,7 +10,7 @@ import concurrent.futures
 import json
 import threading
 
-from tests.packaging import machines
+from tests.packaging import machines, takeover_faults
 from tests.support import harness, pages
 
 # `work CASE begin` and `work CASE end` stand in for `docker compose up` and `down`. `work CASE
@@ -58,6 +58,7 @@ UNITS = {
     "unseen": ONESHOT + "ExecReload=/usr/local/bin/work %N reload\n",
     "java": (INIT_SCRIPT.replace("GuessMainPID=no", "PIDFile=/run/%N.pid")
              + "[Unit]\nRefuseManualStart=yes\nRefuseManualStop=yes\nStopWhenUnneeded=yes\n"),
+    "slow": DAEMON + "KillMode=mixed\nTimeoutStopSec=1h\n",
     "unguarded": DAEMON + "SuccessExitStatus=0 1\n",
     "skipped": DAEMON + "[Unit]\nConditionHost=b\n",
     "copied": DAEMON + 'ExecStopPost=/bin/echo "Subject: stopped\\n\\nJob=1"\n'}
@@ -218,6 +219,15 @@ class Case:
         self.begin_move()
         self.until_lines(MOVED)
 
+    def slow(self) -> None:
+        """The daemon's stop outlasts the runner's poll interval (10 s) and its stop timeout."""
+        self.switch("hold", "end", True)
+        self.start("DUCK_STOP_TIMEOUT=2s")
+        self.until_lines(MOVED[:1])
+        self.a.run("systemctl restart --no-block slow; "
+                   "systemd-run sh -c 'sleep 15; rm /shared/hold-slow-end'")
+        self.until_lines(["a begin", "a end", "a begin"])
+
     def unguarded(self) -> None:
         self.start("")
         self.until_lines(MOVED[:1])
@@ -261,6 +271,18 @@ class Oneshot(machines.MachinesTest):
         for name, run in runs.items():
             with self.subTest(name):
                 run.result()
+        self.partition_kills_daemons_that_are_slow_to_stop()
+
+    def partition_kills_daemons_that_are_slow_to_stop(self) -> None:
+        cases = [Case(self, name) for name in ("slow",)]
+        for case in cases:
+            case.switch("hold", "end", True)
+        self.a.run("systemctl restart --no-block slow")
+        self.a.until_printed(["deactivating"], "systemctl is-active slow")
+        with takeover_faults.cut_off(self.a):
+            for case in cases:
+                case.until_lines(case.lines()[:3 if case.name == "slow" else 1] + ["b begin"])
+                self.assertEqual(self.a.call(f"pgrep --full '[w]ork {case.name} daemon'"), (1, ""))
 
 
 if __name__ == "__main__":

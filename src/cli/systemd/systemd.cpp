@@ -152,6 +152,16 @@ bool queue_job(const std::string& job, const std::string& unit) {
   return false;
 }
 
+/// `systemctl show` prints only the job's number. Each line of the list is "JOB UNIT TYPE STATE".
+bool has_restart_job(const UnitProperties& unit) {
+  if (!unit.contains("Job")) return false;
+  std::istringstream jobs{systemctl("list-jobs --no-legend --full").output};
+  for (std::string number, id, type, state; jobs >> number >> id >> type >> state;) {
+    if (number == value_of(unit, "Job")) return type == "restart";
+  }
+  return false;
+}
+
 std::optional<UnitProperties> ask_systemd(const std::string& unit, int seconds) {
   auto all = ask_systemd_for_all({unit}, seconds);
   return all ? std::optional{std::move(all->front())} : std::nullopt;

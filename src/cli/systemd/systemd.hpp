@@ -75,6 +75,10 @@ bool print_if_failed(const os::RunDirectory::Result& result);
 /// queued, and the reason was printed.
 bool queue_job(const std::string& job, const std::string& unit);
 
+/// True if systemd reports that the unit's job is a restart. That job becomes a start job once the
+/// unit has stopped.
+[[nodiscard]] bool has_restart_job(const UnitProperties& unit);
+
 /// Fetches a unit's properties. None: systemd is not responding.
 [[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit,
                                                         int seconds = reply_seconds_max);

@@ -103,6 +103,11 @@ class UnitFollower {
     auto polled = poll_units(name_, units_);
     if (!polled) return false;
     polled_ = *std::move(polled);
+    for (auto& [properties, report, processes] : polled_) {
+      report.is_restarting = has_sigterm == 0 &&
+                             report.is(UnitPhase::terminating, UnitPhase::cleaning_up) &&
+                             has_restart_job(properties);
+    }
     return true;
   }
 

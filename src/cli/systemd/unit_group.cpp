@@ -80,11 +80,13 @@ bool UnitGroup::observe(Instant now, Member& unit, const UnitReport& report) con
 
 /// Limits how long systemd can wait for a unit's processes. Without a limit, a unit with
 /// TimeoutStopSec=infinity whose start has failed or whose main process has exited could keep the
-/// service on this machine indefinitely without running it.
+/// service on this machine indefinitely without running it. A restart is exempt, because the
+/// operator who requested it expects the unit's own timeout to apply.
 bool UnitGroup::is_overdue(Instant now, Member& unit, const UnitReport& report) const {
   // With KillMode=none, systemd waits for the main process after ExecStopPost= instead.
   const bool is_ending = report.is(UnitPhase::terminating, UnitPhase::cleaning_up);
-  const bool is_waiting = !is_leaving_ && is_ending && report.has_processes;
+  const bool is_waiting =
+      !is_leaving_ && is_ending && report.has_processes && !report.is_restarting;
   const Instant since = unit.terminating_since.value_or(now);
   const bool is_late = is_waiting && stop_timeout_ && now >= since + *stop_timeout_;
   unit.terminating_since = is_waiting && !is_late ? std::optional{since} : std::nullopt;

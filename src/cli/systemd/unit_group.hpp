@@ -46,7 +46,8 @@ struct GroupEffects {
 class UnitGroup {
  public:
   /// `plans` has one entry for each unit, in the order in which they start. `stop_timeout` limits
-  /// how long systemd can wait for a unit's processes to exit while the service stays here.
+  /// how long systemd can wait for a unit's processes to exit while the service stays here,
+  /// except during a restart.
   explicit UnitGroup(std::span<const StopPlan> plans, std::optional<Duration> stop_timeout = {});
 
   /// Starts the first unit.

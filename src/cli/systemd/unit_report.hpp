@@ -37,6 +37,8 @@ enum class WorkRecord : std::uint8_t {
 struct UnitReport {
   UnitPhase phase = UnitPhase::inactive;
   bool has_job = false;
+  /// The job is a restart that is waiting for the unit to stop. Only `unit follow` finds this out.
+  bool is_restarting = false;
   bool has_processes = false;    ///< The control group had a process before or after the poll.
   bool has_stop_command = true;  ///< False if the unit has no ExecStop= of its own, or is masked.
   bool is_guarded = true;        ///< The guard is in effect, so systemd runs it before each start.

@@ -327,6 +327,22 @@ TEST_F(Group, kills_what_holds_up_a_restart_but_leaves_a_handover_to_the_keeper)
   EXPECT_EQ(kill_at(40, terminating), GroupAction::none);
 }
 
+TEST_F(Group, suspends_the_stop_timeout_only_while_a_restart_job_is_queued) {
+  group = UnitGroup{std::vector{StopPlan{}}, at(8) - at(0)};
+  const auto kills_at = [this](int time, bool is_restarting) {
+    const UnitReport report{.phase = terminating,
+                            .has_job = true,
+                            .is_restarting = is_restarting,
+                            .has_processes = true};
+    return !group.step(at(time), std::vector{report}).kills.empty();
+  };
+  ASSERT_EQ(job_in(group.begin()), Job(UnitJob::start, 0));
+  EXPECT_FALSE(kills_at(0, true));
+  EXPECT_FALSE(kills_at(900, true));
+  EXPECT_FALSE(kills_at(901, false));  // A stop job has replaced the restart.
+  EXPECT_TRUE(kills_at(909, false));
+}
+
 TEST_F(Group, lets_leftovers_hold_up_the_next_unit_only_for_a_while) {
   group = UnitGroup{std::vector{StopPlan{}, StopPlan{.method = Method::ask_oneshot}}};
   start();
