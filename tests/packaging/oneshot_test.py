@@ -59,6 +59,7 @@ UNITS = {
     "java": (INIT_SCRIPT.replace("GuessMainPID=no", "PIDFile=/run/%N.pid")
              + "[Unit]\nRefuseManualStart=yes\nRefuseManualStop=yes\nStopWhenUnneeded=yes\n"),
     "slow": DAEMON + "KillMode=mixed\nTimeoutStopSec=1h\n",
+    "memory": DAEMON + "KillMode=mixed\nSlice=cpu-heavy.slice\n",
     "unguarded": DAEMON + "SuccessExitStatus=0 1\n",
     "skipped": DAEMON + "[Unit]\nConditionHost=b\n",
     "copied": DAEMON + 'ExecStopPost=/bin/echo "Subject: stopped\\n\\nJob=1"\n'}
@@ -228,6 +229,11 @@ class Case:
                    "systemd-run sh -c 'sleep 15; rm /shared/hold-slow-end'")
         self.until_lines(["a begin", "a end", "a begin"])
 
+    def memory(self) -> None:
+        """systemd escapes the unit's name and its slice's name in the control group's path."""
+        self.start("")
+        self.until_lines(MOVED[:1])
+
     def unguarded(self) -> None:
         self.start("")
         self.until_lines(MOVED[:1])
@@ -274,7 +280,7 @@ class Oneshot(machines.MachinesTest):
         self.partition_kills_daemons_that_are_slow_to_stop()
 
     def partition_kills_daemons_that_are_slow_to_stop(self) -> None:
-        cases = [Case(self, name) for name in ("slow",)]
+        cases = [Case(self, name) for name in ("slow", "memory")]
         for case in cases:
             case.switch("hold", "end", True)
         self.a.run("systemctl restart --no-block slow")

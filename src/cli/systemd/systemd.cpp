@@ -15,6 +15,7 @@
 
 #include "cli/args/environment.hpp"
 #include "cli/args/terminal.hpp"
+#include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::cli {
@@ -110,10 +111,31 @@ bool is_oneshot(const UnitProperties& unit) {
   return value_of(unit, "Type") == "oneshot" || value_of(unit, "RemainAfterExit") == "yes";
 }
 
+std::string control_group_of(const UnitProperties& unit) {
+  const auto version = [] {
+    // The output is a number such as "257.8-1", which some distributions prefix with "v".
+    const std::string text =
+        systemctl("show --value --property=Version", startup_seconds_max).output;
+    return static_cast<int>(number_in(text.substr(text.starts_with('v') ? 1 : 0)));
+  };
+  return os::Cgroup::of_unit(value_of(unit, "Slice"), value_of(unit, "Id"), version).path();
+}
+
+std::string unit_of_group(std::string_view path) {
+  path.remove_prefix(path.rfind('/') + 1);
+  return std::string{path.substr(path.starts_with('_') ? 1 : 0)};
+}
+
 /// With Delegate=, the process can be in a subgroup of its unit's control group.
+bool is_in_unit(const std::string& groups, const std::string& id) {
+  return std::ranges::any_of(lines_in(groups), [&id](const std::filesystem::path& line) {
+    return std::ranges::any_of(
+        line, [&id](const auto& part) { return unit_of_group(part.native()) == id; });
+  });
+}
+
 bool is_own_unit(const std::string& id) {
-  const std::string groups = os::contents_of("/proc/self/cgroup");
-  return groups.contains("/" + id + "\n") || groups.contains("/" + id + "/");
+  return is_in_unit(os::contents_of("/proc/self/cgroup"), id);
 }
 
 /// Resets the environment, because this process runs as root and inherits the unit's variables.
@@ -130,7 +152,7 @@ std::optional<UnitProperties> ask_about_own_unit(int attempts) {
   for (const std::string_view line : lines_in(groups)) {
     if (!line.starts_with("0::")) continue;
     for (const auto& part : std::filesystem::path{line}) {
-      if (part.extension() == ".service") id = part;
+      if (part.extension() == ".service") id = unit_of_group(part.native());
     }
   }
   std::optional<UnitProperties> unit;

@@ -62,6 +62,12 @@ struct ExecCommand {
 /// True if the unit can be active without a process: see Unit::is_oneshot.
 [[nodiscard]] bool is_oneshot(const UnitProperties& unit);
 
+/// The path of the control group in which systemd starts the unit. Might call systemd.
+[[nodiscard]] std::string control_group_of(const UnitProperties& unit);
+/// The ID of the unit whose control group has this path.
+[[nodiscard]] std::string unit_of_group(std::string_view path);
+/// True if `groups`, the contents of /proc/PID/cgroup, put that process in the unit `id`.
+[[nodiscard]] bool is_in_unit(const std::string& groups, const std::string& id);
 /// True if this process is in the control group of the unit `id`, such as "nginx.service".
 [[nodiscard]] bool is_own_unit(const std::string& id);
 /// The properties of the unit that this process runs in. None: systemd did not start this process,

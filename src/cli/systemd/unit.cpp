@@ -17,7 +17,6 @@
 #include "cli/systemd/unit_guard.hpp"
 #include "cli/systemd/unit_order.hpp"
 #include "cli/systemd/unit_record.hpp"
-#include "os/process/cgroup.hpp"
 #include "raft/text.hpp"
 #include "wire/duration.hpp"
 
@@ -139,8 +138,8 @@ Expected<void> make_markers(const UnitRequest& request, std::span<const UnitProp
 
 /// Checks that a unit's processes can all be killed immediately. `mode` is passed to access(2).
 Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
-  if (access(os::Cgroup::of_unit("system.slice", "cgroup.kill").path().c_str(), mode) == 0)
-    return {};
+  const std::string slice = control_group_of({{"Slice", "-.slice"}, {"Id", "system.slice"}});
+  if (access((slice + "/cgroup.kill").c_str(), mode) == 0) return {};
   return refuse(exit_code::configuration,
                 "cannot manage {} on this machine: UNIT= requires systemd, cgroup v2 and Linux "
                 "5.14 or later (to kill units quickly); use CMD= to run the program directly",
@@ -318,7 +317,7 @@ Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
     const std::string why_not = why_not_guarded(it, name);
     if (!why_not.empty()) return refuse(exit_code::configuration, why_not);
     units.push_back({.name = request.units[units.size()],
-                     .group = os::Cgroup::of_unit(value_of(it, "Slice"), value_of(it, "Id")).path(),
+                     .group = control_group_of(it),
                      .is_oneshot = is_oneshot(it),
                      .stop_timeout = stop_timeout_in(value_of(it, "TimeoutStopUSec")),
                      .services = services_of(it)});

@@ -23,7 +23,7 @@ struct Unit {
   std::vector<std::string> services{};  ///< The services whose files listed the unit at startup.
 
   /// The unit's primary name, which is the same for all its aliases.
-  [[nodiscard]] std::string id() const { return group.substr(group.rfind('/') + 1); }
+  [[nodiscard]] std::string id() const { return unit_of_group(group); }
   /// The GROUP argument of `unit follow UNIT GROUP`: the path, prefixed with "oneshot:" for a
   /// oneshot unit.
   [[nodiscard]] std::string group_word() const;

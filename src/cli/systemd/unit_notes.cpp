@@ -168,7 +168,7 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
 std::string note_on_main_process(const UnitProperties& unit, const std::string& groups) {
   const std::string id = value_of(unit, "Id");
   for (const std::string_view line : lines_in(groups)) {
-    if (!line.starts_with("0::") || fmt::format("{}/", line).contains("/" + id + "/")) continue;
+    if (!line.starts_with("0::") || is_in_unit(std::string{line}, id)) continue;
     const bool has_session = unit.contains("PAMName");
     return fmt::format(
         "the main process of {} is in {}, outside the unit's control group, so it cannot be killed "
@@ -188,12 +188,16 @@ std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
            " is no longer listed in any file in names.d, so systemd could start it on any machine; "
            "add it back to UNIT=, or disable the service's runner";
   }
-  const std::string slice = value_of(state, "Slice");
-  const bool has_moved =
-      !slice.empty() && os::Cgroup::of_unit(slice, unit.id()).path() != unit.group;
+  const bool has_moved = !value_of(state, "Slice").empty() && control_group_of(state) != unit.group;
   if (is_oneshot(state) != unit.is_oneshot || has_moved) {
     return "the Type=, RemainAfterExit= or Slice= setting of " + unit.name +
            " has changed, which affects how the unit must be stopped; restart the service's runner";
+  }
+  if (const std::string group = value_of(state, "ControlGroup"); !unit.group.ends_with(group)) {
+    return fmt::format(
+        "systemd runs {} in the control group {} instead of {}, so it cannot be killed during a "
+        "failover; rename the unit or its slice",
+        unit.name, group, unit.group);
   }
   if (std::string why = why_drop_in_is_overridden(state); !why.empty()) return why;
   const auto upholders = words_of(state, {"UpheldBy"});

@@ -64,6 +64,19 @@ void remove_stale(const std::string& parent) {
   }
 }
 
+/// systemd prefixes a directory with "_" if its name could collide with one of the kernel's files.
+/// Since version 254, that includes names such as "memory.cache.service".
+std::string escaped(const std::string& unit, const std::function<int()>& systemd_version) {
+  constexpr auto controllers = std::to_array<std::string_view>(
+      {"cpu", "cpuacct", "cpuset", "io", "blkio", "memory", "devices", "pids", "bpf-firewall",
+       "bpf-devices", "bpf-foreign", "bpf-socket-bind", "bpf-restrict-network-interfaces"});
+  const std::size_t dot = unit.find('.');
+  const bool is_reserved = unit.starts_with('_') || dot == 0 || unit.starts_with("cgroup.") ||
+                           (std::ranges::count(controllers, unit.substr(0, dot)) > 0 &&
+                            (dot == unit.rfind('.') || systemd_version() >= 254));
+  return is_reserved ? "_" + unit : unit;
+}
+
 }  // namespace
 
 std::expected<Cgroup, std::string> Cgroup::make(const std::string& run_id) {
@@ -97,15 +110,16 @@ std::optional<Cgroup> Cgroup::of_run(const std::string& path, const std::string&
 
 /// systemd itself runs in init.scope, directly under the root of the hierarchy that it manages.
 /// Slices nest: "a-b.slice" is at a.slice/a-b.slice.
-Cgroup Cgroup::of_unit(std::string_view slice, const std::string& unit) {
+Cgroup Cgroup::of_unit(std::string_view slice, const std::string& unit,
+                       const std::function<int()>& systemd_version) {
   const std::string first = path_of("1");
   std::string path = mount_point() + first.substr(0, first.rfind('/')) + "/";
   const std::string_view words = slice.substr(0, slice.rfind('.'));
   for (std::size_t end = 0; !words.starts_with('-') && end < words.size();) {
     end = std::min(words.find('-', end + 1), words.size());
-    path += std::string{words.substr(0, end)} + ".slice/";
+    path += escaped(std::string{words.substr(0, end)} + ".slice", systemd_version) + "/";
   }
-  return Cgroup{path + unit};
+  return Cgroup{path + escaped(unit, systemd_version)};
 }
 
 /// This fork bypasses the C library, so it is safe only in a single-threaded process. Otherwise the

@@ -3,6 +3,7 @@
 #include <sys/types.h>
 
 #include <expected>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -28,8 +29,10 @@ class Cgroup {
   [[nodiscard]] static std::optional<Cgroup> of_run(const std::string& path,
                                                     const std::string& run_id);
 
-  /// The group in which systemd starts `unit`. The group need not exist yet.
-  [[nodiscard]] static Cgroup of_unit(std::string_view slice, const std::string& unit);
+  /// The group in which systemd starts `unit`. The group need not exist yet. `systemd_version` is
+  /// called only for the rare names whose path depends on it.
+  [[nodiscard]] static Cgroup of_unit(std::string_view slice, const std::string& unit,
+                                      const std::function<int()>& systemd_version);
   [[nodiscard]] static Cgroup at(std::string path) { return Cgroup{std::move(path)}; }
 
   [[nodiscard]] const std::string& path() const { return path_; }

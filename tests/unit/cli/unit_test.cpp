@@ -108,15 +108,32 @@ TEST(Unit, is_one_that_systemd_knows) {
             "web.service is masked; see `systemctl status web.service`");
 }
 
+/// The path of a unit's control group, relative to the root of systemd's hierarchy.
+std::string group_of(std::string_view slice, const std::string& unit, int systemd_version = 252) {
+  const auto version = [systemd_version] { return systemd_version; };
+  const std::string root = os::Cgroup::of_unit("-.slice", "", version).path();
+  return os::Cgroup::of_unit(slice, unit, version).path().substr(root.size());
+}
+
 // Slices lie in each other as their names say: systemd.slice(5).
 TEST(Unit, has_its_control_group_below_its_slices) {
-  const auto end_of = [](std::string_view slice) {
-    const std::string root = os::Cgroup::of_unit("-.slice", "").path();
-    return os::Cgroup::of_unit(slice, "web.service").path().substr(root.size());
-  };
-  EXPECT_EQ(end_of("-.slice"), "web.service");
-  EXPECT_EQ(end_of("system.slice"), "system.slice/web.service");
-  EXPECT_EQ(end_of("a-b-c.slice"), "a.slice/a-b.slice/a-b-c.slice/web.service");
+  EXPECT_EQ(group_of("-.slice", "web.service"), "web.service");
+  EXPECT_EQ(group_of("system.slice", "web.service"), "system.slice/web.service");
+  EXPECT_EQ(group_of("a-b-c.slice", "web.service"), "a.slice/a-b.slice/a-b-c.slice/web.service");
+}
+
+TEST(Unit, has_an_escaped_control_group_if_its_name_is_reserved) {
+  EXPECT_EQ(group_of("cpu-heavy.slice", "memory.service"),
+            "_cpu.slice/cpu-heavy.slice/_memory.service");
+  EXPECT_EQ(group_of("-.slice", "io.web.service", 253), "io.web.service");
+  EXPECT_EQ(group_of("-.slice", "io.web.service", 254), "_io.web.service");
+  for (const std::string id :
+       {"memory.service", "_web.service", "cgroup.web.service", "web.service"}) {
+    const std::string group = "/" + group_of("system.slice", id);
+    EXPECT_EQ(Unit::of_words("alias", group).id(), id);
+    EXPECT_TRUE(is_in_unit("0::" + group + "/.control\n", id)) << group;
+    EXPECT_FALSE(is_in_unit("0::" + group + "\n", "_" + id)) << group;
+  }
 }
 
 /// A systemd that knows web.service and these units. All others are loaded, and pull in nothing.
@@ -215,6 +232,10 @@ TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type_or_slice) {
   EXPECT_TRUE(
       trouble_of_unit(Unit::of_words("web.service", "/web.service"), moved).contains("Slice="));
   EXPECT_EQ(trouble_of_unit(Unit::of_words("web.service", "/web.service"), state), "");
+  UnitProperties elsewhere = state;
+  elsewhere["ControlGroup"] = "/_web.service";
+  EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "/web.service"), elsewhere)
+                  .contains("in the control group /_web.service"));
   EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "oneshot:/web.service"), state)
                   .ends_with("restart the service's runner"));
 }
