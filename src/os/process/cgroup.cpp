@@ -160,18 +160,22 @@ void Cgroup::kill() const { static_cast<void>(write_to(path_ + "/cgroup.kill", "
 /// systemd can stall while starting a unit, and resume after the service has moved to another
 /// machine. Up to version 254, systemd forks and then moves the child into this group, which
 /// freezes the child. Later versions fork directly into the group and would hang if the child were
-/// frozen, so their fork must be made to fail.
+/// frozen, so their fork must be made to fail. If that is impossible, the group is not frozen.
+/// Those later versions are the ones that have systemd-executor.
 bool Cgroup::freeze_and_kill() const {
-  static_cast<void>(write_to(path_ + "/pids.max", "0"));
-  static_cast<void>(write_to(path_ + "/cgroup.freeze", "1"));
+  const bool can_freeze = write_to(path_ + "/pids.max", "0") ||
+                          (access("/usr/lib/systemd/systemd-executor", F_OK) != 0 &&
+                           access("/lib/systemd/systemd-executor", F_OK) != 0);
+  if (can_freeze) static_cast<void>(write_to(path_ + "/cgroup.freeze", "1"));
   const bool is_any = !is_empty();
   if (is_any) kill();
   return is_any;
 }
 
+/// In this order, systemd can never fork into a group that is still frozen.
 void Cgroup::thaw() const {
-  static_cast<void>(write_to(path_ + "/pids.max", "max"));
   static_cast<void>(write_to(path_ + "/cgroup.freeze", "0"));
+  static_cast<void>(write_to(path_ + "/pids.max", "max"));
 }
 
 void Cgroup::await_end_of_any(std::span<const Cgroup> groups, Duration limit) {
