@@ -1,3 +1,6 @@
+#include <unistd.h>
+
+#include <cerrno>
 #include <chrono>
 #include <cstddef>
 #include <optional>
@@ -55,6 +58,9 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& words) {
   if (words.size() == 3 && words[0] == "unit" && words[1] == "ended") {
     if (names::is_name(words[2])) record_end_of_unit(Environment::of_process(), words[2]);
     return exit_code::success;
+  }
+  if (words.size() == 3 && words[0] == "unit" && words[1] == "enter") {
+    return chdir(words[2].c_str()) == 0 ? 0 : errno;
   }
   if (words.size() < 4 || words.size() % 2 != 0 || words[0] != "unit") return std::nullopt;
   std::vector<Unit> units;

@@ -122,6 +122,7 @@ class Validator {
     for (const UnitProperties& it : config.units.states) {
       std::ranges::copy(notes_on_dependencies(it, machine.units).value_or(Warnings{}),
                         std::back_inserter(warnings));
+      std::ranges::copy(notes_on_settings(it), std::back_inserter(warnings));
     }
     std::ranges::copy(config.work.warnings, std::back_inserter(warnings));
     return warnings;

@@ -17,6 +17,7 @@
 #include "cli/systemd/unit_guard.hpp"
 #include "cli/systemd/unit_order.hpp"
 #include "cli/systemd/unit_record.hpp"
+#include "cli/systemd/unit_sandbox.hpp"
 #include "raft/text.hpp"
 #include "wire/duration.hpp"
 
@@ -244,7 +245,7 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
            ", but must be started only by duckduckgoose; run `systemctl mask --now " + starter +
            "`, or use CMD= to run the program directly";
   }
-  return {};
+  return why_sandbox_blocks_guard(unit, own_program());
 }
 
 std::string why_not_in_order(std::span<const UnitProperties> units) {
@@ -277,6 +278,9 @@ Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request,
     const bool is_current = has_drop_in(it) && value_of(it, "NeedDaemonReload") == "no";
     if (const std::string why = why_guard_is_lost(it); is_current && !why.empty()) {
       return refuse(exit_code::configuration, why);
+    }
+    if (const std::string why = why_working_directory_blocks_guard(it); !why.empty()) {
+      return refuse(exit_code::configuration, "{}: {}", request.place, why);
     }
     for (const std::string& other : services_that_name(it, machine)) {
       if (other == request.name || !machine.has_runner(other)) continue;

@@ -15,6 +15,7 @@
 #include "cli/systemd/unit_commands.hpp"
 #include "cli/systemd/unit_driver.hpp"
 #include "cli/systemd/unit_group.hpp"
+#include "cli/systemd/unit_sandbox.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
@@ -187,6 +188,9 @@ class UnitFollower {
     const bool has_passed_all =
         is_guard_last(state) && TurnLog{name_}.has(TurnLog::permitted, units_[unit].id());
     if (group_.was_seen_started(unit) || has_passed_all || has_sigterm != 0) return {};
+    // The directory might not have been mounted yet when the runner checked it.
+    if (const std::string why = why_working_directory_blocks_guard(state); !why.empty())
+      return "did not start: " + why;
     return "did not start: either a start condition was not met or a dependency failed";
   }
 

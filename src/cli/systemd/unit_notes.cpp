@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <iterator>
 #include <map>
 #include <set>
 #include <system_error>
@@ -15,6 +16,7 @@
 #include "cli/args/terminal.hpp"
 #include "cli/systemd/drop_in.hpp"
 #include "cli/systemd/unit_guard.hpp"
+#include "cli/systemd/unit_sandbox.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
 #include "os/runner_unit.hpp"
@@ -165,6 +167,12 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   return notes;
 }
 
+std::vector<std::string> notes_on_settings(const UnitProperties& unit) {
+  std::vector<std::string> notes;
+  if (std::string note = note_on_sandbox(unit); !note.empty()) notes.push_back(std::move(note));
+  return notes;
+}
+
 std::string note_on_main_process(const UnitProperties& unit, const std::string& groups) {
   const std::string id = value_of(unit, "Id");
   for (const std::string_view line : lines_in(groups)) {
@@ -279,6 +287,7 @@ bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
     if (others.trouble.empty()) others.trouble = trouble_of_unit(unit, state);
     if (others.trouble.empty()) others.trouble = why_shared(state, name_, reply_seconds_max);
     add_notes_on_copies(name_, state, others.risks);
+    std::ranges::move(notes_on_settings(state), std::back_inserter(others.risks));
     if (std::string note = note_on_work(unit, state); !note.empty()) {
       others.risks.push_back(std::move(note));
     }

@@ -28,6 +28,9 @@ using AskForUnits =
 [[nodiscard]] std::optional<std::vector<std::string>> notes_on_dependencies(
     const UnitProperties& unit, const AskForUnits& ask);
 
+/// One warning for each of the unit's own settings that can block a start or a failover.
+[[nodiscard]] std::vector<std::string> notes_on_settings(const UnitProperties& unit);
+
 /// A warning if the unit's main process is outside the unit's control group. `groups` is that
 /// process's /proc/PID/cgroup. Empty: the process is in the group, or has exited.
 [[nodiscard]] std::string note_on_main_process(const UnitProperties& unit,

@@ -125,6 +125,26 @@ class LostGuard(UnitRunnerTest):
         self.assertEqual(self.jobs()[-1], "start --no-block web.service")
 
 
+class WorkingDirectory(UnitRunnerTest):
+    def runner_without_access(self, setting: str) -> Runner:
+        """Like root on an NFS share with root_squash, this runner cannot override permissions."""
+        self.unit_is("inactive", User="daemon", WorkingDirectory=setting)
+        self.on("start", "sed -i s/=inactive/=active/ unit")
+        (unit_test.NAMES / "web").write_text(f"UNIT=web\nDUCK_PORT={self.goose.port}")
+        runner = Runner(self.folder, self.goose.port)
+        self.nodes.append(runner)
+        return runner.start_as(["setpriv", "--bounding-set=-dac_override,-dac_read_search",
+                                harness.PROGRAM, "run", "--name", "web"], **self.variables)
+
+    def test_that_root_cannot_enter_is_refused_unless_it_is_optional(self) -> None:
+        share = self.home / "my share"
+        share.mkdir(mode=0)
+        self.assert_ends(self.runner_without_access(str(share)), harness.CONFIGURATION,
+                         f"WorkingDirectory=-{share}")
+        self.runner_without_access(f"!{share}")
+        self.until_state("running")
+
+
 class SafetyNet(UnitRunnerTest):
     def test_stops_and_then_kills_a_unit_that_has_started_on_a_spare(self) -> None:
         # The runner's own cleanup kills the group too, and it is over when `disable` returns.

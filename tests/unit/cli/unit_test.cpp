@@ -226,7 +226,7 @@ TEST(UnitNotes, are_unknown_if_systemd_does_not_answer) {
 TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type_or_slice) {
   const UnitProperties state{{"LoadState", "loaded"},
                              {"DropInPaths", "/" + drop_in_of("web")},
-                             {"ExecCondition", "unit-guard"}};
+                             {"ExecCondition", "only -E 1 --name web -- true unit-guard"}};
   UnitProperties moved = state;
   moved["Slice"] = "other.slice";
   EXPECT_TRUE(
