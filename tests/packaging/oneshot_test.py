@@ -8,6 +8,7 @@ begins and when it ends, so the order of the lines shows whether two copies over
 
 import concurrent.futures
 import json
+import re
 import threading
 
 from tests.packaging import machines, takeover_faults
@@ -41,13 +42,28 @@ KillMode=process
 ExecStart=/sbin/start-stop-daemon -Sbm --pidfile /run/%N.pid --startas /usr/local/bin/work %N daemon
 ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
 """
+ONESHOT_SECTION = "Oneshot and RemainAfterExit units"
 DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
 # Responds as slowly as systemd does when several reloads are queued, while the hold file exists.
 SLOW_SYSTEMCTL = """#!/bin/sh
 if [ "$1" = show ] && [ -e /shared/hold-busy-show ]; then sleep 4; fi
 exec /bin/systemctl "$@"
 """
+# Like the real virsh, this one only requests the shutdown. Another unit stands in for the guest.
+VIRSH = """#!/bin/sh
+case $1 in
+start) systemd-run --collect --unit=guest --property=KillMode=mixed work vm daemon ;;
+shutdown) systemctl stop --no-block guest ;;
+domstate) touch /shared/vm-was-polled
+  if systemctl list-units --no-legend guest.service | grep -q .; then echo running
+  else echo 'shut off'; fi ;;
+esac
+"""
 UNITS = {
+    "vm": re.search(r"(?s)```ini\n(.*?)```", pages.section("units.md", ONESHOT_SECTION))[1],
+    "escaped": INIT_SCRIPT.split("ExecStart=")[0] + "ExecStop=systemctl stop escapee\n"
+    "ExecStart=systemd-run --collect --unit=escapee work escaped daemon\n",
+    "jailed": DAEMON + "RootDirectory=/srv\nBindPaths=/usr /lib -/lib64 /bin /shared\n",
     "busy": ONESHOT, "init": INIT_SCRIPT, "masked": ONESHOT,
     "simple": COMPOSE + "ExecStartPre=/usr/local/bin/work %N-setup begin\n",
     "stubborn": INIT_SCRIPT.replace("KillMode=process", "TimeoutStopSec=infinity"),
@@ -94,9 +110,9 @@ class Case:
                       2 * harness.LIMIT)
         self.test.assertEqual(self.lines(), expected, self.name)
 
-    def until_finding(self, text: str) -> None:
+    def until_finding(self, text: str, key: str = "findings") -> None:
         harness.until(f"status says {text}", lambda: any(text in it["what"] for it in json.loads(
-            self.b.call("duckduckgoose status --all --json")[1])["findings"]))
+            self.b.call("duckduckgoose status --all --json")[1])[key]))
 
     def status(self) -> dict:
         return json.loads(self.a.call(f"duckduckgoose status --name {self.name} --json")[1])
@@ -202,7 +218,35 @@ class Case:
         self.a.run(f"work {self.name} end; systemctl reset-failed {self.name}")
         self.until_lines(MOVED)
 
-    dashed = hidden
+    def dashed(self) -> None:
+        self.hidden()
+        warning = 'dashed.service has an ExecStop= with a "-" prefix'
+        self.until_finding(warning, "notes")
+        self.test.assertIn(warning, self.a.run("duckduckgoose validate --name dashed"))
+
+    def vm(self) -> None:
+        """The manual's example of an ExecStop= that waits."""
+        self.switch("hold", "end", True)
+        self.start("DUCK_TAKEOVER_DELAY=60s")
+        self.until_lines(MOVED[:1])
+        self.begin_move()
+        harness.until("ExecStop= waits", (self.test.shared / "vm-was-polled").exists)
+        self.switch("hold", "end", False)
+        self.until_lines(MOVED)
+
+    def escaped(self) -> None:
+        self.start()
+        self.until_finding("escaped.service is active but its control group is empty", "notes")
+
+    def jailed(self) -> None:
+        """The advice in the refusal makes the unit work."""
+        code, output = self.test.c.call("duckduckgoose run --name jailed --unit jailed")
+        self.test.assertEqual(code, harness.CONFIGURATION, output)
+        fix = re.search(r"add (\S+) to the unit", output)[1]
+        self.test.c.run(f"echo {fix} >>/usr/lib/systemd/system/jailed.service; "
+                        "echo UNIT=jailed >/etc/duckduckgoose/names.d/jailed; "
+                        "systemctl daemon-reload; systemctl start duckduckgoose@jailed")
+        self.until_lines(["c begin"])
 
     def unseen(self) -> None:
         """A stop during a reload skips ExecStop=. The runner's command is frozen meanwhile."""
@@ -267,10 +311,11 @@ class Oneshot(machines.MachinesTest):
         self.starting = {it: threading.Lock() for it in (self.a, self.b)}
         self.a.run("duckduckgoose set promise 3s")  # A busy machine can be late by a second or two.
         (self.shared / "package/work").write_text(WORK)
+        (self.shared / "package/virsh").write_text(VIRSH)
         (self.shared / "package/slow-systemctl").write_text(SLOW_SYSTEMCTL)
         for name, text in UNITS.items():
             (self.shared / f"package/{name}.service").write_text(text)
-        self.on_each("install work /usr/local/bin; cp *.service /usr/lib/systemd/system")
+        self.on_each("install work virsh /usr/local/bin; cp *.service /usr/lib/systemd/system")
         names = [it.rstrip("@") for it in UNITS]
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             runs = {name: pool.submit(getattr(Case(self, name), name)) for name in names}

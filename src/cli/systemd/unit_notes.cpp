@@ -96,7 +96,15 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
 /// A warning if the unit's work might keep running after the service has left this machine. Empty:
 /// no such work was found.
 std::string note_on_work(const Unit& unit, const UnitProperties& state) {
-  if (unit.is_oneshot) return {};
+  const bool is_init_script =
+      value_of(state, "Type") == "forking" || value_of(state, "ExecStart").contains("/init.d/");
+  if (unit.is_oneshot && !is_init_script) return {};
+  if (value_of(state, "SubState") == "exited" && os::Cgroup::at(unit.group).is_empty()) {
+    return unit.name +
+           " is active but its control group is empty, so a daemon that it started cannot be "
+           "killed or waited for; if it uses `su -`, use `runuser` instead, or make sure that its "
+           "stop command waits until the daemon has exited";
+  }
   const std::string groups = os::contents_of("/proc/" + value_of(state, "MainPID") + "/cgroup");
   return note_on_main_process(state, groups);
 }
@@ -170,6 +178,13 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
 std::vector<std::string> notes_on_settings(const UnitProperties& unit) {
   std::vector<std::string> notes;
   if (std::string note = note_on_sandbox(unit); !note.empty()) notes.push_back(std::move(note));
+  const auto stops = commands_of(unit, "ExecStop");
+  if (is_oneshot(unit) && std::ranges::any_of(stops, &ExecCommand::ignores_errors)) {
+    notes.push_back(value_of(unit, "Id") +
+                    " has an ExecStop= with a \"-\" prefix, but any failed ExecStop= blocks a "
+                    "failover, even if the work has already died; remove the prefix, and make the "
+                    "command succeed when there is nothing to stop");
+  }
   return notes;
 }
 

@@ -240,6 +240,17 @@ TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type_or_slice) {
                   .ends_with("restart the service's runner"));
 }
 
+TEST(UnitNotes, warn_that_a_oneshot_unit_cannot_ignore_a_failed_stop) {
+  UnitProperties unit{{"Id", "web.service"},
+                      {"ExecStop", "{ path=down ; argv[]=down ; ignore_errors=yes }"}};
+  EXPECT_TRUE(notes_on_settings(unit).empty());
+  unit["RemainAfterExit"] = "yes";
+  ASSERT_EQ(notes_on_settings(unit).size(), 1U);
+  EXPECT_TRUE(notes_on_settings(unit).front().contains("blocks a failover"));
+  unit["ExecStop"] = "{ path=down ; argv[]=down ; ignore_errors=no }";
+  EXPECT_TRUE(notes_on_settings(unit).empty());
+}
+
 TEST(UnitNotes, tell_of_a_main_process_in_another_group) {
   const UnitProperties web{{"Id", "web.service"}, {"PAMName", "login"}};
   EXPECT_EQ(note_on_main_process(web, ""), "");
