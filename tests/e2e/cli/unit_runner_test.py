@@ -172,12 +172,11 @@ class SafetyNet(UnitRunnerTest):
         self.until_job("stop --no-block web.service")
         self.goose.command("enable", "web")
         self.until_state("running")
-        # The safety net reports this change, so its earlier polls are over when the finding shows.
-        self.unit_is("active", UpheldBy="first.service")
-        self.until_surveyed("findings", "first.service")
-        (self.home / "calls").write_text("")
-        self.unit_is("active", UpheldBy="second.service")
-        self.until_surveyed("findings", "second.service")
+        # The safety net's thread writes the notes too, so each note proves another poll.
+        for copy in "first", "second":
+            (self.home / "calls").write_text("")
+            self.unit_is("active", DropInPaths=WITH_COPY["DropInPaths"].replace("web.bak", copy))
+            self.until_surveyed("notes", f"names.d/{copy}")
         self.assertEqual(self.jobs(), [])
 
 
@@ -188,7 +187,8 @@ class SecondRunner(UnitRunnerTest):
         (RUN / "failed-stop").write_text("web.service failed")
         files = [RUN / it for it in ("group", "times", "failed-stop")]
         before = [it.read_text() for it in files]
-        for port, words in (self.goose.port, "another runner"), (harness.free_port(), "no node"):
+        for port, words in ((self.goose.port, "another runner"),
+                            (harness.free_port(), "waiting for the local node")):
             second = Runner(self.folder, port)
             self.nodes.append(second)
             second.start_for("web", "--", "sleep", "infinity")
