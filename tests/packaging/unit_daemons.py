@@ -2,6 +2,8 @@
 
 usage: unit_daemons.py DIRECTORY-OF-THE-PACKAGE; needs what machines.py needs
 
+DEBIAN_SUITE=trixie runs the test on Debian 13.
+
 Each daemon is a service on three machines with systemd (see machines.py). It is started by hand on
 a spare, handed over and partitioned. An observer looks for the daemon's processes anywhere on each
 machine, whatever their control group, and a daemon counts as running once it listens on its port.
@@ -16,8 +18,9 @@ import re
 import time
 
 from tests.packaging import machines, takeover_faults, unit_faults
-from tests.support import harness, pages
+from tests.support import debian, harness, pages
 
+IS_DEBIAN_12 = debian.SUITE == "bookworm"
 # `processes` has the names of the processes, and `settings` has more lines for the service file.
 Daemon = collections.namedtuple("Daemon", "name unit processes port settings", defaults=[""])
 DAEMONS = [
@@ -26,12 +29,13 @@ DAEMONS = [
     Daemon("dnsmasq", "dnsmasq", {"dnsmasq"}, 5300),
     Daemon("bind", "named", {"named"}, 953),
     Daemon("apache", "apache2", {"apache2"}, 80),
-    Daemon("postfix", "postfix@-", {"master", "pickup", "qmgr"}, 25),
+    Daemon("postfix", "postfix@-" if IS_DEBIAN_12 else "postfix",
+           {"master", "pickup", "qmgr"}, 25),
     Daemon("openvpn", "openvpn-server@test", {"openvpn"}, 1194),
     Daemon("mariadb", "mariadb", {"mariadbd"}, 3306, "DUCK_TAKEOVER_DELAY=10s"),
     Daemon("haproxy", "haproxy", {"haproxy"}, 8404)]
 # These units only group their instances, so the runner must refuse them.
-UMBRELLAS = "postfix", "openvpn"
+UMBRELLAS = ("postfix", "openvpn") if IS_DEBIAN_12 else ("openvpn",)
 # BIND has port 53, and a container might have no tun device.
 CONFIGURE = """
 systemctl disable --now tomcat10 mosquitto dnsmasq named apache2 postfix openvpn mariadb haproxy

@@ -1,5 +1,7 @@
 """A Debian 12 of their own for the machines of the tests. Needs root and debootstrap.
 
+Set DEBIAN_SUITE=trixie to get Debian 13 instead.
+
 Each set of packages is installed once, from the sources of this system's apt, and is kept in
 ~/.cache/duckduckgoose/debian/ for all clones. Remove that folder while no test runs, to get newer
 packages or the space back.
@@ -15,7 +17,7 @@ import sys
 from . import CACHE, skips
 from .processes import output_of
 
-SUITE = "bookworm"
+SUITE = os.environ.get("DEBIAN_SUITE", "bookworm")
 ROOTS = CACHE / "debian"
 # Each machine has these packages.
 USUAL = ("systemd-sysv", "dbus", "libpam-systemd", "iproute2", "procps", "cron", "curl", "jq",
@@ -48,8 +50,9 @@ def sources():
     """The addresses, suites and components from which this system gets Debian's packages."""
     form = "$(ORIGIN) $(REPO_URI) $(CODENAME) $(COMPONENT)"
     lines = output_of("apt-get", "indextargets", "--format", form, "Created-By: Packages")
-    return sorted({tuple(it.split()[1:]) for it in lines.splitlines()
-                   if it.startswith("Debian ") and it.split()[2].startswith(SUITE)})
+    found = (it.split()[1:] for it in lines.splitlines() if it.startswith("Debian "))
+    return sorted({(uri, re.sub("^(bookworm|trixie)", SUITE, suite), component)
+                   for uri, suite, component in found if suite.startswith(("bookworm", "trixie"))})
 
 
 def sources_list():
