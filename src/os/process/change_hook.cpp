@@ -13,6 +13,10 @@ std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook)
   const auto say = [&hook](const ProgramReport& report) {
     if (report.exit_code == "late") {
       hook.say("the on-change hook took too long and was killed");
+    } else if (report.exit_code == "left") {
+      hook.say("killing a background process of the on-change hook, because it took too long");
+    } else if (report.exit_code == "cut") {
+      hook.say("killed the on-change hook or its background processes in order to exit");
     } else if (report.exit_code == "dropped") {
       hook.say("skipping the oldest call of the on-change hook, because too many are waiting");
     } else if (!report.error.empty()) {
@@ -31,7 +35,8 @@ std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook)
                                      .environment = environment_with(environment)};
                     },
                 .on_report = say,
-                .backlog_max = hook.keeps_all ? ChangeHook::changes_max : 0});
+                .backlog_max = hook.keeps_all ? ChangeHook::changes_max : 0,
+                .spares_leftovers = true});
 }
 
 bool tell_change(int channel, const std::vector<std::string>& environment) {
@@ -41,9 +46,13 @@ bool tell_change(int channel, const std::vector<std::string>& environment) {
 }
 
 void finish_changes(int channel, Duration limit) {
-  shutdown(channel, SHUT_WR);
+  const std::string packet = request_of(std::string{SideProcess::last_request}, {});
+  static_cast<void>(send(channel, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   pollfd exit{.fd = channel, .events = POLLIN, .revents = 0};
   poll(&exit, 1, static_cast<int>(limit / std::chrono::milliseconds{1}));
+  constexpr int log_time_ms = 200;  // lets the helper log its kills before systemd kills it too
+  shutdown(channel, SHUT_WR);
+  poll(&exit, 1, log_time_ms);
 }
 
 }  // namespace duckduckgoose::os

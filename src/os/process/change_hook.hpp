@@ -21,7 +21,7 @@ struct ChangeHook {
   /// Receives an error message whenever the hook fails.
   std::function<void(const std::string& message)> say;
   std::span<char* const> main_words{};  ///< The arguments of main(), for show_as().
-  /// The hook is killed if a run takes longer than this.
+  /// The time that a run and its background processes, such as a mail delivery, can take.
   Duration limit = std::chrono::seconds{30};
   /// False: changes that arrive while the hook is running are coalesced into one run for the latest
   /// change. True: the hook runs for each change in order, with up to `changes_max` queued.
@@ -42,7 +42,7 @@ struct ChangeHook {
 /// False: the process from start_change_hook() has exited.
 [[nodiscard]] bool tell_change(int channel, const std::vector<std::string>& environment);
 
-/// Waits up to `limit` for a hook with `keeps_all` to process all queued changes.
+/// Waits up to `limit` for a hook with `keeps_all` to process all queued changes, then kills it.
 void finish_changes(int channel, Duration limit);
 
 }  // namespace duckduckgoose::os

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <csignal>
 #include <deque>
+#include <map>
 #include <utility>
 
 #include "os/clock.hpp"
@@ -22,6 +23,7 @@ namespace {
 
 constexpr std::size_t packet_bytes_max = std::size_t{64} * 1024;
 constexpr Duration kill_time = std::chrono::seconds{1};
+constexpr int exit_poll_ms = 20;
 
 /// Joins the last few lines into one. The final line alone is not enough: psql ends its errors with
 /// a "^" marker, and other programs with "try --help".
@@ -65,14 +67,17 @@ class RequestLoop {
     while (read_requests()) {
       read_output();
       reap();
+      if (side_.spares_leftovers) reap_leftovers();
       while (running_ == 0 && !due_.empty()) {
         start(std::move(due_.front()));
         due_.pop_front();
       }
-      if (is_finishing_ && running_ == 0) break;
+      if (is_finishing_ && running_ == 0 && leftovers_.empty()) break;
       wait();
     }
+    const bool cuts = side_.spares_leftovers && containment_->has_others({});
     static_cast<void>(containment_->kill_all(getpid(), 0, kill_time));
+    if (cuts) report("cut", "");
   }
 
  private:
@@ -83,17 +88,15 @@ class RequestLoop {
       const ssize_t got = recv(channel_.get(), packet.data(), packet.size(), MSG_DONTWAIT);
       if (got > 0) {
         queue(words_in({packet.data(), static_cast<std::size_t>(got)}, packet.size()));
-      } else if (got == 0) {
-        pollfd closed{.fd = channel_.get(), .events = 0, .revents = 0};
-        is_finishing_ = side_.backlog_max > 0 && poll(&closed, 1, 0) == 0;
-        return is_finishing_;
-      } else if (errno != EINTR) {
-        return errno == EAGAIN;
+      } else if (got == 0 || errno != EINTR) {
+        return got < 0 && errno == EAGAIN;
       }
     }
   }
 
   void queue(std::vector<std::string> request) {
+    is_finishing_ = request.front() == SideProcess::last_request;
+    if (is_finishing_) return;
     if (!due_.empty() && due_.size() >= side_.backlog_max) {
       due_.pop_front();
       if (side_.backlog_max > 0) report("dropped", "");
@@ -122,18 +125,34 @@ class RequestLoop {
     if (running_ != 0 && !side_.limit && !output_.take().empty()) report("", "");
   }
 
-  /// Reaps the program and kills any processes that it left behind.
+  /// Reaps the program and, by default, kills any processes that it left behind.
   void reap() {
     int status = 0;
     if (running_ == 0) return;
     const bool has_ended = waitpid(running_, &status, WNOHANG) != 0;
     if (!has_ended && now() < until_) return;
-    static_cast<void>(containment_->kill_all(getpid(), 0, kill_time));
+    if (!has_ended || !side_.spares_leftovers)
+      static_cast<void>(containment_->kill_all(getpid(), 0, kill_time));
     read_output();
     running_ = 0;
     ended_.close();
     const std::string error = last_lines(errors_.take());
     report(has_ended ? std::to_string(exit_code_of(status)) : "late", error);
+  }
+
+  /// An orphan gets the deadline of the latest program when it is adopted. That is never earlier
+  /// than the deadline of the program that it came from.
+  void reap_leftovers() {
+    const auto known = std::exchange(leftovers_, {});
+    for (const pid_t child : children_of(getpid())) {
+      if (child != running_) leftovers_[child] = known.contains(child) ? known.at(child) : until_;
+    }
+    for (auto& [child, until] : leftovers_) {
+      if (waitpid(child, nullptr, WNOHANG) != 0 || now() < until || !is_alive(child)) continue;
+      if (const pid_t group = getpgid(child); group > 1) kill(-group, SIGKILL);
+      until = Instant::max();
+      report("left", "");
+    }
   }
 
   void report(const std::string& exit_code, const std::string& error) {
@@ -149,9 +168,10 @@ class RequestLoop {
                                   {.fd = ended_.get(), .events = POLLIN, .revents = 0},
                                   {.fd = output_.read_end(), .events = POLLIN, .revents = 0},
                                   {.fd = errors_.read_end(), .events = POLLIN, .revents = 0}}};
-    if (is_finishing_) events[0].events = 0;  // poll(2) still reports that the socket is closed
     const bool has_limit = running_ != 0 && side_.limit;
-    const auto left = has_limit ? std::max(until_ - now(), Duration{0}) / milliseconds{1} + 1 : -1;
+    auto left = has_limit ? std::max(until_ - now(), Duration{0}) / milliseconds{1} + 1 : -1;
+    // No descriptor signals the exit of a leftover, or of a program on a kernel without pidfd.
+    if (!leftovers_.empty() || (running_ != 0 && !ended_.is_open())) left = exit_poll_ms;
     poll(events.data(), events.size(), static_cast<int>(left));
   }
 
@@ -165,6 +185,7 @@ class RequestLoop {
   std::string number_;                        ///< The number of the last request started.
   pid_t running_ = 0;                         ///< 0: no program is running.
   Descriptor ended_;                          ///< Readable once the program has exited.
+  std::map<pid_t, Instant> leftovers_;        ///< When to kill each adopted process.
   Instant until_;
 };
 

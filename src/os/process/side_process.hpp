@@ -20,7 +20,8 @@ struct ProgramReport {
   std::string number;  ///< The number of the request that started the program.
   /// The exit code as text, or a special value. Empty: the program is still running, and this
   /// report only signals that the program printed something. "late": the program timed out and was
-  /// killed. "dropped": the backlog was full.
+  /// killed. "dropped": the backlog was full. "left": a spared leftover timed out. "cut": it or the
+  /// program was killed at exit.
   std::string exit_code;
   std::string error;  ///< The tail of standard error, or why the program could not be started.
   /// Standard output, truncated to `output_bytes_max` + 1 bytes. The extra byte signals overflow.
@@ -46,9 +47,13 @@ struct SideProcess {
   std::function<void(const ProgramReport& report)> on_report{};
   /// If true, ProgramReport::output is the tail of standard output and standard error combined.
   bool merges_output = false;
-  /// How many requests can be queued. Queued requests still run after a shutdown(2) of the socket.
-  /// 0: a new request replaces the pending one.
+  /// How many requests can be queued. 0: a new request replaces the pending one.
   std::size_t backlog_max = 0;
+  /// If true, processes that a program leaves behind can run until its `limit`.
+  bool spares_leftovers = false;
+
+  /// A request with this number makes the helper exit once all earlier requests have finished.
+  static constexpr std::string_view last_request = "last";
 };
 
 /// Starts the helper process and returns the socket for requests. Once all copies of the socket are

@@ -1,7 +1,9 @@
 #include "os/process/change_hook.hpp"
 
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -9,6 +11,7 @@
 #include <thread>
 
 #include "os/process/processes.hpp"
+#include "os/process/side_process.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -58,6 +61,13 @@ class Changes : public testing::Test {
     return std::stoi(text_of("daemon"));
   }
 
+  static void until_gone(pid_t process) {
+    for (int i = 0; i < 60'000 && find_process(process); ++i) std::this_thread::sleep_for(1ms);
+    EXPECT_FALSE(find_process(process));
+  }
+
+  const std::string killed_at_exit =
+      "killed the on-change hook or its background processes in order to exit\n";
   std::string folder = testing::TempDir() + "ddg-change-XXXXXX";
   Descriptor line;
 };
@@ -110,18 +120,57 @@ TEST_F(Changes, end_the_hook_when_the_line_is_closed) {
   const pid_t left = daemon_id();
   EXPECT_TRUE(find_process(left));
   line.close();
-  for (int i = 0; i < 60'000 && find_process(left); ++i) std::this_thread::sleep_for(1ms);
-  EXPECT_FALSE(find_process(left));
+  until_gone(left);
+  until("said", killed_at_exit);
 }
 
-TEST_F(Changes, kill_what_a_hook_leaves_behind_before_the_next_one_runs) {
-  start("[ $CHANGE = 2 ] && { echo 2 >$F/told; exit; }; " + daemon);
+TEST_F(Changes, let_a_background_process_finish_without_delaying_the_next_call) {
+  start(
+      "[ $CHANGE = 2 ] && { echo >$F/go; exit; }; "
+      "setsid sh -c \"until [ -e $F/go ]; do sleep 0.01; done; echo mail >$F/inbox\" &",
+      60s, true);
+  tell("1");
+  tell("2");
+  finish_changes(line.get(), 60s);
+  EXPECT_EQ(text_of("inbox"), "mail\n");
+  EXPECT_EQ(text_of("said"), "");
+}
+
+TEST_F(Changes, kill_a_background_process_at_its_own_limit_even_if_calls_continue) {
+  start("[ $CHANGE = 2 ] && exit; " + daemon, 2s);
   tell("1");
   const pid_t left = daemon_id();
-  tell("2");
-  until("told", "2\n");
+  for (int i = 0; i < 600 && find_process(left); ++i) {
+    tell("2");
+    std::this_thread::sleep_for(100ms);
+  }
   EXPECT_FALSE(find_process(left));
-  EXPECT_EQ(text_of("said"), "");
+  until("said", "killing a background process of the on-change hook, because it took too long\n");
+}
+
+TEST_F(Changes, kill_a_background_process_that_outlasts_the_exit) {
+  start(daemon, 1000s, true);
+  tell("1");
+  const pid_t left = daemon_id();
+  finish_changes(line.get(), 10ms);
+  until_gone(left);
+  until("said", killed_at_exit);
+}
+
+using OtherHelpers = Changes;
+
+TEST_F(OtherHelpers, kill_what_a_program_leaves_behind_before_they_report) {
+  const auto program = [this](const std::vector<std::string>& /*request*/) {
+    return Program{.words = by_shell("F=" + folder + "; " + daemon),
+                   .environment = environment_with({})};
+  };
+  const auto channel = os::start(
+      {.name = "helper", .run_id = "side-process-test", .limit = 60s, .program = program});
+  ASSERT_TRUE(channel) << channel.error();
+  ASSERT_TRUE(tell_change(channel->get(), {}));
+  std::array<char, 64> report{};
+  ASSERT_GT(recv(channel->get(), report.data(), report.size(), 0), 0);
+  EXPECT_FALSE(find_process(daemon_id()));
 }
 
 }  // namespace
