@@ -19,6 +19,7 @@
 ///     {"type":"ask"}     RunnerRequest    {"type":"answer"}  RunnerResponse
 ///     {"type":"report"}  Report           {"type":"call"}    RunnerWakeup
 ///     {"type":"job"}     JobRequest       {"type":"run"}     JobResponse
+///                                         {"type":"notice"}  RunnerNotice
 ///
 /// A runner first reads the node's hello. After that, it sends a request whenever its state changes
 /// or it receives a RunnerWakeup. A runner that holds the name also sends requests to renew its
@@ -53,6 +54,7 @@ struct RunnerHello {
   bool job = false;   ///< The name belongs to a scheduled job and not to a service.
   /// The connection does not ask for the name, and carries only JobRequests.
   bool records = false;
+  bool notices = false;  ///< The runner wants RunnerNotices.
   bool operator==(const RunnerHello&) const = default;
 
   [[nodiscard]] bool is_library() const { return version == "library"; }
@@ -70,8 +72,9 @@ struct NodeHello {
   NodeId id{};  ///< The sending node's ID.
   /// A sentence on why the node rejects this runner. None: the runner is accepted.
   std::optional<std::string> refused{};
-  bool delays = false;  ///< The node supports takeover delays. Older versions ignore them.
-  bool jobs = false;    ///< The node supports scheduled jobs.
+  bool delays = false;   ///< The node supports takeover delays. Older versions ignore them.
+  bool jobs = false;     ///< The node supports scheduled jobs.
+  bool notices = false;  ///< The node sends RunnerNotices.
   bool operator==(const NodeHello&) const = default;
 };
 
@@ -173,6 +176,14 @@ struct RunnerResponse {
   /// IP. If it is set, this message is not a response to any request, and has no other content.
   std::string conflict{};
   bool operator==(const RunnerResponse&) const = default;
+};
+
+/// What a runner needs only for its on-change hook. The node sends it whenever it changes.
+struct RunnerNotice {
+  bool has_goose = false;        ///< The node sees a goose.
+  std::optional<Token> token{};  ///< The turn that `cause` explains. None: no cause is known.
+  std::string cause{};           ///< Why the service came to this machine, as in the history.
+  bool operator==(const RunnerNotice&) const = default;
 };
 
 /// Tells a runner that something has changed, so that it sends a request immediately.

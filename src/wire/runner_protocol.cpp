@@ -11,12 +11,14 @@ namespace names {
 
 BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay, job,
-                       records))
-BOOST_DESCRIBE_STRUCT(NodeHello, (), (versions, version, cluster, id, refused, delays, jobs))
+                       records, notices))
+BOOST_DESCRIBE_STRUCT(NodeHello, (),
+                      (versions, version, cluster, id, refused, delays, jobs, notices))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
                        unhealthy_token, units))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
+BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))
 
 }  // namespace names
 
@@ -75,7 +77,7 @@ std::optional<std::string> flaw_in(const RunnerResponseText& text) {
 }
 
 constexpr std::array<std::string_view, 4> runner_types{"runner", "ask", "report", "job"};
-constexpr std::array<std::string_view, 4> node_types{"node", "answer", "call", "run"};
+constexpr std::array<std::string_view, 5> node_types{"node", "answer", "call", "run", "notice"};
 
 }  // namespace
 
@@ -117,6 +119,10 @@ template <>
 inline constexpr bool mostly_usual<&names::RunnerHello::records> = true;
 template <>
 inline constexpr bool mostly_usual<&names::NodeHello::jobs> = true;
+template <>
+inline constexpr bool mostly_usual<&names::RunnerHello::notices> = true;
+template <>
+inline constexpr bool mostly_usual<&names::NodeHello::notices> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::failed> = true;
 template <>
@@ -235,6 +241,7 @@ std::string encode_line(names::Report it) {
 std::string encode_line(const names::NodeHello& it) { return node_line(it); }
 std::string encode_line(const names::RunnerResponse& it) { return node_line(it); }
 std::string encode_line(const names::RunnerWakeup& it) { return node_line(it); }
+std::string encode_line(const names::RunnerNotice& it) { return node_line(it); }
 std::string encode_line(const names::JobRequest& it) { return runner_line(it); }
 std::string encode_line(const names::JobResponse& it) { return node_line(it); }
 

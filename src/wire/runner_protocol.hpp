@@ -26,7 +26,7 @@ struct UnknownMessage {
 using RunnerMessage = std::variant<names::RunnerHello, names::RunnerRequest, names::Report,
                                    names::JobRequest, UnknownMessage>;
 using NodeMessage = std::variant<names::NodeHello, names::RunnerResponse, names::RunnerWakeup,
-                                 names::JobResponse, UnknownMessage>;
+                                 names::JobResponse, names::RunnerNotice, UnknownMessage>;
 
 [[nodiscard]] std::expected<RunnerMessage, WireError> decode_runner_message(std::string_view text);
 [[nodiscard]] std::expected<NodeMessage, WireError> decode_node_message(std::string_view text);
@@ -41,6 +41,7 @@ using NodeMessage = std::variant<names::NodeHello, names::RunnerResponse, names:
 [[nodiscard]] std::string encode_line(const names::NodeHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerResponse& response);
 [[nodiscard]] std::string encode_line(const names::RunnerWakeup& wakeup);
+[[nodiscard]] std::string encode_line(const names::RunnerNotice& notice);
 [[nodiscard]] std::string encode_line(const names::JobRequest& request);
 [[nodiscard]] std::string encode_line(const names::JobResponse& response);
 

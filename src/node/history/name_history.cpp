@@ -11,9 +11,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// How long a service's previous machine has to report that its health check failed.
-constexpr milliseconds report_time{500};
-
 }  // namespace
 
 void NameHistory::load(std::vector<wire::NamedHistory> kept) {

@@ -73,6 +73,8 @@ class NameHistory {
   /// How often the goose checks for unresponsive machines. The history misses shorter gaps between
   /// turns.
   static constexpr Duration poll_interval = std::chrono::milliseconds{100};
+  /// How long a service's previous machine has to report that its health check failed.
+  static constexpr Duration report_time = std::chrono::milliseconds{500};
   static constexpr std::size_t turns_max = 20;  ///< Per name.
   /// How many outages are kept per turn, and for how many turns.
   static constexpr std::size_t outages_max = 5;

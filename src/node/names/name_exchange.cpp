@@ -308,8 +308,23 @@ void NameExchange::update() {
   name_log_.update(agent_, jobs_, engine_.config().promise, net::Loop::now());
   const std::uint64_t changes = allocator_ ? allocator_->changes() : 0;
   if (std::exchange(changes_seen_, changes) != changes) listener_.on_turn();
+  for (const auto& it : agent_.entries()) {
+    for (const auto& runner : it.second.runners)
+      runners_.notify(runner.id, [&] { return notice_for(it.first, it.second); });
+  }
   timer_.cancel();
   if (wake_at) timer_ = context_.loop.timer_at(*wake_at, [this] { update(); });
+}
+
+/// The goose sends its history after the grant, and might still correct the cause "ended".
+names::RunnerNotice NameExchange::notice_for(const std::string& name,
+                                             const names::NameAgent::Entry& entry) const {
+  const bool is_new = net::Loop::now() < entry.offered + NameHistory::report_time;
+  for (const wire::PastTenure& turn : context_.history.names().of(name)) {
+    if (turn.token == entry.token && !(is_new && turn.cause_code == "ended"))
+      return {seen_.goose.has_value(), turn.token, turn.cause};
+  }
+  return {seen_.goose.has_value()};
 }
 
 /// False: the agent has sent a request to the local allocator.

@@ -157,6 +157,8 @@ class NameExchange {
   [[nodiscard]] bool is_older(NodeId peer) const;
   [[nodiscard]] wire::AboutNames for_heartbeat(NodeId to, Instant now);
   [[nodiscard]] wire::AboutNames for_vote(Instant now);
+  [[nodiscard]] names::RunnerNotice notice_for(const std::string& name,
+                                               const names::NameAgent::Entry& entry) const;
   void update();
   void update_soon();
   [[nodiscard]] bool is_active() const { return is_busy_ || has_names(); }

@@ -40,6 +40,16 @@ os::RunMarker run_of(const net::LocalConnection& socket, const names::RunnerHell
   return run;
 }
 
+/// The user of service NAME runs examples/floating-ip.sh, which reports errors as NAME-route.
+bool reports_route(const net::LocalConnection& socket, const names::RunnerHello& hello) {
+  constexpr std::string_view suffix = "-route";
+  const std::string file = std::string{os::names_folder} + "/" + hello.name;
+  if (hello.job || hello.records || !file.ends_with(suffix) || access(file.c_str(), F_OK) == 0)
+    return false;
+  return socket.user() &&
+         socket.user() == net::owner_of(file.substr(0, file.size() - suffix.size()));
+}
+
 bool is_dead(const os::Process& process) {
   return !os::is_still(process) || !os::is_alive(process.id);
 }
@@ -131,7 +141,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
     if (begins) listener_.on_active(from);
     return;
   }
-  if (request == nullptr) return;
+  if (request == nullptr || runner.only_reports) return;
   runner.is_clean = request->is == names::ClaimState::waits || runner.report.unready;
   runner.frees_vip = runner.frees_vip || request->frees_vip;
   listener_.on_request(from, *request);
@@ -165,6 +175,8 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
   Connection& runner = connections_.at(who);
   const bool has_common = hello.versions.min <= versions.max && versions.min <= hello.versions.max;
   auto refused = why_not(*runner.socket, hello);
+  runner.only_reports = refused && reports_route(*runner.socket, hello);
+  if (runner.only_reports) refused.reset();
   if (!refused && runners_ >= runners_max) refused = "the node already has too many runners";
   if (!refused && has_common && hello.records) {
     runner.name = hello.name;
@@ -173,6 +185,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     runner.name = hello.name;
     runner.run = run_of(*runner.socket, hello);
     runner.has_hook = hello.hook;
+    runner.wants_notices = hello.notices;
     runner.frees_vip = hello.has_vip == false;
     runner.state_since = net::Loop::now();
     runner.is_library = hello.is_library();
@@ -186,7 +199,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
       const Connection& other = it.second;
       return !other.socket && other.name == runner.name && other.run.run_id == runner.run.run_id;
     });
-    if (dead != connections_.end()) forget(dead->first);
+    if (dead != connections_.end() && !runner.only_reports) forget(dead->first);
     refused = listener_.on_attach(who, hello);
   }
   const bool is_taken = !refused && has_common;
@@ -209,7 +222,8 @@ void RunnerServer::send_hello(names::RunnerId to, const std::optional<std::strin
                             .id = me_,
                             .refused = refused,
                             .delays = true,
-                            .jobs = true});
+                            .jobs = true,
+                            .notices = connections_.at(to).wants_notices});
 }
 
 /// Without a secret, anyone who can reach this node has full access. Otherwise the caller is
@@ -246,6 +260,13 @@ void RunnerServer::answer(names::RunnerId to, const names::RunnerResponse& respo
   if (!runner.is_library) return;
   using enum names::ServiceState;
   set_state(runner, response.token ? running : runner.is_clean ? waiting : aside);
+}
+
+void RunnerServer::notify(names::RunnerId to, const std::function<names::RunnerNotice()>& make) {
+  const auto it = connections_.find(to);
+  if (it == connections_.end() || !it->second.wants_notices) return;
+  const names::RunnerNotice notice = make();
+  if (std::exchange(it->second.notice, notice) != notice) send(to, notice);
 }
 
 std::string RunnerServer::name_of(names::RunnerId runner) const {

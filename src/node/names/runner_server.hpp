@@ -53,6 +53,8 @@ class RunnerServer {
   /// Sends a response to a runner. The token is remembered, to tell whether a command might be
   /// running if the runner dies.
   void answer(names::RunnerId to, const names::RunnerResponse& response);
+  /// Sends the notice from `make`, if the runner wants notices and this one differs from the last.
+  void notify(names::RunnerId to, const std::function<names::RunnerNotice()>& make);
   /// Sends any other message, if the runner is still connected.
   void send(names::RunnerId to, const auto& message) {
     const auto it = connections_.find(to);
@@ -96,6 +98,9 @@ class RunnerServer {
     std::unique_ptr<net::LocalConnection> socket;
     bool is_runner = false;       ///< The runner has sent its hello, and on_attach accepted it.
     bool is_for_records = false;  ///< See RunnerHello::records.
+    bool only_reports = false;    ///< The user must not hold the name, so requests are ignored.
+    bool wants_notices = false;
+    names::RunnerNotice notice{};  ///< The last notice sent.
     net::Timer timer{};      ///< The hello deadline, or the next poll after the runner has exited.
     names::Report report{};  ///< The runner's last report.
     Instant state_since{};   ///< When the service became running, waiting or down.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <span>
 
 #include "wire/limits.hpp"
@@ -106,10 +107,14 @@ void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
         wire::to_json(wire::History{.cluster_id = facts_.engine.record().cluster.id,
                                     .now = wall_now(),
                                     .names = std::vector(part.begin(), part.end())});
-    for (const Member& it : voters) {
-      if (it.id == facts_.engine.id()) continue;
+    std::set<NodeId> nodes;
+    for (const Member& it : voters) nodes.insert(it.id);
+    // The holder needs the cause for its on-change hook, even if it does not vote.
+    for (const wire::NamedHistory& it : part) nodes.insert(it.tenures.front().goose.id);
+    nodes.erase(facts_.engine.id());
+    for (const NodeId id : nodes) {
       static_cast<void>(
-          peers_.call(it.id, "POST", std::string{turns_target}, text, [](const auto&) {}));
+          peers_.call(id, "POST", std::string{turns_target}, text, [](const auto&) {}));
     }
   }
 }
