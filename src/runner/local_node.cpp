@@ -74,6 +74,8 @@ void LocalNode::on_line(std::string_view text) {
     listener_.on_wakeup();
   } else if (const auto* const job = std::get_if<names::JobResponse>(&*message)) {
     listener_.on_job(*job);
+  } else if (const auto* const notice = std::get_if<names::RunnerNotice>(&*message)) {
+    listener_.on_notice(*notice);
   }
 }
 

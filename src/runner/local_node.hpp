@@ -26,6 +26,7 @@ class LocalNode {
     /// No node is listening, or the connection has closed. Not called again until after `on_hello`.
     std::function<void()> on_lost = [] {};
     std::function<void(const names::JobResponse& response)> on_job = [](const auto&) {};
+    std::function<void(const names::RunnerNotice& notice)> on_notice = [](const auto&) {};
   };
   /// `paths`: where the node might be listening (net::local_paths()).
   LocalNode(net::Loop& loop, std::vector<std::string> paths, const names::RunnerHello& hello,

@@ -41,7 +41,8 @@ names::RunnerHello hello_of(const Settings& settings) {
       .hook = !settings.job->programs.on_duck.empty() && !settings.uses_library,
       .has_vip = !settings.job->programs.addresses.empty(),
       .delay = settings.job->takeover_delay,
-      .job = settings.schedule.has_value()};
+      .job = settings.schedule.has_value(),
+      .notices = static_cast<bool>(settings.on_change)};
   // The run ID fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
   static_cast<void>(
@@ -61,7 +62,12 @@ NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, List
           {.on_hello = [this](const names::NodeHello& hello) { on_node_hello(hello); },
            .on_response = [this](const names::RunnerResponse& response) { on_response(response); },
            .on_wakeup = [this] { ask(); },
-           .on_lost = [this] { listener_.on_change(); }}} {}
+           .on_lost = [this] { listener_.on_change(); },
+           .on_notice =
+               [this](const names::RunnerNotice& it) {
+                 notice_ = it;
+                 listener_.on_change();
+               }}} {}
 
 void NameLeaseSource::start(std::string_view /*last_run*/) {
   if (net::Loop::now() < aside_until()) runner_.is(names::ClaimState::over);
@@ -77,7 +83,8 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
                                   ", which is incompatible with this runner; restart the runner"});
   }
   node_hello_ = hello;
-  reported_ = {};  // this run of the node has not received a report yet
+  notice_ = {.has_goose = !hello.notices};  // an older node would never say that it has one
+  reported_ = {};                           // this run of the node has not received a report yet
   refusal_ = hello.refused.value_or("");
   if (refusal_.empty() && hello_.delay > Duration{0} && !hello.delays) {
     refusal_ =
@@ -269,6 +276,14 @@ std::string NameLeaseSource::trouble() const {
   return node_.is_here() ? ""
                          : "waiting for the local node (" + settings_.node + "); start it with " +
                                settings_.how_to_start_node;
+}
+
+void NameLeaseSource::add_to(StateFacts& facts) const {
+  if (facts.cut_off.empty() && !notice_.has_goose)
+    facts.cut_off = "the local node sees no goose, because it cannot reach a quorum";
+  if (!has_lease() || !node_hello_ || !node_hello_->notices) return;
+  facts.awaits_start = notice_.token != runner_.token();
+  if (!facts.awaits_start) facts.start = notice_.cause;
 }
 
 /// The node shows the report in `status`, because that is where operators look first.

@@ -55,6 +55,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   void set_failures(bool is_failing, Instant failed_until) override;
   void set_link(names::LinkState link) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
+  void add_to(StateFacts& facts) const override;
 
   // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
@@ -79,9 +80,10 @@ class NameLeaseSource final : public RunnerLeaseSource {
   names::RunnerHello hello_;  ///< The first message on each connection to the node.
   LocalNode node_;
   std::optional<names::NodeHello> node_hello_;  ///< The node's last hello, if any.
-  std::string refusal_;        ///< Why the node refuses this runner. Empty: it does not.
-  names::Report reported_;     ///< The last report sent to the node.
-  names::RunnerLease runner_;  ///< Builds the requests and computes the lease from the responses.
+  std::string refusal_;         ///< Why the node refuses this runner. Empty: it does not.
+  names::Report reported_;      ///< The last report sent to the node.
+  names::RunnerNotice notice_;  ///< The node's last notice.
+  names::RunnerLease runner_;   ///< Builds the requests and computes the lease from the responses.
   std::uint64_t last_request_ = 0;    ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that granted the last lease.
   bool is_answered_ = false;          ///< The node has answered the last request.

@@ -10,6 +10,7 @@
 #include "base/process_exit.hpp"
 #include "names/runner_protocol.hpp"
 #include "runner/settings.hpp"
+#include "runner/state_changes.hpp"
 #include "supervise/keeper_core/messages.hpp"
 #include "supervise/supervisor/lease_source.hpp"
 
@@ -87,6 +88,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   void set_ready(bool is_ready);
   /// The environment variables that describe this lease to the command: "DUCK_TOKEN=7".
   [[nodiscard]] virtual std::vector<std::string> variables() const = 0;
+  /// Adds what only the node knows. An external store has nothing to add.
+  virtual void add_to(StateFacts& /*facts*/) const {}
 
   // LeaseSource
   [[nodiscard]] keeper::TakeAddresses addresses_free() const final { return addresses_free_; }

@@ -338,7 +338,7 @@ void RunnerProcess::report_state() {
 
 void RunnerProcess::report_changes() {
   if (!settings_.on_change || !driver_) return;
-  for (const auto& [state, cause] : changes_.step(state_facts_of(facts()))) {
+  for (const auto& [state, cause] : changes_.step(net::Loop::now(), state_facts_of(facts()))) {
     if (settings_.on_change({"DUCK_NAME=" + settings_.name, "DUCK_STATE=" + std::string{state},
                              "DUCK_CAUSE=" + cause}))
       continue;
@@ -346,6 +346,8 @@ void RunnerProcess::report_changes() {
         LogLevel::warn, "hook", "on-change hook",
         "cannot run the on-change hook: its helper process has exited; restart this runner");
   }
+  if (const auto at = changes_.wake_at())
+    change_timer_ = loop_.timer_at(*at, [this] { report_changes(); });
 }
 
 RunnerFacts RunnerProcess::facts() const {

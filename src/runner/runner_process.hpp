@@ -114,6 +114,7 @@ class RunnerProcess {
   net::Timer timer_;          ///< Retries the lock, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().
   net::Timer publish_timer_;  ///< Calls publish_state().
+  net::Timer change_timer_;   ///< Calls report_changes().
   net::Timer block_timer_;    ///< Blocks the service if the earlier run's warm command survives.
 };
 

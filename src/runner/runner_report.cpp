@@ -196,7 +196,16 @@ StateFacts state_facts_of(const RunnerFacts& facts) {
   const bool has_failed_check = facts.ready_check && facts.ready_check->verdict().has_value();
   if (!facts.waits_for_library) it.unready = report.trouble;
   if (it.unready.empty() && has_failed_check) it.unready = why_not_ready(facts);
-  if (facts.is_stopping) it.unready.clear();
+  it.cut_off = facts.lease_source.trouble();
+  facts.lease_source.add_to(it);
+  if (facts.is_stopping) it.unready = it.cut_off = "";
+  const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  it.might_run = supervisor.last_hook().is_due() || supervisor.is_unkillable() ||
+                 facts.lease_source.owes_stop();
+  if (it.might_run && !facts.lease_source.has_lease()) {
+    it.failure =
+        facts.is_stopping ? "the runner is exiting without a confirmed stop" : report.trouble;
+  }
   return it;
 }
 

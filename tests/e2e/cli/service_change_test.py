@@ -4,10 +4,16 @@ import pathlib
 import signal
 
 from tests.support import harness
-from tests.support.runner_fixture import ServiceTest
+from tests.support.runner_fixture import Runner, ServiceTest
 
 TELL = 'echo "$DUCK_NAME|$DUCK_STATE|$DUCK_CAUSE" >>"$FILE.told"'
 CHECK = 'test ! -e "$FILE"'
+STORE = """#!/bin/sh
+case $1 in
+read) cat "$0.record" ;;
+swap) [ "$(cat "$0.record")" != "$2" ] || { echo "$3" >"$0.new"; mv "$0.new" "$0.record"; } ;;
+esac
+"""
 
 
 class ServiceChanges(ServiceTest):
@@ -30,7 +36,7 @@ class ServiceChanges(ServiceTest):
 
     def start_both(self, *options):
         runner = self.run_told(self.a, *options)
-        self.assertIn("lease", self.until_told(self.a, "running")[0])
+        self.until_told(self.a, "running")
         self.run_told(self.b, *options)
         self.until_machines("running", "waiting")
         return runner
@@ -39,7 +45,42 @@ class ServiceChanges(ServiceTest):
         self.start_both()
         self.assertEqual(self.a.command("handover", "--name", self.name)[0], 0)
         self.assertIn("handed over", self.until_told(self.a, "running", "stopped")[1])
+        self.assertIn("an operator moved", self.until_told(self.b, "running")[0])
+
+    def test_reports_a_crash_of_the_active_machine_to_a_spare_that_does_not_vote(self):
+        spare = self.joined(self.a, DUCK_PROMISE="2s")
+        self.until_voters([self.a, self.b, self.c, spare], 3)
+        runner = self.run_told(self.b)
         self.until_told(self.b, "running")
+        self.run_told(spare)
+        self.until_machines("running", "waiting")
+        self.b.kill()
+        runner.kill()
+        cause, = self.until_told(spare, "running")
+        self.assertEqual(cause, f"{self.b.address} stopped responding")
+
+    def test_reports_a_spare_without_a_node_or_a_quorum(self):
+        self.start_both()
+        self.run_told(self.c)
+        self.until_machines("running", "waiting", "waiting")
+        self.a.kill()
+        self.c.kill()
+        self.assertIn("quorum", self.until_told(self.b, "unready")[0])
+        self.assertIn("local node", self.until_told(self.c, "unready")[0])
+        self.c.start()
+        for node in self.b, self.c:
+            harness.until("it is ready", lambda it=node: self.told(it)[1:2])
+            self.assertIn(self.told(node)[1][1], ("ready", "running"))
+
+    def test_reports_no_stop_while_the_on_duck_hook_fails(self):
+        self.start_both("--on-duck", CHECK)
+        self.fault_of(self.a).touch()
+        self.a.command("handover", "--name", self.name)
+        self.until_told(self.b, "running")
+        self.until_machines("running", "aside")
+        self.assertIn("on-duck", self.until_told(self.a, "running", "failed")[1])
+        self.fault_of(self.a).unlink()
+        self.until_told(self.a, "running", "failed", "stopped")
 
     def test_reports_a_failed_health_check_and_the_repair(self):
         self.start_both("--health", CHECK, "--ready", CHECK)
@@ -84,6 +125,22 @@ class ServiceChanges(ServiceTest):
     def test_of_the_node_is_not_inherited(self):
         runner = self.run_at(self.a.port, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
+        runner.signal(signal.SIGTERM)
+        self.assertEqual(runner.wait(), 0)
+        self.assertEqual(self.told(self.a), [])
+
+    def test_of_the_node_is_not_inherited_with_an_external_store(self):
+        store = pathlib.Path(self.folder, "store.sh")
+        store.write_text(STORE)
+        store.chmod(0o755)
+        store.with_suffix(".sh.record").write_text("holder=,token=7,wait_ms=0,nonce=1\n")
+        runner = Runner(self.folder, harness.free_port())
+        self.nodes.append(runner)
+        runner.start_as([harness.PROGRAM, "run", "--name", self.name, "--elector",
+                         f"script:{store}", "--", *self.stays()],
+                        DUCK_DATA=runner.data, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
+        self.started()
+        harness.until("it is active", lambda: "is on this machine" in runner.words())
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0)
         self.assertEqual(self.told(self.a), [])
