@@ -7,6 +7,8 @@ import json
 import os
 import pathlib
 import shutil
+import subprocess
+import unittest
 
 from tests.support import ROOT, harness
 from tests.support.runner_fixture import RunnersTest
@@ -14,6 +16,7 @@ from tests.support.runner_fixture import RunnersTest
 SCRIPT = ROOT / "examples/floating-ip.sh"
 # The provider is a directory. While the file `slow` exists, a request hangs, and the test decides
 # when the provider carries it out.
+WHO = 'cd "$API" && echo "$HERE" && [ ! -e anonymous ]'
 WHERE = 'cd "$API" && echo "$HERE" >>lookups && [ ! -e down ] && cat route'
 ROUTE = """cd "$API" && echo "$HERE" >>requests && [ ! -e down ] || exit
     [ ! -e slow ] || exec sleep 1000
@@ -32,7 +35,8 @@ class FloatingIp(RunnersTest):
         (self.api / "duckduckgoose").symlink_to(harness.PROGRAM)
         self.a, self.b, self.c = self.cluster(3, DUCK_PROMISE="3s")
         for here, node in ("a", self.a), ("b", self.b), ("c", self.c):
-            self.run_at(node.port, cmd=[SCRIPT, here, WHERE, ROUTE], API=self.api, HERE=here,
+            who = [here] if here == "c" else ["--id-from", WHO]
+            self.run_at(node.port, cmd=[SCRIPT, *who, WHERE, ROUTE], API=self.api, HERE=here,
                         PATH=f"{self.api}:{os.environ['PATH']}", DUCK_PORT=node.port,
                         DUCK_START_TIMEOUT="2s", DUCK_STOP_TIMEOUT="2s",
                         POLL_INTERVAL=0.2, CALL_TIMEOUT=3, REPORT_AFTER=1)
@@ -81,6 +85,17 @@ class FloatingIp(RunnersTest):
         self.assertEqual(code, 0, out + err)
         return self.until_active(node)
 
+    def test_takes_the_id_from_a_command_or_an_argument(self):
+        (self.api / "anonymous").touch()
+        self.hand_over(self.b)
+        self.until_findings("name_nowhere")
+        self.assertEqual(self.read("requests"), ["a"])
+        (self.api / "anonymous").unlink()
+        self.until_routed("b")
+        self.until_findings()
+        self.hand_over(self.c)
+        self.until_routed("c")
+
     def test_slow_switch_is_reported_and_does_not_move_the_service(self):
         (self.api / "slow").touch()
         token = self.hand_over(self.b)
@@ -114,6 +129,30 @@ class FloatingIp(RunnersTest):
         self.until_findings()
         self.assertEqual(self.until_active(self.a), token)
         self.assertEqual(self.read("requests"), ["a"])
+
+
+class Usage(unittest.TestCase):
+    def error_of(self, *words, **variables):
+        done = subprocess.run([SCRIPT, *words], env=os.environ | {"DUCK_NAME": "web"} | variables,
+                              capture_output=True, text=True, timeout=harness.LIMIT, check=False)
+        self.assertEqual(done.returncode, 2)
+        return done.stderr
+
+    def test_rejects_invalid_variables(self):
+        for name, values in {"REPORT_AFTER": ("5s", "1.5", "-1", "9" * 20, "1\n2"),
+                             "POLL_INTERVAL": ("0", "0.0", "soon", "5 s", "100ms"),
+                             "CALL_TIMEOUT": ("0", "-1", "1min"), "DUCK_PORT": ("a:4001",)}.items():
+            for value in values:
+                self.assertIn(f'invalid {name} "{value}"',
+                              self.error_of("a", "false", "false", **{name: value}))
+
+    def test_accepts_the_units_of_sleep(self):
+        self.assertIn("invalid REPORT_AFTER", self.error_of(
+            "a", "false", "false", POLL_INTERVAL=".5s", CALL_TIMEOUT="1m", REPORT_AFTER="never"))
+
+    def test_rejects_missing_arguments(self):
+        for words in ("--id-from", "true", "true"), ("--id-from", "", "true", "true"), ():
+            self.assertIn("usage:", self.error_of(*words))
 
 
 if __name__ == "__main__":
