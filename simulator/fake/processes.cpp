@@ -107,6 +107,7 @@ WatchdogThread::~WatchdogThread() { disarm(); }
 void WatchdogThread::arm(Instant last) {
   if (has_killed()) return;
   disarm();
+  if (last == Instant::max()) return;
   const Instant at = World::the().here().time_of(last);
   state_of(containment_).kills_at = at;
   kill_at(at, containment_);

@@ -37,12 +37,12 @@ bool Fallback::has_read_all(Step& step) {
   return false;
 }
 
-/// The hook is allowed to outlive the lease, so nothing must kill it when the lease expires. If the
-/// watchdog has already fired, the keeper is no longer allowed to start programs, including this
-/// hook.
+/// The hook is allowed to outlive the lease, so nothing must kill it when the lease expires. The
+/// watchdog can fire until this step's effects are applied, and then kills the hook or keeps it
+/// from starting. Disarming it would erase that fact, so it is postponed indefinitely instead.
 void Fallback::on_keeper_hook(Step& step) {
-  step.set(state_, step.in.watchdog_has_killed ? State::keeper_hook_late : State::keeper_hook);
-  disarm_watchdog(step);
+  step.set(state_, State::keeper_hook);
+  step.out.arm_watchdog = watchdog_at_ = Instant::max();
   step.cancel(Timer::fallback);
 }
 

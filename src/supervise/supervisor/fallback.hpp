@@ -9,24 +9,14 @@ namespace duckduckgoose::supervise {
 /// The states of a Fallback. Unless this process is running the hook, begin() moves to `killing`,
 /// and the state returns to `keeper` once the keeper has finished stopping the work.
 struct FallbackStates {
-  enum class State {
-    keeper,
-    keeper_hook,
-    keeper_hook_late,
-    killing,
-    own_hook,
-    own_hook_last,
-    waiting
-  };
+  enum class State { keeper, keeper_hook, killing, own_hook, own_hook_last, waiting };
   using enum State;
   static constexpr std::string_view machine = "fallback";
   static constexpr auto table = std::to_array<StateRow<State>>({
       // The keeper is responsible for killing the programs in time, backed by the watchdog thread.
-      {keeper, "keeper", {keeper_hook, keeper_hook_late, killing}},
+      {keeper, "keeper", {keeper_hook, killing}},
       // The keeper is running the last hook.
       {keeper_hook, "keeper_hook", {keeper, killing}},
-      // Like `keeper_hook`, but the watchdog thread has fired and might have killed the hook.
-      {keeper_hook_late, "keeper_hook_late", {keeper, killing}},
       // This process is killing all programs. It then runs the last hook, if that is due.
       {killing, "killing", {own_hook, waiting, keeper}},
       // This process is running the last hook.

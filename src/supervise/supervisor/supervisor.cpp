@@ -306,7 +306,7 @@ void Supervisor::on(Step& step, const keeper::WorkEnded& ended) {
   // If this process ran the hook itself, the keeper's result might be out of date.
   if (fallback != waiting) {
     count_hook(step, ended.ok ? std::nullopt : last_hook_.reported(),
-               fallback == killing || fallback == keeper_hook_late);
+               fallback == killing || (fallback == keeper_hook && step.in.watchdog_has_killed));
   }
   if (!holds_lease_ || !last_hook_.is_interrupted() || !open_for_hook(step)) close(step, ended.ok);
 }

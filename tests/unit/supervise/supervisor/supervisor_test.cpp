@@ -81,6 +81,25 @@ TEST_F(Supervised, command_goes_through_its_states) {
   EXPECT_EQ(state(), Service::State::inactive);
 }
 
+TEST_F(Supervised, hook_may_outlive_the_lease) {
+  get_lease();
+  step(Timer::start);
+  step(keeper::WorkStopping{});
+  EXPECT_EQ(step(keeper::LastHookBegan{}).arm_watchdog, Instant::max());
+}
+
+TEST_F(Supervised, hook_has_not_failed_if_the_watchdog_fires_just_as_it_begins) {
+  get_lease();
+  step(Timer::start);
+  step(keeper::WorkStopping{});
+  // The watchdog fires after the inputs were read. Disarming makes it forget that.
+  in.watchdog_has_killed = !step(keeper::LastHookBegan{}).disarm_watchdog;
+  step(ProgramExited{.part = ProgramKind::on_duck, .exit_code = 137});
+  const Effects effects = supervisor.step(in, keeper::WorkEnded{false});
+  EXPECT_THAT(effects.log, ::testing::IsEmpty());
+  EXPECT_EQ(effects.request, Request::prepare_hook) << "it is retried within the lease";
+}
+
 TEST_F(Supervised, command_that_keeps_failing_is_running_only_when_it_has_stayed) {
   using enum names::ServiceState;
   const auto shown = [this] { return supervisor.condition(in.now).state; };
