@@ -263,8 +263,8 @@ Choice Discovery::decide() {
   if (!sorted.strange.empty()) also += "; " + joined(sorted.strange);
   if (!ask_.bootstrap && sorted.has_fresh) {
     also +=
-        "; to create a cluster, set --expect (DUCK_EXPECT) on all its nodes, or run `duckduckgoose "
-        "init` on one of them";
+        "; to create a cluster, start all N nodes with --expect N (DUCK_EXPECT) and a --join that "
+        "lists each of them separately, or run `duckduckgoose init` without --join on one of them";
   }
   if (!ask_.bootstrap || !sorted.foreign.empty()) {
     return AskAgain{"is waiting to join cluster " + ask_.cluster + ": " + joined(sorted.waits) +

@@ -103,8 +103,8 @@ TEST(Join, does_not_join_a_never_led_cluster_that_does_not_name_it) {
 }
 
 const std::string how_to_found =
-    "; to create a cluster, set --expect (DUCK_EXPECT) on all its nodes, or run `duckduckgoose "
-    "init` on one of them";
+    "; to create a cluster, start all N nodes with --expect N (DUCK_EXPECT) and a --join that "
+    "lists each of them separately, or run `duckduckgoose init` without --join on one of them";
 
 // Only observers of that cluster are left. They start over under new ids, too. If they joined each
 // other, they would wait for a goose for ever.
