@@ -1,7 +1,7 @@
 add_library(ddg_os STATIC
   process/cgroup.cpp clock.cpp process/command_line.cpp process/kill_timer.cpp process/level.cpp memory.cpp process/memory_holder.cpp
   open_files.cpp process/pid_namespace.cpp process/processes.cpp process/program.cpp text_file.cpp thread.cpp usage.cpp
-  async_writer.cpp process/output_pipe.cpp process/side_packets.cpp run_directory.cpp)
+  async_writer.cpp platform.cpp process/output_pipe.cpp process/side_packets.cpp run_directory.cpp)
 target_link_libraries(ddg_os PUBLIC ddg_raft)
 
 # Real processes and addresses. The simulator replaces these with fakes.

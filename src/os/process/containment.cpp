@@ -205,7 +205,7 @@ bool Containment::kill(pid_t starter, pid_t except) const {
   return is_any;
 }
 
-/// Opens a pidfd before inspecting the process, because with thousands of processes the PID could
+/// Opens the process before inspecting it, because with thousands of processes the PID could
 /// be reused in between. Ignores zombie children of `starter`, which only `starter` can reap.
 bool Containment::kill_if_ours(pid_t id, pid_t starter) const {
   const Descriptor held = descriptor_of(id);

@@ -11,6 +11,7 @@
 #include <ctime>
 
 #include "os/descriptor.hpp"
+#include "os/platform.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
@@ -43,6 +44,7 @@ int hold(void* given) {
 }  // namespace
 
 void hold_memory_beyond_death() {
+  if (!has_pidfd() || !has_close_range()) return;
   static Holding holding;
   const Descriptor self = descriptor_of(getpid());
   if (!self.is_open()) return;

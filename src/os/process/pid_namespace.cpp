@@ -1,6 +1,5 @@
 #include "os/process/pid_namespace.hpp"
 
-#include <poll.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -59,7 +58,7 @@ Forked fork_into_namespace() {
 /// The init process's main loop. It forwards signals, reaps zombies, and exits with the program.
 [[noreturn]] void be_first(pid_t program, KillMode kill_mode, const sigset_t& awaited,
                            const std::function<void()>& left_others) {
-  close_range(STDERR_FILENO + 1, ~0U, 0);  // or readers of inherited pipes would never see EOF
+  closefrom(STDERR_FILENO + 1);  // or readers of inherited pipes would never see EOF
   prctl(PR_SET_NAME, "ddg-init");
   const bool ends_group = kill_mode == KillMode::group;
   bool is_stopping = false;
@@ -121,9 +120,7 @@ std::expected<pid_t, std::string> start_in_pid_namespace(
   std::signal(SIGCHLD, SIG_DFL);
   pthread_sigmask(SIG_SETMASK, &awaited, nullptr);
   // The starter might have died before PR_SET_PDEATHSIG was set.
-  pollfd death{.fd = starter.get(), .events = POLLIN, .revents = 0};
-  const bool is_orphan = poll(&death, 1, 0) != 0;
-  if (!forked.is_ready || is_orphan || !may_start()) _exit(exit_code::not_executable);
+  if (!forked.is_ready || has_ended(starter) || !may_start()) _exit(exit_code::not_executable);
   const pid_t inner = fork();
   if (inner == 0) become(program, mask);
   if (inner < 0) _exit(exit_code::not_executable);

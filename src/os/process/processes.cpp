@@ -2,21 +2,29 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <csignal>
 #include <memory>
 #include <optional>
 #include <sstream>
 
+#include "os/clock.hpp"
+#include "os/platform.hpp"
+
 namespace duckduckgoose::os {
 namespace {
+
+using std::chrono::milliseconds;
+
+/// How often await_exit() checks on a process if there is no pidfd.
+constexpr milliseconds ask_interval{5};
 
 /// Field indices in /proc/PID/stat, where 0 is the state, the first field after the name.
 constexpr std::size_t parent_field = 1;
@@ -69,6 +77,20 @@ std::optional<std::vector<pid_t>> listed_children(pid_t parent) {
   std::istringstream ids{rest_of(list)};
   for (pid_t id = 0; ids >> id;) found.push_back(id);
   return found;
+}
+
+/// A process is alive as long as any of its threads is, even if the main thread has exited.
+bool is_zombie(const Stat& it) { return (it.state == 'Z' || it.state == 'X') && it.threads <= 1; }
+
+/// The PID of the process whose /proc/PID/stat is open as `file`. 0: it has exited. None: unknown.
+/// The open file stays bound to that process, and cannot be read once the process has been reaped.
+std::optional<pid_t> id_through(const Descriptor& file) {
+  std::array<char, 1024> bytes{};
+  const ssize_t got = pread(file.get(), bytes.data(), bytes.size(), 0);
+  if (got < 0) return errno == ESRCH ? std::optional{0} : std::nullopt;
+  const std::string_view text{bytes.data(), static_cast<std::size_t>(got)};
+  const auto stat = read_stat(text);
+  return stat && is_zombie(*stat) ? 0 : number_in<pid_t>(text.substr(0, text.find(' ')));
 }
 
 }  // namespace
@@ -127,14 +149,12 @@ bool proc_shows_us() { return own_id_in_proc() == getpid(); }
 std::optional<Process> find_process(pid_t id) {
   const auto stat = read_stat(contents_of(proc_path(id, "stat")));
   if (!stat) return std::nullopt;
-  // A process is alive as long as any of its threads is, even if the main thread has exited.
-  const bool has_ended = (stat->state == 'Z' || stat->state == 'X') && stat->threads <= 1;
   constexpr std::uint32_t exiting = 4;  // PF_EXITING
   return Process{.id = id,
                  .parent = stat->parent,
                  .started = stat->started,
                  .is_ending = (stat->flags & exiting) != 0,
-                 .has_ended = has_ended};
+                 .has_ended = is_zombie(*stat)};
 }
 
 bool is_alive(pid_t id) {
@@ -194,16 +214,34 @@ bool is_still(const Process& process) {
 }
 
 Descriptor descriptor_of(pid_t process) {
-  return Descriptor{static_cast<int>(syscall(SYS_pidfd_open, process, 0))};
+  if (has_pidfd()) return Descriptor{static_cast<int>(syscall(SYS_pidfd_open, process, 0))};
+  return Descriptor{open(proc_path(process, "stat").c_str(), O_RDONLY | O_CLOEXEC)};
 }
 
-bool has_ended(const Descriptor& process) {
-  pollfd end{.fd = process.get(), .events = POLLIN, .revents = 0};
-  return poll(&end, 1, 0) == 1;
+bool has_ended(const Descriptor& process) { return await_exit(process, 0); }
+
+bool await_exit(const Descriptor& process, int timeout_ms, std::span<pollfd> others) {
+  const bool must_ask = process.is_open() && !has_pidfd();
+  std::vector<pollfd> all{others.begin(), others.end()};
+  all.push_back({.fd = must_ask ? -1 : process.get(), .events = POLLIN, .revents = 0});
+  const auto is_gone = [&] { return must_ask && id_through(process) == 0; };
+  const Instant limit = timeout_ms < 0 ? Instant::max() : now() + milliseconds{timeout_ms};
+  const milliseconds longest = must_ask ? ask_interval : std::chrono::hours{1};
+  for (bool is_over = false; !is_over;) {
+    const auto step = std::clamp(std::chrono::ceil<milliseconds>(limit - now()), {}, longest);
+    const int ready = poll(all.data(), all.size(), static_cast<int>(step.count()));
+    is_over = ready > 0 || is_gone() || now() >= limit;
+  }
+  std::copy_n(all.begin(), others.size(), others.begin());
+  return all.back().revents != 0 || is_gone();
 }
 
 void kill_process(const Descriptor& process) {
-  syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0);
+  if (has_pidfd()) {
+    syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0);
+  } else if (const pid_t id = id_through(process).value_or(0); id > 0) {
+    kill(id, SIGKILL);
+  }
 }
 
 void adopt_orphans() { prctl(PR_SET_CHILD_SUBREAPER, 1); }

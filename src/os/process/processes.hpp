@@ -1,9 +1,11 @@
 #pragma once
 
+#include <poll.h>
 #include <sys/types.h>
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -76,15 +78,18 @@ struct Stat {
 /// A live process's soft RLIMIT_LOCKS. None: unlimited.
 [[nodiscard]] std::optional<std::uint64_t> limit_of_locks(pid_t process);
 
-/// Opens a pidfd, which is immune to PID reuse and becomes readable when the process exits. The
-/// result is not open if there is no such process (errno is ESRCH), if file descriptors have run
-/// out, or if the kernel is too old. Source: pidfd_open(2).
+/// Opens a handle that is immune to PID reuse: a pidfd or, if the kernel has none, /proc/PID/stat.
+/// Only a pidfd works with poll(2), so wait with await_exit(). The result is not open if there is
+/// no such process, or if file descriptors have run out. Source: pidfd_open(2).
 [[nodiscard]] Descriptor descriptor_of(pid_t process);
 
-/// True if all threads of the pidfd's process have exited.
+/// True if all threads of a process from descriptor_of() have exited.
 [[nodiscard]] bool has_ended(const Descriptor& process);
 
-/// Sends SIGKILL through a pidfd from descriptor_of(). To guard against PID reuse, open the pidfd
+/// Like poll(2) on `others`, but also returns when `process` has exited. Returns has_ended().
+bool await_exit(const Descriptor& process, int timeout_ms, std::span<pollfd> others = {});
+
+/// Sends SIGKILL to a process from descriptor_of(). To guard against PID reuse, open the descriptor
 /// first, then inspect the process by PID, then call this. If the process is still alive, its PID
 /// cannot have been reused in between.
 void kill_process(const Descriptor& process);

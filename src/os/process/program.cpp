@@ -338,7 +338,7 @@ void become(const Program& program, const sigset_t& mask) {
     dup2(program.output, STDOUT_FILENO);
     dup2(program.output, STDERR_FILENO);
   }
-  if (!program.keeps_descriptors) close_range(STDERR_FILENO + 1, ~0U, 0);
+  if (!program.keeps_descriptors) closefrom(STDERR_FILENO + 1);
   skip_shell(program);
   const std::vector<char*> words = pointers_to(program.words);
   const std::vector<char*> variables = pointers_to(program.environment);

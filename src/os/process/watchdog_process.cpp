@@ -1,7 +1,6 @@
 #include "os/process/watchdog_process.hpp"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,7 +24,7 @@ constexpr Duration sweep_timeout = std::chrono::seconds{1};
 /// Closes the inherited descriptors. Otherwise a reader of the parent's output would not see EOF
 /// until this process exits too.
 void close_all() {
-  close_range(0, ~0U, 0);
+  closefrom(0);
   for (int number = 0; number <= STDERR_FILENO; ++number) open("/dev/null", O_RDWR);
 }
 
@@ -34,10 +33,9 @@ void close_all() {
 [[noreturn]] void run_watchdog(const Containment& containment, const std::atomic<Instant>& last) {
   const Descriptor parent = descriptor_of(containment.living_chooser());
   while (containment.living_chooser() != 0 && now() < last.load()) {
-    pollfd death{.fd = parent.get(), .events = POLLIN, .revents = 0};
     const Duration left = std::max(last.load() - now(), Duration{0});
     // poll(2)'s clock can run up to 8% slow (docs/decisions.md, "One clock").
-    poll(&death, 1, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
+    await_exit(parent, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
   }
   while (!containment.kill_all_as_child(sweep_timeout)) {
   }

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <system_error>
@@ -66,13 +65,10 @@ bool WatchdogThread::has_killed() const {
 }
 
 void WatchdogThread::watch(const std::stop_token& stop) {
-  std::array ends{pollfd{.fd = alarm_.get(), .events = POLLIN, .revents = 0},
-                  pollfd{.fd = chooser_.get(), .events = POLLIN, .revents = 0}};
+  pollfd alarm{.fd = alarm_.get(), .events = POLLIN, .revents = 0};
   while (!stop.stop_requested()) {
-    if (poll(ends.data(), ends.size(), -1) < 0)
-      continue;  // interrupted by a signal meant for another thread
-    if (ends[1].revents != 0) {
-      ends[1].fd = -1;  // do not report it again
+    if (await_exit(chooser_, -1, {&alarm, 1})) {
+      chooser_.close();  // do not report it again
       chooser_died();
     }
     std::uint64_t rings = 0;

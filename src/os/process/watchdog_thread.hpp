@@ -16,8 +16,8 @@ namespace duckduckgoose::os {
 /// process must kill them instead. A separate thread is needed because the main thread might be
 /// blocked on disk I/O.
 ///
-/// If the timerfd, the pidfd or the thread cannot be created, the watchdog silently runs in a
-/// degraded mode. Source: timerfd_create(2), pidfd_open(2).
+/// If the descriptors or the thread cannot be created, the watchdog silently runs in a degraded
+/// mode. Source: timerfd_create(2).
 class WatchdogThread {
  public:
   /// How long the thread waits after the parent dies, to give the main thread a chance to kill the
@@ -55,7 +55,7 @@ class WatchdogThread {
 
   const Containment& containment_;
   Descriptor alarm_;          ///< A timerfd that wakes the thread.
-  Descriptor chooser_;        ///< A pidfd for the parent, which called Containment::choose().
+  Descriptor chooser_;        ///< The parent, which called Containment::choose().
   mutable std::mutex mutex_;  ///< Guards the members below.
   std::condition_variable is_idle_;
   std::optional<Instant> due_;  ///< The deadline. None: disarmed.
