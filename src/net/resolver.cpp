@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "net/address.hpp"
+#include "os/platform.hpp"
 #include "os/thread.hpp"
 
 #ifdef DDG_FINDS_LEAKS
@@ -114,7 +115,9 @@ Lookup ask_system(const std::string& host) {
   addrinfo* found = nullptr;
   const int failure = getaddrinfo(host.c_str(), nullptr, &hints, &found);
   if (failure != 0) {
-    return std::unexpected{LookupError{gai_strerror(failure), failure == EAI_AGAIN}};
+    std::string why = gai_strerror(failure);
+    if (os::is_static_binary()) why += " (the static binary ignores nsswitch.conf and mDNS)";
+    return std::unexpected{LookupError{why, failure == EAI_AGAIN}};
   }
   Addresses addresses;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {

@@ -8,6 +8,7 @@
 #include "net/server.hpp"
 #include "node/context/preflight.hpp"
 #include "node/node_instance.hpp"
+#include "os/platform.hpp"
 #include "raft/text.hpp"
 #include "store/fresh.hpp"
 #include "store/system_files.hpp"
@@ -130,6 +131,8 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
   if (const auto& job = context.settings.job) {
     log.info("containment", "process containment for the goose's command and hooks: " +
                                 std::string{os::to_text(job->programs.containment.level())});
+  } else if (const auto old = os::old_kernel_warning()) {  // a job has it among its warnings
+    log.warn("setting", *old);
   }
   if (context.settings.insecure) {
     log.warn(

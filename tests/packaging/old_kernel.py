@@ -1,22 +1,20 @@
-"""Runs a program in another root, and as under Linux 5.9: system calls that are newer do not exist.
+"""Runs a program as under an old Linux: system calls that are newer fail. Needs root and x86-64."""
 
-usage: old_kernel.py ROOT PROGRAM [WORD...]; needs root, and x86-64
-"""
-
+import argparse
 import ctypes
+import errno
 import os
 import struct
-import sys
 
-LAST_CALL = 439  # faccessat2. The next number was new in Linux 5.10.
+LAST_CALL = {"4.4": 325, "5.9": 439}  # mlock2, faccessat2
 PR_SET_SECCOMP, SECCOMP_MODE_FILTER = 22, 2
 LOAD, JUMP_IF_GREATER, RETURN = 0x20, 0x25, 0x06  # linux/bpf_common.h
-ALLOW, FAIL_WITH_ENOSYS = 0x7FFF0000, 0x00050026  # linux/seccomp.h
+ALLOW, FAIL = 0x7FFF0000, 0x00050000  # linux/seccomp.h
 
 
-def forget_later_calls():
+def forget_calls_after(last, error):
     """Source: seccomp(2)."""
-    steps = ((LOAD, 0, 0, 0), (JUMP_IF_GREATER, 0, 1, LAST_CALL), (RETURN, 0, 0, FAIL_WITH_ENOSYS),
+    steps = ((LOAD, 0, 0, 0), (JUMP_IF_GREATER, 0, 1, last), (RETURN, 0, 0, FAIL | error),
              (RETURN, 0, 0, ALLOW))
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *it) for it in steps))
     program = struct.pack("HxxxxxxP", len(steps), ctypes.addressof(code))
@@ -25,12 +23,19 @@ def forget_later_calls():
         raise OSError(ctypes.get_errno(), "seccomp")
 
 
-def main(root, *words):
-    os.chroot(root)
-    os.chdir("/")
-    forget_later_calls()
-    os.execv(words[0], words)
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--root", help="the root directory for the program")
+    parser.add_argument("linux", choices=LAST_CALL)
+    parser.add_argument("error", choices=("ENOSYS", "EPERM"))
+    parser.add_argument("words", nargs=argparse.REMAINDER)
+    given = parser.parse_args()
+    if given.root:
+        os.chroot(given.root)
+        os.chdir("/")
+    forget_calls_after(LAST_CALL[given.linux], getattr(errno, given.error))
+    os.execv(given.words[0], given.words)
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    main()

@@ -36,7 +36,7 @@ class Bare(harness.Node):
         self.root.mkdir()
         shutil.copy(harness.PROGRAM, self.root / "duckduckgoose")
         self.wrapper = (sys.executable, str(pathlib.Path(__file__).with_name("old_kernel.py")),
-                        str(self.root))
+                        "--root", str(self.root), "5.9", "ENOSYS")
 
     def start(self, *words, **variables):
         variables = {"DUCK_PORT": self.port, "DUCK_DATA": "/data",
@@ -72,6 +72,14 @@ class Static(harness.ClusterTest):
         self.assertEqual(node.call(*status), 0)
         (etc / "hosts").write_text("127.0.0.9 n1.example\n")
         self.assertEqual(node.call(*status), harness.NOBODY)
+
+    def test_says_that_it_ignores_nsswitch_when_a_name_is_unknown(self):
+        node = self.node()
+        (node.root / "etc").mkdir()
+        (node.root / "etc/resolv.conf").write_text("nameserver 127.0.0.2\n")  # nobody listens
+        node.start("status", "--node", "pi1.local:4001")
+        self.assertEqual(node.wait(), harness.NOBODY)
+        self.assert_says(node, "the static binary ignores nsswitch.conf")
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/shell_warnings.hpp"
+#include "os/platform.hpp"
 #include "os/vip/address_guard.hpp"
 #include "store/fresh.hpp"
 #include "wire/address.hpp"
@@ -187,7 +188,15 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
 Expected<supervise::JobSettings> prepare_job(const WorkSettings& work) {
   supervise::JobSettings settings{static_cast<const supervise::JobSettings&>(work)};
   os::Job& job = settings.programs;
-  for (os::VirtualAddress& it : job.addresses) it.is_guarded = os::AddressGuard::works_for(it);
+  for (os::VirtualAddress& it : job.addresses) {
+    it.is_guarded = os::AddressGuard::works_for(it);
+    if (!os::lacks_arp(it)) continue;
+    settings.warnings.push_back(fmt::format(
+        "{0} does not use ARP or NDP, so clients are not told when {1} moves; make sure that their "
+        "routes (with WireGuard, AllowedIPs) follow the address, for example with an on-goose hook",
+        it.interface, it.text));
+  }
+  if (auto old = os::old_kernel_warning()) settings.warnings.push_back(*std::move(old));
   if (auto can = put(choose_containment(work.contain), job.containment); !can) {
     return std::unexpected(can.error());
   }

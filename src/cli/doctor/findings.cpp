@@ -8,6 +8,7 @@
 
 #include "cli/client/status_text.hpp"
 #include "net/address.hpp"
+#include "os/platform.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
 
@@ -306,7 +307,8 @@ Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_al
     return {fmt::format("{}; on this machine, check {}the name server and /etc/hosts{}", node.error,
                         is_alone ? "the network, " : "",
                         is_heard || is_alone ? "" : ", unless the node's machine is down"),
-            {"getent hosts " + place->host}};
+            {(os::is_static_binary() ? "getent -s 'files dns' hosts " : "getent hosts ") +
+             place->host}};
   }
   if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
   if (node.silence == NoAnswer::refused) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <utility>
+#include "os/platform.hpp"
 #include "os/usage.hpp"
 
 namespace duckduckgoose::node {
@@ -65,17 +66,22 @@ wire::Figures figures_of(const StatusInputs& facts) {
     if (facts.name_exchange.is_ill(runner.status)) figures.ill_names.push_back(name);
   }
   for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
+  const auto old_kernel = os::old_kernel_warning();
   for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
     if (entry.runners.empty() || facts.name_exchange.is_job_here(name)) continue;
     figures.names.push_back(name);
     const names::Report report = facts.name_exchange.report_on(name);
-    for (const std::string& it : report.notes) figures.notes.push_back({name, it});
+    for (const std::string& it : report.notes) {
+      if (it != old_kernel) figures.notes.push_back({name, it});  // once per machine is enough
+    }
     if (std::string note = facts.name_exchange.units().note_on(name); !note.empty()) {
       figures.notes.push_back({name, std::move(note)});
     }
   }
   if (const auto& job = facts.context.settings.job) {
     for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});
+  } else if (old_kernel) {
+    figures.notes.push_back({std::nullopt, *old_kernel});
   }
   for (const std::string& it : facts.work.notes()) figures.notes.push_back({std::nullopt, it});
   return figures;

@@ -220,6 +220,10 @@ bool is_link_down(const VirtualAddress& address) {
   return (request.ifr_flags & IFF_RUNNING) == 0;
 }
 
+bool lacks_arp(const VirtualAddress& address) {
+  return (flags_of_interface(address).value_or(0) & (IFF_NOARP | IFF_POINTOPOINT)) != 0;
+}
+
 bool has_interface(const VirtualAddress& address) {
   return if_nametoindex(address.interface.c_str()) != 0;
 }
@@ -313,8 +317,7 @@ Reach reach_of(const VirtualAddress& address) {
   const auto flags = flags_of_interface(address);
   if (address.prefix || is_link_local(address) || !flags) return Reach::network;
   if ((*flags & IFF_LOOPBACK) != 0) return Reach::only_here;
-  // These links have no address resolution, so reachability depends on the other machines' routes.
-  if ((*flags & (IFF_NOARP | IFF_POINTOPOINT)) != 0) return Reach::network;
+  if (lacks_arp(address)) return Reach::network;
   const unsigned interface = if_nametoindex(address.interface.c_str());
   bool has_other = false;
   for (const AddressHere& it :

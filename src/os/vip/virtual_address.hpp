@@ -34,6 +34,9 @@ struct VirtualAddress {
 [[nodiscard]] bool has_interface(const VirtualAddress& address);
 /// True if the interface is missing, is down or has no carrier. False if its state is unknown.
 [[nodiscard]] bool is_link_down(const VirtualAddress& address);
+/// True if the interface has no address resolution, as with WireGuard and other tunnels. Whether
+/// the address is reachable then depends only on the other machines' routes.
+[[nodiscard]] bool lacks_arp(const VirtualAddress& address);
 
 /// Checks that this process is allowed to add the address, and that no other program has configured
 /// it on this machine. Changes nothing. The error is a message for the user.
