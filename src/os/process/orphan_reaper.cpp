@@ -1,6 +1,5 @@
 #include "os/process/orphan_reaper.hpp"
 
-#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -75,9 +74,8 @@ bool lives(const Process& process) {
 void await_keeper(const RunMarker& marker, Duration timeout) {
   const Descriptor held = descriptor_of(marker.keeper.id);
   if (!held.is_open() || !lives(marker.keeper)) return;
-  pollfd death{.fd = held.get(), .events = POLLIN, .revents = 0};
   const auto ms = (marker.teller ? keeper_poll_interval : timeout) / std::chrono::milliseconds{1};
-  while (poll(&death, 1, static_cast<int>(ms)) == 0) {
+  while (!await_exit(held, static_cast<int>(ms))) {
     if (!marker.teller) return kill_process(held);
     // The keeper might still be running its last hook. If it is stopped, though, only we can kill
     // the remaining processes.
@@ -156,6 +154,17 @@ struct OrphanReaper::Progress {
   std::mutex mutex;
   std::vector<std::string> killed;
   bool is_done = false;
+  std::optional<RunMarker> without_thread;  ///< Set if killed() has to do the work.
+  int empty_steps = 0;
+
+  /// Like run(), but makes at most one sweep and never sleeps.
+  void step(const RunMarker& marker) {
+    const auto keeper = read_stat(contents_of(proc_path(marker.keeper.id, "stat")));
+    if (keeper && keeper->state != 'T' && lives(marker.keeper)) return;
+    const auto group = Cgroup::of_run(marker.cgroup, marker.run_id);
+    empty_steps = kill_all(marker, self_and_ancestors(), group) ? 0 : empty_steps + 1;
+    is_done = empty_steps >= empty_sweeps_needed;
+  }
 
   void run(const RunMarker& marker, Duration keeper_timeout) {
     await_keeper(marker, keeper_timeout);
@@ -218,15 +227,16 @@ OrphanReaper::OrphanReaper(const RunMarker& marker, Duration keeper_timeout)
   };
   if (start_thread(work)) return;
   // The thread could not be created. At startup, the node can afford to block and do the work
-  // itself. Later it must not block, so it gives up.
+  // itself. Later it must not block, so it works in steps.
   if (marker.teller) {
-    progress_->is_done = true;
+    progress_->without_thread = marker;
   } else {
     work();
   }
 }
 
 std::optional<std::vector<std::string>> OrphanReaper::killed() const {
+  if (progress_->without_thread) progress_->step(*progress_->without_thread);
   const std::scoped_lock lock{progress_->mutex};
   return progress_->is_done ? std::optional{progress_->killed} : std::nullopt;
 }

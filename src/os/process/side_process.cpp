@@ -164,15 +164,13 @@ class RequestLoop {
 
   void wait() const {
     using std::chrono::milliseconds;
-    std::array<pollfd, 4> events{{{.fd = channel_.get(), .events = POLLIN, .revents = 0},
-                                  {.fd = ended_.get(), .events = POLLIN, .revents = 0},
+    std::array<pollfd, 3> events{{{.fd = channel_.get(), .events = POLLIN, .revents = 0},
                                   {.fd = output_.read_end(), .events = POLLIN, .revents = 0},
                                   {.fd = errors_.read_end(), .events = POLLIN, .revents = 0}}};
     const bool has_limit = running_ != 0 && side_.limit;
     auto left = has_limit ? std::max(until_ - now(), Duration{0}) / milliseconds{1} + 1 : -1;
-    // No descriptor signals the exit of a leftover, or of a program on a kernel without pidfd.
-    if (!leftovers_.empty() || (running_ != 0 && !ended_.is_open())) left = exit_poll_ms;
-    poll(events.data(), events.size(), static_cast<int>(left));
+    if (!leftovers_.empty()) left = exit_poll_ms;  // No descriptor signals a leftover's exit.
+    await_exit(ended_, static_cast<int>(left), events);
   }
 
   const SideProcess& side_;
@@ -184,7 +182,7 @@ class RequestLoop {
   bool is_finishing_ = false;                 ///< No more requests will arrive.
   std::string number_;                        ///< The number of the last request started.
   pid_t running_ = 0;                         ///< 0: no program is running.
-  Descriptor ended_;                          ///< Readable once the program has exited.
+  Descriptor ended_;                          ///< The program, from descriptor_of().
   std::map<pid_t, Instant> leftovers_;        ///< When to kill each adopted process.
   Instant until_;
 };

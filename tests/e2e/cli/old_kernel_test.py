@@ -1,0 +1,119 @@
+"""Commands are killed, and hooks are awaited, without the system calls that Linux 4.4 lacks."""
+
+import json
+import platform
+import subprocess
+import sys
+import unittest
+from unittest import mock
+
+from tests.packaging import old_kernel
+from tests.support import harness, sandbox
+from tests.support.processes import alive, child_named
+from tests.support.runner_fixture import RunnersTest
+
+WARNING = "system calls of Linux 5.9 are unavailable"
+
+
+def notes_of(node):
+    return [it["what"] for it in json.loads(node.command("status", "--all", "--json")[1])["notes"]]
+
+
+@unittest.skipIf(platform.machine() != "x86_64", "needs the system call numbers of x86-64")
+class OldKernel(RunnersTest):
+    error = "ENOSYS"
+
+    def setUp(self):
+        super().setUp()
+        self.wrapper = (sys.executable, old_kernel.__file__, "4.4", self.error)
+        self.enterContext(mock.patch.object(harness.Node, "wrapper", self.wrapper))
+
+    def run_swept(self, node, *options):
+        """Starts a service without a control group, whose processes are killed one by one."""
+        return self.run_at(node.port, "--contain", "sweep", *options)
+
+    def test_a_runner_kills_the_service_when_its_keeper_dies(self):
+        node = self.first(DUCK_PROMISE="1s")
+        runner = self.run_swept(node)
+        processes = self.started()
+        runner.process.kill()
+        self.until_dead(*processes)
+        self.assert_says(runner, "killed all of the workload's processes")
+
+    def test_the_node_kills_what_a_dead_runner_has_left(self):
+        runner = self.run_swept(self.first(DUCK_PROMISE="1s"))
+        processes = self.started()
+        runner.kill()
+        self.until_dead(*processes)
+
+    def test_a_restarted_node_kills_what_its_previous_run_has_left(self):
+        node = self.run_one("--contain", "sweep")
+        _, daemon = self.started()
+        node.kill()
+        node.start("run", "--", *self.stays())
+        self.started(2)
+        self.assertFalse(alive(daemon))
+
+    def test_a_job_dies_with_only(self):
+        node = self.first()
+        only = self.node().start("only", "--node", node.address, "--contain", "sweep", "--",
+                                 *self.stays())
+        processes = self.started()
+        only.process.kill()
+        self.until_dead(*processes)
+
+    def test_a_pid_namespace_starts_and_dies_with_its_keeper(self):
+        self.need("pidns")
+        node = self.run_one("--contain", "pidns")
+        self.started()
+        first = harness.until("it has its name", lambda: child_named(node.process.pid, "ddg-init"))
+        node.kill()
+        self.until_dead(first)
+
+    def test_a_check_is_awaited_and_inherits_no_descriptors(self):
+        """The interval is so long that only the check's exit can wake the process that runs it."""
+        check = self.hook("sleep 0.1; [ -e /dev/fd/9 ]; echo test $? >>$BOOK")
+        self.wrapper = ("sh", "-c", 'exec "$@" 9</dev/null', "sh", *self.wrapper)
+        node = self.first(DUCK_PROMISE="1s")
+        with mock.patch.object(harness.Node, "wrapper", self.wrapper):
+            self.run_swept(node, "--ready", check, "--health-interval", "10m")
+        self.started()
+        self.assertEqual(self.until_line("test"), "test 1")
+
+    def test_the_node_and_the_runner_warn_and_the_machine_has_one_note(self):
+        node = self.first(DUCK_PROMISE="1s")
+        runner = self.run_swept(node)
+        self.started()
+        self.assert_says(node, WARNING, times=1)
+        self.assert_says(runner, WARNING, times=1)
+        self.assertEqual(sum(WARNING in it for it in notes_of(node)), 1)
+
+
+class BlockedCalls(OldKernel):
+    """A seccomp filter that predates the calls, as in an old container runtime. It also prevents
+    threads, because libc falls back from clone3 only on ENOSYS."""
+
+    error = "EPERM"
+
+
+class Notes(RunnersTest):
+    def test_name_an_old_release_of_linux(self):
+        node = self.node()
+        node.wrapper = ("setarch", "--uname-2.6")
+        harness.until("it is the goose", node.start().is_goose)
+        self.assert_says(node, "is older than 5.9")
+        self.assertRegex(" ".join(notes_of(node)), r"Linux 2\.6\.\S+ is older than 5\.9")
+
+    def test_name_a_virtual_ip_on_a_link_without_arp(self):
+        for line in ("link add tunnel type veth peer name cable", "link set tunnel arp off up",
+                     "link set cable up"):
+            subprocess.run(["ip", *line.split()], check=True)
+        node = self.run_one("--vip", "10.1.0.5/24@tunnel,10.2.0.5/24@cable")
+        self.started()
+        self.assert_says(node, "tunnel does not use ARP")
+        (note,) = notes_of(node)
+        self.assertIn("tunnel does not use ARP or NDP, so clients are not told when 10.1.0.5", note)
+
+
+if __name__ == "__main__":
+    sandbox.main()
