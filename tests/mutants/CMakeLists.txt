@@ -118,7 +118,8 @@ list(FILTER tests INCLUDE REGEX
   "/(dead_runner_test|disable_test|greeting_test|name_history_test|test_cluster|runner_server_test|strangers_test)\\.cpp$")
 ddg_add_mutated(node_tests ${tests})
 ddg_add_mutated(supervisor_tests
-  ${PROJECT_SOURCE_DIR}/tests/unit/supervise/supervisor/restart_policy_test.cpp)
+  ${PROJECT_SOURCE_DIR}/tests/unit/supervise/supervisor/restart_policy_test.cpp
+  ${PROJECT_SOURCE_DIR}/tests/unit/supervise/supervisor/supervisor_test.cpp)
 foreach(name runner node supervisor)
   target_link_libraries(mutated_${name}_tests PRIVATE ddg_mutated_node ddg_cluster)
 endforeach()

@@ -10,6 +10,7 @@ import os
 import pathlib
 import shlex
 import socket
+import subprocess
 
 from tests.e2e.cli import unit_test
 from tests.e2e.cli.unit_test import LOADED, RUN, ask_guard
@@ -143,6 +144,24 @@ class WorkingDirectory(UnitRunnerTest):
                          f"WorkingDirectory=-{share}")
         self.runner_without_access(f"!{share}")
         self.until_state("running")
+
+
+class WithoutPidsController(unit_test.WithScript):
+    def test_does_not_freeze_a_group_in_which_a_new_systemd_would_hang(self) -> None:
+        (self.group / "pids.max").unlink()
+        if not os.path.isdir("/usr/lib/systemd"):
+            self.skipTest("needs the directory /usr/lib/systemd")
+        subprocess.run(["mount", "-t", "tmpfs", "none", "/usr/lib/systemd"], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", "/usr/lib/systemd"], check=True)
+        executor = pathlib.Path("/usr/lib/systemd/systemd-executor")
+        executor.touch()
+        self.group_has(7)
+        end = self.start("end")
+        self.goes_on(end)
+        self.assertTrue(self.is_killed())
+        self.assertFalse(self.is_frozen())
+        executor.unlink()
+        harness.until("it freezes the group of an older systemd", self.is_frozen)
 
 
 class SafetyNet(UnitRunnerTest):

@@ -194,22 +194,6 @@ class End(WithScript):
         self.assertEqual(end.wait(), 0)
         self.assertEqual(self.jobs(), [])
 
-    def test_does_not_freeze_a_group_in_which_a_new_systemd_would_hang(self) -> None:
-        (self.group / "pids.max").unlink()
-        if not os.path.isdir("/usr/lib/systemd"):
-            self.skipTest("needs the directory /usr/lib/systemd")
-        subprocess.run(["mount", "-t", "tmpfs", "none", "/usr/lib/systemd"], check=True)
-        self.addCleanup(subprocess.run, ["umount", "--lazy", "/usr/lib/systemd"], check=True)
-        executor = pathlib.Path("/usr/lib/systemd/systemd-executor")
-        executor.touch()
-        self.group_has(7)
-        end = self.start("end")
-        self.goes_on(end)
-        self.assertTrue(self.is_killed())
-        self.assertFalse(self.is_frozen())
-        executor.unlink()
-        harness.until("it freezes the group of an older systemd", self.is_frozen)
-
     def test_kills_and_fails_if_systemd_does_not_answer(self) -> None:
         (self.group / "cgroup.freeze").write_text("1")
         self.group_has(7)
