@@ -38,8 +38,9 @@ bool write_whole(const Descriptor& file, std::string_view text) {
 
 }  // namespace
 
-RunDirectory::RunDirectory(std::string_view service)
-    : path_{std::string{parent} + "/" + std::string{service}} {}
+RunDirectory::RunDirectory(std::string_view service) : path_{parent} {
+  path_.append("/").append(service);
+}
 
 std::vector<std::string> RunDirectory::services() { return entries_of(parent); }
 
