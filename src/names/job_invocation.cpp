@@ -38,6 +38,7 @@ JobInvocation::Effects JobInvocation::on_response(Instant now, const JobResponse
   send_at_ = response.verdict == stale ? now : now + retry_delay;
   if (state_.is(State::saving)) {
     if (response.verdict == finished) end(response.why.empty() ? finished : unconfirmed);
+    if (response.verdict == refused) end(unconfirmed);  // An older goose has taken over.
     return resume(now);
   }
   if (response.run != 0) request_.run = response.run;

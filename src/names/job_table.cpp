@@ -29,10 +29,13 @@ bool needs_new_run(const JobRecord& record, const JobRequest& request, Duration 
 }
 
 /// The result of an attempt that has lost its lease is still accepted, unless another attempt has
-/// started (J5).
+/// started (J5). A repeated report must not change the record, or it would need another save.
 void finish(JobRecord& record, const JobRequest& request, Duration clock) {
-  if (request.exit_code == 0) record.succeeded = clock;
-  if (request.run != record.run || record.exit_code || request.token < record.token) return;
+  const bool is_accepted =
+      request.run == record.run && !record.exit_code && request.token >= record.token;
+  if (request.exit_code == 0 && (is_accepted || record.succeeded < clock - request.age))
+    record.succeeded = clock;
+  if (!is_accepted) return;
   record.exit_code = request.exit_code;
   record.lasted = request.lasted;
 }
@@ -77,6 +80,15 @@ bool JobRecord::is_unused(Duration clock) const {
 const JobRecord* JobTable::find(const std::string& name) const {
   const auto found = std::ranges::find(jobs, name, &JobRecord::name);
   return found == jobs.end() ? nullptr : &*found;
+}
+
+void JobTable::limit_lead(Duration lead) {
+  Duration certain = clock - lead;
+  for (const JobRecord& it : jobs) {
+    certain = std::max({certain, it.invoked, it.started, it.skipped.value_or(certain),
+                        it.succeeded.value_or(certain)});
+  }
+  clock = std::min(clock, certain + lead_max);
 }
 
 JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {

@@ -22,6 +22,8 @@ inline constexpr Duration window_max = std::chrono::hours{1};
 /// A job is forgotten after this many periods without an invocation, but not before `kept_min`.
 inline constexpr int periods_kept = 3;
 inline constexpr Duration kept_min = std::chrono::days{35};
+/// How far one voter can put the table's clock ahead. It is enough to end every window.
+inline constexpr Duration lead_max = std::chrono::days{1};
 /// The limit of JobTable::clock, which must fit into a JSON integer.
 inline constexpr Duration clock_max = std::chrono::years{250};
 
@@ -123,6 +125,10 @@ struct JobTable {
   /// the table (J6).
   [[nodiscard]] JobResponse decide(const JobRequest& request, const JobLease& lease);
   void advance(Duration elapsed) { clock = std::min(clock + elapsed, clock_max); }
+  /// Turns the clock back if it is too far ahead of both the records and the slowest voter's clock,
+  /// which is `lead` behind it. One wrong wall clock must not make the cluster forget its jobs
+  /// (J8).
+  void limit_lead(Duration lead);
 };
 
 }  // namespace duckduckgoose::names

@@ -91,9 +91,13 @@ void JobCoordinator::resume() {
     voters_.clear();
     table_ = {};
     updated_at_ = now;
+    lead_.reset();
     is_loaded_ = false;
   }
-  if (leads && !pending_.empty()) is_loaded_ = is_loaded_ || has_quorum(&Voter::has_sent_table);
+  if (leads && !pending_.empty() && !is_loaded_ && has_quorum(&Voter::has_sent_table)) {
+    is_loaded_ = true;
+    table_.limit_lead(lead_.value_or(Duration{0}));
+  }
   std::list<Pending> done;
   for (auto next = pending_.begin(); next != pending_.end();) {
     const auto it = next++;
@@ -174,7 +178,9 @@ void JobCoordinator::on_reply(Voter& voter, const std::optional<ConfigVersion>& 
   voter.has_sent_table = true;
   if (theirs.stamp == ConfigVersion{}) return;
   table_.advance(now - std::exchange(updated_at_, now));
+  const Duration slowest = lead_ ? std::min(table_.clock - *lead_, theirs.clock) : theirs.clock;
   table_.clock = theirs.clock = std::max(table_.clock, theirs.clock);
+  lead_ = table_.clock - slowest;
   if (theirs.stamp > table_.stamp) table_ = std::move(theirs);
 }
 

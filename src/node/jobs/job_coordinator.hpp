@@ -62,10 +62,12 @@ class JobCoordinator {
   Peers& peers_;
   const NameExchange& exchange_;
   JobReplica replica_{context_, engine_};
-  Term term_;  ///< The term to which the next four members belong.
+  Term term_;  ///< The term to which the next five members belong.
   std::map<NodeId, Voter> voters_;
   names::JobTable table_;
   Instant updated_at_;  ///< When the table's clock was last advanced.
+  /// How far that clock is ahead of the slowest voter's. None: no voter has sent records yet.
+  std::optional<Duration> lead_;
   bool is_loaded_ = false;
   std::uint64_t calls_ = 0;
   std::list<Pending> pending_;
