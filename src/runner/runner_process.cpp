@@ -89,8 +89,11 @@ void RunnerProcess::on_work(const keeper::FromKeeper& message) {
     if (library_) library_->reset();
     if (job_ && is_stopping_ && exit_.message.empty())
       exit_ = {exit->exit_code, "job " + settings_.name + " was interrupted by SIGTERM"};
-    if (job_ && exit->left_others) settings_.schedule->warn(os::leftovers_warning("the job"));
   }
+  const bool left_others = exit != nullptr
+                               ? exit->left_others
+                               : std::holds_alternative<keeper::LeftoversKilled>(message);
+  if (job_ && left_others) settings_.schedule->warn(os::leftovers_warning("the job"));
   if (driver_) driver_->on_keeper_message(message);
 }
 

@@ -108,6 +108,13 @@ bool JobProcesses::has_others(pid_t node) const {
   return job_.containment.has_others(known) || job_.containment.left_others(last_reaped_);
 }
 
+/// One look can miss a process whose parent is just exiting.
+bool JobProcesses::has_leftovers(pid_t node) const {
+  if (!job_.is_foreground || job_.containment.level() == os::Level::pidns) return false;
+  if (has_others(node)) return true;
+  return has_others(node);
+}
+
 bool JobProcesses::kill_rest(pid_t node) const {
   const bool has_rest = os::Containment::has_group(last_reaped_) && has_others(node);
   if (has_rest) os::Containment::signal(last_reaped_, SIGKILL);

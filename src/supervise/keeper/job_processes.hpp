@@ -64,6 +64,9 @@ class JobProcesses {
   /// True if the last program to exit (see reaped()) left processes running. The job's other
   /// programs and the process `node` are ignored.
   [[nodiscard]] bool has_others(pid_t node) const;
+  /// True if a foreground command has left processes that can still finish. With os::Level::pidns,
+  /// the kernel has already killed them.
+  [[nodiscard]] bool has_leftovers(pid_t node) const;
   /// Kills whatever the last program to exit left in its process group, and returns true if there
   /// was anything. Call it after a health check, or after a hook while a warm command is running,
   /// because in those cases clear() is not called until much later.

@@ -252,6 +252,11 @@ void Keeper::on_program_exit(ProgramKind part, int exit_code) {
   if (part == ProgramKind::command && job_processes_->runs(ProgramKind::on_duck) && !is_killing()) {
     return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
   }
+  if (!core_.ends_work() && !is_killing() && job_processes_->has_leftovers(node_)) {
+    leftovers_until_ = host_.now() + leftovers_time;
+    set_cleanup(Cleanup::draining);
+    return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
+  }
   const bool left_others = has_standby ? job_processes_->kill_rest(node_)
                                        : !core_.ends_work() && job_processes_->has_others(node_);
   pending_exit_ = ProgramExited{part, exit_code, left_others};
@@ -265,9 +270,14 @@ void Keeper::on_program_exit(ProgramKind part, int exit_code) {
 /// A shell dies immediately on SIGTERM, but its children also received the signal and need time to
 /// shut down. They can keep running until KeeperCore decides to kill them.
 void Keeper::kill_leftovers() {
-  const bool has_drained = cleanup_.is(Cleanup::draining) && !job_processes_->has_stopping_rest();
+  const bool has_leftovers = leftovers_until_ && job_processes_->has_leftovers(node_);
+  const bool has_drained = cleanup_.is(Cleanup::draining) &&
+                           (leftovers_until_ ? !has_leftovers || host_.now() >= *leftovers_until_
+                                             : !job_processes_->has_stopping_rest());
   if (has_drained) set_cleanup(Cleanup::killing);
   if (!is_killing()) return;
+  leftovers_until_.reset();
+  if (has_leftovers) host_.tell(LeftoversKilled{});
   if (!clears_since_) clears_since_ = host_.now();
   if (!job_processes_->clear(node_) || (core_.ends_work() && !addresses_->leave()))
     return report_unkillable();
@@ -307,7 +317,7 @@ void Keeper::step(const Event& event) {
   if (effects.end_work) {
     host_.tell(WorkStopping{});
     job_processes_->end();
-    if (!job_processes_->runs_any()) set_cleanup(Cleanup::killing);
+    if (!job_processes_->runs_any() && !leftovers_until_) set_cleanup(Cleanup::killing);
   }
   if (effects.drop_addresses) static_cast<void>(addresses_->leave());  // maintain() tries again
   if (effects.kill_work) set_cleanup(Cleanup::killing);
@@ -353,6 +363,7 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
   if (addresses_) also_at(addresses_->wake_at());
   if (is_killing()) also_at(host_.now() + kill_poll_interval);
   if (!is_killing()) also_at(standby_killed_at_);
+  also_at(leftovers_until_);
   host_.wake_at(at);
 }
 

@@ -36,7 +36,8 @@ struct CleanupStates {
   static constexpr auto table = std::to_array<StateRow<State>>({
       // Nothing has to be killed, until a program exits or the core orders SIGKILL.
       {watching, "watching", {draining, killing}},
-      // The command has exited after SIGTERM, and its children have time to finish.
+      // The command has exited after SIGTERM or in the foreground, and its children have time to
+      // finish.
       {draining, "draining", {killing}},
       // All processes of the job are killed repeatedly. When none is left, the exit is reported.
       {killing, "killing", {watching}},
@@ -51,6 +52,9 @@ class Keeper {
   /// The signals that the keeper forwards to the command. Without a command, SIGHUP and SIGQUIT
   /// stop the node.
   static constexpr std::array signals_of_the_command{SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
+
+  /// How long processes can outlive a foreground command, such as the `tee` that writes its log.
+  static constexpr Duration leftovers_time = std::chrono::seconds{2};
 
   /// `job` defines the programs that the node can start while it is the goose, if any.
   Keeper(Host& host, pid_t node, std::optional<os::Job> job, LogNames words = {});
@@ -129,6 +133,8 @@ class Keeper {
   /// The time limit of the last hook. None: there is no such hook.
   std::optional<Duration> hook_time_;
   StateMachine<CleanupStates> cleanup_;
+  /// When to kill the processes that have outlived a foreground command. None: there are none.
+  std::optional<Instant> leftovers_until_;
   std::optional<Instant> clears_since_;  ///< When Cleanup::killing began. None: not in that state.
   /// Makes the kernel kill the keeper, and with it all programs, at Effects::dead_by. Set only with
   /// --contain pidns.

@@ -92,7 +92,8 @@ struct AddressProbed {
   /// Another machine that has one of the addresses. None: the probe found no conflict.
   std::optional<AddressElsewhere> other{};
 };
-/// A program has exited, and all its descendants are dead.
+/// A program has exited, and all its descendants are dead. Only a foreground command's exit is
+/// reported earlier.
 struct ProgramExited {
   ProgramKind part{};
   int exit_code = 0;         ///< If killed by a signal: 128 plus the signal number.
@@ -108,10 +109,13 @@ struct WorkStopping {};
 struct LastHookBegan {};
 /// A process is still alive despite repeated SIGKILLs.
 struct WorkUnkillable {};
+/// The processes that outlived a foreground command did not finish in time, and are being killed.
+struct LeftoversKilled {};
 /// All messages from a keeper to its node. The node must not release its lease until it has
 /// received WorkEnded.
-using FromKeeper = std::variant<StopRequested, AddressResult, AddressProbed, ProgramExited,
-                                WorkStopping, LastHookBegan, WorkUnkillable, WorkEnded>;
+using FromKeeper =
+    std::variant<StopRequested, AddressResult, AddressProbed, ProgramExited, WorkStopping,
+                 LastHookBegan, WorkUnkillable, WorkEnded, LeftoversKilled>;
 
 /// The size limit of a message. The longest messages carry the environment of a command.
 inline constexpr std::size_t message_bytes_max = 128U * 1024U;
