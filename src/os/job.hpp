@@ -35,9 +35,8 @@ struct Job {
   /// Captures the health check's output. The keeper only passes the pipe to the check; the node or
   /// runner reads it. Null: the output is not captured.
   std::shared_ptr<OutputPipe> health_output{};
-  /// True if the command runs in the foreground, as with `only --job`. It then receives Ctrl-C. It
-  /// also inherits standard input unless that is a terminal, because reading from the terminal
-  /// would suspend the command.
+  /// True if the command runs in the foreground, as with `only --job`. It then receives Ctrl-C,
+  /// inherits standard input, and can use the terminal.
   bool is_foreground = false;
 };
 

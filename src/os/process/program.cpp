@@ -150,7 +150,8 @@ void explain(const std::string& text) {
 
 /// Resets the signals that we handle or ignore, because ignored signals stay ignored across exec.
 void restore_signals(const sigset_t& mask) {
-  for (const int it : {SIGPIPE, SIGXFSZ, SIGCHLD, SIGTSTP, SIGTTOU}) std::signal(it, SIG_DFL);
+  for (const int it : {SIGPIPE, SIGXFSZ, SIGCHLD, SIGTSTP, SIGTTIN, SIGTTOU})
+    std::signal(it, SIG_DFL);
   pthread_sigmask(SIG_SETMASK, &mask, nullptr);
 }
 

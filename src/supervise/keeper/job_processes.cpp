@@ -30,7 +30,7 @@ std::expected<void, std::string> JobProcesses::start(ProgramKind part) {
   const auto started = job_.containment.start(
       {.words = argv_of(part),
        .environment = os::environment_with(environment_),
-       .keeps_input = job_.is_foreground && isatty(STDIN_FILENO) == 0,
+       .keeps_input = job_.is_foreground,
        .kill_mode = part == ProgramKind::command ? job_.kill_mode : os::KillMode::group,
        .output = is_captured ? job_.health_output->write_end() : -1});
   if (!started) return std::unexpected{started.error()};
@@ -79,6 +79,8 @@ bool JobProcesses::pass_on(int number) const {
   if (number == SIGTERM) return false;
   if (command == 0) return number != SIGINT && number != SIGHUP && number != SIGQUIT;
   number == SIGINT ? os::Containment::signal(command, number) : signal(number);
+  // A stopped process would never act on Ctrl-C.
+  if (number == SIGINT) os::Containment::signal(command, SIGCONT);
   return true;
 }
 

@@ -21,6 +21,7 @@
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/memory.hpp"
+#include "os/process/controlling_terminal.hpp"
 #include "os/process/memory_holder.hpp"
 #include "os/process/processes.hpp"
 #include "os/process/program.hpp"
@@ -62,6 +63,11 @@ class SystemHost final : public Host {
         signals_{std::move(signals)},
         clock_{std::move(clock)} {}
 
+  /// Lets a foreground command use the terminal, if there is one.
+  void share_terminal() {
+    if (!terminal_.emplace().exists()) terminal_.reset();
+  }
+
   /// Blocks until an event arrives, or until the time last passed to wake_at().
   void wait() {
     set_clock();
@@ -70,7 +76,9 @@ class SystemHost final : public Host {
       if (it->is_open()) waits_.push_back({.fd = it->get(), .events = POLLIN, .revents = 0});
     }
     death_notice_.add_to(waits_);
-    poll(waits_.data(), waits_.size(), -1);  // EINTR just causes a pass with no event
+    // No signal tells a background process that the shell has brought it to the foreground.
+    const int timeout_ms = terminal_ && terminal_->lend() ? 100 : -1;
+    poll(waits_.data(), waits_.size(), timeout_ms);  // EINTR just causes a pass with no event
     std::uint64_t expirations = 0;
     // The timer can fire slightly early, in which case it must be rearmed for the same time.
     if (is_ready(clock_) && read(clock_.get(), &expirations, sizeof expirations) > 0) {
@@ -112,13 +120,20 @@ class SystemHost final : public Host {
   }
 
   [[nodiscard]] std::optional<Death> next_death() override {
-    siginfo_t how{};
+    const int options = WEXITED | WNOHANG | (terminal_ ? WSTOPPED : 0);
     // SIGCHLD is not queued, so one signal can cover several children.
-    has_dead_child_ =
-        has_dead_child_ && waitid(P_ALL, 0, &how, WEXITED | WNOHANG) == 0 && how.si_pid != 0;
-    if (!has_dead_child_) return std::nullopt;
-    if (how.si_code == CLD_EXITED) return Death{how.si_pid, how.si_status, std::nullopt};
-    return Death{how.si_pid, exit_code::signalled + how.si_status, how.si_status};
+    for (siginfo_t how{};
+         has_dead_child_ && waitid(P_ALL, 0, &how, options) == 0 && how.si_pid != 0; how = {}) {
+      if (how.si_code == CLD_STOPPED) {
+        if (terminal_ && how.si_pid != node_) terminal_->on_child_stopped(how.si_pid);
+        continue;
+      }
+      if (terminal_) terminal_->on_child_exited(how.si_pid, how.si_code != CLD_EXITED);
+      if (how.si_code == CLD_EXITED) return Death{how.si_pid, how.si_status, std::nullopt};
+      return Death{how.si_pid, exit_code::signalled + how.si_status, how.si_status};
+    }
+    has_dead_child_ = false;
+    return std::nullopt;
   }
 
   [[nodiscard]] os::Liveness& liveness() override { return liveness_; }
@@ -166,6 +181,7 @@ class SystemHost final : public Host {
   Descriptor signals_;
   Descriptor clock_;
   DeathNotice death_notice_;
+  std::optional<os::ControllingTerminal> terminal_;  ///< None: no command can use a terminal.
   std::vector<pollfd> waits_;
   std::optional<Instant> wake_at_;
   std::optional<Instant> armed_;  ///< When `clock_` fires. None: it is disarmed.
@@ -221,6 +237,7 @@ int keep(std::optional<os::Job> job, Log& log, const BeNode& be_node, const Igno
   signal(SIGTSTP, SIG_IGN);                           // a stopped keeper is as bad as none
   SystemHost system{
       node, log, ignore, *liveness, std::move(keeper_end), std::move(signal_fd), std::move(clock)};
+  if (job && job->is_foreground) system.share_terminal();
   Keeper keeper{system, node, std::move(job), std::move(words)};
   while (!keeper.has_ended()) {
     system.wait();
