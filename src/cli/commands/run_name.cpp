@@ -1,6 +1,7 @@
 #include "cli/commands/commands.hpp"
 
 #include <fmt/format.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -34,6 +35,7 @@
 #include "net/local.hpp"
 #include "os/process/change_hook.hpp"
 #include "os/process/command_line.hpp"
+#include "os/process/watchdog_process.hpp"
 #include "os/run_directory.hpp"
 #include "raft/text.hpp"
 #include "runner/run.hpp"
@@ -288,7 +290,16 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
                         .invocation = *invocation & wire::integer_max,
                         .exit_code_elsewhere = exit_code_elsewhere,
                         .warn = [](const std::string& message) { print_error(message); }};
+  // `pkill -9 -f` on the job's command line kills both the keeper and the runner. No unit cleans up
+  // after a job, and the node might be unable to see its processes.
+  os::Containment& containment = settings->job->programs.containment;
+  std::optional<os::WatchdogProcess> watchdog{std::in_place, containment, Instant::max(),
+                                              call.main_words};
+  const pid_t watchdog_id = watchdog->id();
+  containment.spare(watchdog_id);
   const int exit_code = run(*settings, call, config, {});
+  watchdog.reset();
+  if (watchdog_id > 0) waitpid(watchdog_id, nullptr, 0);
   if (exit_code != 0) return refuse(exit_code, {});
   return exit_code::success;
 }

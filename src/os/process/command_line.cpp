@@ -61,6 +61,12 @@ void show_as(std::string_view name, std::span<char* const> words) {
   std::ranges::copy(text, memory.begin());
 }
 
+void show_only_as(std::string_view name, std::span<char* const> words) {
+  const std::span<char> memory = memory_of(words);
+  show_as(name, words);
+  std::ranges::fill(memory.subspan(std::min(name.size(), memory.size())), '\0');
+}
+
 std::optional<std::vector<std::string>> simple_command(std::string_view text) {
   std::vector<std::string> words;
   bool is_in_word = false;

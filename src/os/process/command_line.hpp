@@ -14,6 +14,8 @@ namespace duckduckgoose::os {
 /// `words` is main()'s argv. Only that memory is overwritten, so the arguments are truncated if
 /// `name` is longer than argv[0]. Source: proc(5), cmdline; prctl(2).
 void show_as(std::string_view name, std::span<char* const> words);
+/// Like show_as(), but also erases the arguments, so that `pkill -f` cannot match them.
+void show_only_as(std::string_view name, std::span<char* const> words);
 
 /// Splits a simple shell command (just a program and its arguments, optionally quoted) into words.
 /// None: it might need a shell, because it uses other shell syntax or might start with a builtin.

@@ -66,6 +66,10 @@ class Containment {
   /// Extends kill() to `group`, the cgroup of a systemd unit that one of our programs starts and
   /// stops. Groups are killed in the reverse of the order in which they were added.
   void add_service(Cgroup group) { services_.insert(services_.begin(), std::move(group)); }
+  /// Exempts a child of the caller from kill() and has_others().
+  void spare(pid_t child) {
+    if (const auto it = find_process(child)) spared_.push_back(*it);
+  }
   /// The path of the containment's control group. Empty: it has none.
   [[nodiscard]] std::string cgroup_path() const { return cgroup_ ? cgroup_->path() : ""; }
 
@@ -128,7 +132,7 @@ class Containment {
   pid_t chooser_ = 0;  ///< The process that called choose().
   /// The chooser's start time, in the same unit as Process::started.
   std::uint64_t began_ = 0;
-  /// Children that the chooser already had before choose(). They are never killed.
+  /// Children that the chooser had before choose(), or passed to spare(). They are never killed.
   std::vector<Process> spared_;
   std::optional<Cgroup> cgroup_;
   std::vector<Cgroup> services_;  ///< From add_service(), most recent first.

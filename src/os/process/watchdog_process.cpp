@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 
 #include "os/clock.hpp"
 #include "os/process/command_line.hpp"
@@ -33,7 +34,8 @@ void close_all() {
 [[noreturn]] void run_watchdog(const Containment& containment, const std::atomic<Instant>& last) {
   const Descriptor parent = descriptor_of(containment.living_chooser());
   while (containment.living_chooser() != 0 && now() < last.load()) {
-    const Duration left = std::max(last.load() - now(), Duration{0});
+    const Duration left =
+        std::clamp<Duration>(last.load() - now(), Duration{0}, std::chrono::hours{1});
     // poll(2)'s clock can run up to 8% slow (docs/decisions.md, "One clock").
     await_exit(parent, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
   }
@@ -53,8 +55,12 @@ WatchdogProcess::WatchdogProcess(const Containment& containment, Instant last,
   id_ = fork();
   if (id_ > 0) process_ = descriptor_of(id_);
   if (id_ != 0) return;
-  setpgid(0, 0);  // avoid signals sent to the parent's process group
-  show_as("ddg-standby", main_words);
+  // Signals that are meant for the parent must not reach this process, however they are aimed.
+  setsid();
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, nullptr);
+  show_only_as("ddg-standby", main_words);
   close_all();
   run_watchdog(containment, *last_);
 }
