@@ -18,12 +18,17 @@ constexpr Duration response_timeout = milliseconds{7000};
 
 }  // namespace
 
-JobInvocation::JobInvocation(std::string name, Duration period, std::uint64_t id, Instant now)
-    : request_{.name = std::move(name), .invocation = id, .period = period},
+JobInvocation::JobInvocation(std::string name, Duration period, std::uint64_t id, Instant now,
+                             Kind kind)
+    : request_{.name = std::move(name),
+               .invocation = id,
+               .period = period,
+               .now = kind == Kind::now},
+      kind_{kind},
       began_{now},
       send_at_{now},
       seen_running_{now},
-      waits_until_{now + period} {}
+      waits_until_{now + (request_.now ? wait_for_now : period)} {}
 
 JobInvocation::Effects JobInvocation::on_connected(Instant now) {
   send_at_ = now;
@@ -34,11 +39,23 @@ JobInvocation::Effects JobInvocation::on_response(Instant now, const JobResponse
   using enum JobVerdict;
   if (response.number != request_.number || state_.is(State::running, State::ended))
     return resume(now);
-  request_.clock = response.clock;
+  const bool could_create_run = std::exchange(request_.clock, response.clock) != Duration{0};
   send_at_ = response.verdict == stale ? now : now + retry_delay;
   if (state_.is(State::saving)) {
     if (response.verdict == finished) end(response.why.empty() ? finished : unconfirmed);
     if (response.verdict == refused) end(unconfirmed);  // An older goose has taken over.
+    return resume(now);
+  }
+  if (request_.now && attempt_ == 0 && response.verdict == running) {
+    end(running);
+    return resume(now);
+  }
+  // If --now has joined an existing run, it returns as this machine's next invocation, for which
+  // J2 starts a new run. That works with a goose of any version (J11).
+  const bool has_joined = response.run != 0 && (!could_create_run || response.verdict != waiting);
+  if (request_.now && state_.is(State::joining) && has_joined) {
+    request_.invocation ^= 1U;
+    if (!could_create_run) send_at_ = now;
     return resume(now);
   }
   if (response.run != 0) request_.run = response.run;
@@ -50,11 +67,7 @@ JobInvocation::Effects JobInvocation::on_response(Instant now, const JobResponse
       seen_running_ = now;
       [[fallthrough]];
     case waiting:
-      out_.compete = state_.is(State::joining);
-      out_.give_back = state_.is(State::starting);  // The node is cordoned.
-      state_.set(State::waiting, out_.transitions);
-      request_.token.reset();
-      send_at_ = now + std::min(poll_interval_max, window_of(request_.period) / 4);
+      on_due(now, response);
       break;
     case start:
       if (!state_.is(State::starting)) break;
@@ -69,6 +82,20 @@ JobInvocation::Effects JobInvocation::on_response(Instant now, const JobResponse
   return resume(now);
 }
 
+/// The head start always leaves a quarter of the window for this machine's own attempt.
+void JobInvocation::on_due(Instant now, const JobResponse& response) {
+  const Duration window = window_of(request_.period);
+  if (state_.is(State::joining)) {
+    const bool yields = response.yields && kind_ == Kind::scheduled;
+    compete_at_ =
+        yields ? std::min(now + head_start_of(request_.period), began_ + window * 3 / 4) : now;
+  }
+  out_.give_back = state_.is(State::starting);  // The node is cordoned.
+  state_.set(State::waiting, out_.transitions);
+  request_.token.reset();
+  send_at_ = now + std::min(poll_interval_max, window / 4);
+}
+
 JobInvocation::Effects JobInvocation::on_lease(Instant now, std::optional<Token> token) {
   const bool has_changed = std::exchange(lease_, token) != token;
   if (!has_changed || !state_.is(State::waiting, State::starting, State::running))
@@ -76,7 +103,7 @@ JobInvocation::Effects JobInvocation::on_lease(Instant now, std::optional<Token>
   if (state_.is(State::running)) {
     out_.was_interrupted = true;
     seen_running_ = now;
-    waits_until_ = std::max(waits_until_, now + window_of(request_.period));
+    waits_until_ = std::max(waits_until_, now + patience());
     state_.set(State::waiting, out_.transitions);
   }
   state_.set(token ? State::starting : State::waiting, out_.transitions);
@@ -101,7 +128,7 @@ Instant JobInvocation::deadline() const {
   const Duration window = window_of(request_.period);
   if (state_.is(State::saving))
     return changed_ + (lease_ == request_.token ? std::max(window, save_time) : save_time);
-  const Instant unconfirmed_at = seen_running_ + window;
+  const Instant unconfirmed_at = seen_running_ + patience();
   return state_.is(State::starting) ? unconfirmed_at : std::min(unconfirmed_at, waits_until_);
 }
 
@@ -112,8 +139,7 @@ void JobInvocation::end(JobVerdict outcome) {
 
 JobInvocation::Effects JobInvocation::resume(Instant now) {
   if (!state_.is(State::running, State::ended) && now >= deadline()) {
-    const bool is_seen =
-        state_.is(State::waiting) && now < seen_running_ + window_of(request_.period);
+    const bool is_seen = state_.is(State::waiting) && now < seen_running_ + patience();
     end(is_seen ? JobVerdict::running : JobVerdict::unconfirmed);
   }
   if (state_.is(State::running, State::ended)) return std::exchange(out_, {});
@@ -123,7 +149,9 @@ JobInvocation::Effects JobInvocation::resume(Instant now) {
     out_.send = request_;
     send_at_ = now + response_timeout;
   }
-  out_.wake_at = std::min(send_at_, deadline());
+  out_.compete = now >= compete_at_.value_or(Instant::max());
+  if (out_.compete) compete_at_.reset();
+  out_.wake_at = std::min({send_at_, deadline(), compete_at_.value_or(Instant::max())});
   return std::exchange(out_, {});
 }
 

@@ -13,7 +13,8 @@ struct InvocationStates {
   static constexpr auto table = std::to_array<StateRow<State>>({
       // The goose has not yet said which run this invocation belongs to.
       {joining, "joining", {waiting, ended}},
-      // The invocation is competing for the lease, and polling the state of the run.
+      // The invocation is polling the state of the run. After any head start for the other
+      // machines, it is also competing for the lease.
       {waiting, "waiting", {starting, ended}},
       // The invocation holds the lease, and is asking the goose whether the run is still due.
       {starting, "starting", {running, waiting, ended}},
@@ -31,13 +32,19 @@ class JobInvocation {
  public:
   using State = InvocationStates::State;
 
+  enum class Kind : std::uint8_t {
+    scheduled,
+    beside,  ///< --name: a service decides which machine competes, so there is no head start.
+    now,     ///< --now: the invocation starts a new run, and does not wait for other machines.
+  };
+
   struct Effects {
     std::optional<JobRequest> send{};
     bool compete = false;           ///< Start asking for the lease.
     bool give_back = false;         ///< Release the lease without using it.
     std::optional<Token> permit{};  ///< The command can start under this lease.
     bool was_interrupted = false;   ///< The lease has ended during this invocation's attempt.
-    /// The invocation is over. `running` means that one period has elapsed and an attempt is still
+    /// The invocation is over. `running` means that it has stopped waiting for an attempt that is
     /// in progress on another machine.
     std::optional<JobVerdict> outcome{};
     std::optional<Instant> wake_at{};  ///< When to call on_timer().
@@ -45,7 +52,8 @@ class JobInvocation {
   };
 
   /// `id` is a random number below 2^53.
-  JobInvocation(std::string name, Duration period, std::uint64_t id, Instant now);
+  JobInvocation(std::string name, Duration period, std::uint64_t id, Instant now,
+                Kind kind = Kind::scheduled);
 
   /// The local node has connected, so any earlier request is lost.
   [[nodiscard]] Effects on_connected(Instant now);
@@ -59,15 +67,26 @@ class JobInvocation {
   [[nodiscard]] State state() const { return state_.get(); }
   [[nodiscard]] std::uint8_t attempt() const { return attempt_; }
 
+  /// True while the invocation is giving the other machines a head start.
+  [[nodiscard]] bool is_yielding() const { return compete_at_.has_value(); }
+
+  /// How long an invocation with --now waits. That is enough for an election and a new goose's
+  /// first lease, even with the longest election timeout that jobs allow.
+  static constexpr Duration wait_for_now = std::chrono::seconds{30};
   /// How long the invocation keeps trying to report its result if the lease has ended.
   static constexpr Duration save_time = std::chrono::seconds{10};
 
  private:
   [[nodiscard]] Instant deadline() const;
+  [[nodiscard]] Duration patience() const {
+    return request_.now ? wait_for_now : window_of(request_.period);
+  }
+  void on_due(Instant now, const JobResponse& response);
   void end(JobVerdict outcome);
   [[nodiscard]] Effects resume(Instant now);
 
   JobRequest request_;
+  Kind kind_;
   StateMachine<InvocationStates> state_;
   Effects out_;
   Instant began_;
@@ -75,6 +94,7 @@ class JobInvocation {
   Instant seen_running_;  ///< When an attempt was last known to be in progress, or else `began_`.
   Instant waits_until_;   ///< The end of the wait for an attempt on another machine.
   Instant changed_;       ///< When the command started or finished.
+  std::optional<Instant> compete_at_;  ///< When to start asking for the lease.
   std::optional<Token> lease_;
   std::uint8_t attempt_ = 0;
 };

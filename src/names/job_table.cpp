@@ -17,6 +17,10 @@ bool might_run(const JobRecord& record, const JobLease& lease) {
   return lease.token ? lease.token == record.token : !lease.is_certain;
 }
 
+bool is_after_window(const JobRecord& record, const JobRequest& request, Duration began) {
+  return began > record.invoked + window_of(request.period);
+}
+
 /// Whether the request is for a later run than the record's (J1, J2).
 bool needs_new_run(const JobRecord& record, const JobRequest& request, Duration began) {
   if (request.run != 0) return request.run > record.run;      // The newer record was lost.
@@ -25,7 +29,17 @@ bool needs_new_run(const JobRecord& record, const JobRequest& request, Duration 
   // A retry on another machine might have replaced the run that this machine had joined.
   if (request.previous <= began && began - request.previous < window_of(request.period))
     return true;
-  return began > record.invoked + window_of(request.period);
+  return is_after_window(record, request, began);
+}
+
+/// Records a skipped run. Returns false if another machine has already skipped the same run (J3).
+bool note_skip(JobRecord& record, const JobRequest& request, Duration began, Duration clock) {
+  if (request.now) return true;
+  if (record.skipped && began <= *record.skipped + window_of(request.period))
+    return record.skipped_on == request.node;
+  record.skipped = clock;
+  record.skipped_on = request.node;
+  return true;
 }
 
 /// The result of an attempt that has lost its lease is still accepted, unless another attempt has
@@ -115,10 +129,11 @@ JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
       record = jobs.insert(record, {.run = static_cast<std::uint64_t>(clock / period_min)});
     if (request.run == 0 && might_run(*record, lease)) {  // J3
       if (!lease.is_certain) return respond(JobVerdict::unconfirmed);
-      record->skipped = clock;
+      response.quiet = !note_skip(*record, request, began, clock);
       return respond(JobVerdict::skipped,
                      "the previous run is still in progress on " + record->address);
     }
+    response.early = is_known && request.run == 0 && !is_after_window(*record, request, began);
     *record = {.name = request.name,
                .period = request.period,
                .run = request.run != 0 ? request.run : record->run + 1,
@@ -131,6 +146,9 @@ JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
     response.why = "the job had already started again on " + record->address;
   response.run = record->run;
   response.attempt = record->attempts;
+  response.age = clock - std::min(record->invoked, clock);
+  response.address = record->address;
+  response.exit_code = record->exit_code;
   return response;
 }
 

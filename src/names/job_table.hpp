@@ -32,6 +32,11 @@ inline constexpr Duration clock_max = std::chrono::years{250};
   return std::min(period / 2, window_max);
 }
 
+/// How long a witness, or a machine whose latest attempt failed, lets the others go first (J10).
+[[nodiscard]] constexpr Duration head_start_of(Duration period) {
+  return std::min<Duration>(window_of(period) / 4, std::chrono::seconds{5});
+}
+
 /// An invocation's request to the goose. Sending it again is always safe.
 struct JobRequest {
   std::uint64_t number = 0;  ///< The serial number, which the response repeats.
@@ -45,6 +50,7 @@ struct JobRequest {
   std::optional<Token> token{};
   std::optional<std::uint8_t> exit_code{};  ///< Set if the attempt has finished.
   Duration lasted{0};                       ///< How long the finished attempt took.
+  bool now = false;  ///< The invocation has --now, so it is not a scheduled one.
   // The invocation's node fills in the rest.
   std::uint64_t after = 0;  ///< The run that the machine's previous invocation joined.
   Duration previous{0};     ///< When that invocation began, by JobTable::clock.
@@ -74,6 +80,13 @@ struct JobResponse {
   std::uint64_t run = 0;     ///< The run that the invocation belongs to. 0: none.
   std::uint8_t attempt = 0;  ///< The number of the run's latest attempt.
   std::string why{};         ///< An explanation for people, as a clause. It can be empty.
+  // Older versions omit the remaining members. The first three describe the run for messages.
+  std::optional<Duration> age{};  ///< The time since the run's first invocation began.
+  std::string address{};          ///< The machine of the latest attempt.
+  std::optional<std::uint8_t> exit_code{};
+  bool early = false;   ///< The request has started a run that J1 alone would have joined.
+  bool quiet = false;   ///< Another machine reports that this run was skipped.
+  bool yields = false;  ///< The node adds this if its machine gives the others a head start.
   bool operator==(const JobResponse&) const = default;
 };
 
@@ -95,6 +108,7 @@ struct JobRecord {
   std::uint64_t invocation = 0;       ///< The invocation that created the run.
   Duration invoked{0};                ///< When the run's first invocation began.
   std::optional<Duration> skipped{};  ///< When a later run was last skipped because of this one.
+  NodeId skipped_on{};                ///< The machine that was the first to skip that run.
   std::uint8_t attempts = 0;
   // The next four members describe the latest attempt.
   Token token{};

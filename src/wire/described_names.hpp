@@ -25,8 +25,10 @@ BOOST_DESCRIBE_ENUM(JobVerdict, unconfirmed, stale, waiting, running, start, fin
                     skipped, refused)
 BOOST_DESCRIBE_STRUCT(JobRequest, (),
                       (number, name, invocation, period, age, clock, run, token, exit_code, lasted,
-                       after, previous, node, address))
-BOOST_DESCRIBE_STRUCT(JobResponse, (), (number, verdict, clock, run, attempt, why))
+                       now, after, previous, node, address))
+BOOST_DESCRIBE_STRUCT(JobResponse, (),
+                      (number, verdict, clock, run, attempt, why, age, address, exit_code, early,
+                       quiet, yields))
 [[nodiscard]] std::optional<std::string> flaw_in(const JobRequest& request);
 
 }  // namespace duckduckgoose::names
@@ -98,6 +100,16 @@ template <>
 inline constexpr bool mostly_usual<&names::RenewResponse::end> = true;
 template <>
 inline constexpr bool mostly_usual<&names::JobRequest::node> = true;
+template <>
+inline constexpr bool mostly_usual<&names::JobRequest::now> = true;
+template <>
+inline constexpr bool mostly_usual<&names::JobResponse::address> = true;
+template <>
+inline constexpr bool mostly_usual<&names::JobResponse::early> = true;
+template <>
+inline constexpr bool mostly_usual<&names::JobResponse::quiet> = true;
+template <>
+inline constexpr bool mostly_usual<&names::JobResponse::yields> = true;
 
 /// The JSON of a RenewRequest is a RenewRequestText.
 template <>

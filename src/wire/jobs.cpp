@@ -11,8 +11,8 @@ namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(RunState, waiting, running, succeeded, failed, interrupted, missed)
 BOOST_DESCRIBE_STRUCT(JobRecord, (),
-                      (name, period, run, invocation, invoked, skipped, attempts, token, node,
-                       address, started, exit_code, lasted, succeeded))
+                      (name, period, run, invocation, invoked, skipped, skipped_on, attempts, token,
+                       node, address, started, exit_code, lasted, succeeded))
 BOOST_DESCRIBE_STRUCT(JobTable, (), (stamp, clock, jobs))
 
 std::optional<std::string> flaw_in(const JobRequest& request) {
@@ -42,11 +42,15 @@ BOOST_DESCRIBE_STRUCT(JobStatus, (),
                        lasted_ms, exit_code, last_success, skipped))
 BOOST_DESCRIBE_STRUCT(JobList, (), (jobs))
 BOOST_DESCRIBE_STRUCT(JobTableCall, (), (term, table))
-BOOST_DESCRIBE_STRUCT(JoinedRun, (), (name, invocation, run, began))
+BOOST_DESCRIBE_STRUCT(JoinedRun, (), (name, invocation, run, began, failed))
 BOOST_DESCRIBE_STRUCT(SavedJobs, (), (cluster_id, saved, table, joined))
 
 template <>
 inline constexpr bool json::mostly_usual<&names::JobRecord::node> = true;
+template <>
+inline constexpr bool json::mostly_usual<&names::JobRecord::skipped_on> = true;
+template <>
+inline constexpr bool json::mostly_usual<&JoinedRun::failed> = true;
 
 template <class Document>
 std::string job_json(const Document& document) {

@@ -52,7 +52,8 @@ struct JoinedRun {
   std::string name{};
   std::uint64_t invocation = 0;
   std::uint64_t run = 0;
-  Duration began{0};  ///< A reading of JobTable::clock.
+  Duration began{0};    ///< A reading of JobTable::clock.
+  bool failed = false;  ///< The machine's latest finished attempt, in any run, failed (rule J10).
 };
 /// The contents of the file `jobs` in a data directory.
 struct SavedJobs {

@@ -20,16 +20,25 @@ names::JobResponse response_in(Result result) {
 void JobRelay::forward(names::JobRequest request, const OnResponse& on_response) {
   const bool joins = request.run == 0;
   const bool is_cordoned = facts_.context.directory.is_cordoned();
+  if (is_cordoned && joins && request.now) {
+    return on_response({.number = request.number,
+                        .verdict = JobVerdict::refused,
+                        .why = "this machine is cordoned"});
+  }
+  if (request.exit_code) facts_.jobs.replica().note_result(request);
   request.node = facts_.engine.id();
   request.address = shown_address(facts_);
   if (is_cordoned && !request.exit_code) request.token.reset();
-  if (joins && (unjoined_.size() < names::jobs_max || unjoined_.contains(request.name)))
+  if (joins && !request.now &&
+      (unjoined_.size() < names::jobs_max || unjoined_.contains(request.name)))
     unjoined_[request.name] = {request, net::Loop::now() - request.age};
   if (joins) facts_.jobs.replica().add_previous(request);
   send(request, [=, this](names::JobResponse response) {
     if (joins && response.run != 0) facts_.jobs.replica().note_joined(request, response);
     if (is_cordoned && response.verdict == JobVerdict::waiting)
       response.why = "this machine is cordoned";
+    response.yields =
+        facts_.context.settings.witness || facts_.jobs.replica().has_failed_here(request.name);
     response.number = request.number;
     on_response(response);
   });

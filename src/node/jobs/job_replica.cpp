@@ -96,11 +96,24 @@ void JobReplica::add_previous(names::JobRequest& request) {
 
 void JobReplica::note_joined(const names::JobRequest& request, const names::JobResponse& response) {
   advance();
+  const bool failed = has_failed_here(request.name);
   std::erase_if(saved_.joined, [&](const auto& it) { return it.name == request.name; });
   if (saved_.joined.size() >= names::jobs_max) saved_.joined.erase(saved_.joined.begin());
   saved_.joined.push_back({request.name, request.invocation, response.run,
-                           response.clock - std::min(request.age, response.clock)});
+                           response.clock - std::min(request.age, response.clock), failed});
   save();
+}
+
+void JobReplica::note_result(const names::JobRequest& request) {
+  advance();
+  const auto last = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
+  const bool failed = request.exit_code != 0;
+  if (last != saved_.joined.end() && std::exchange(last->failed, failed) != failed) save();
+}
+
+bool JobReplica::has_failed_here(const std::string& name) const {
+  const auto last = std::ranges::find(saved_.joined, name, &wire::JoinedRun::name);
+  return last != saved_.joined.end() && last->failed;
 }
 
 }  // namespace duckduckgoose::node

@@ -25,6 +25,9 @@ class JobReplica {
   /// Tells the goose about this machine's previous invocation of the job (rule J2).
   void add_previous(names::JobRequest& request);
   void note_joined(const names::JobRequest& request, const names::JobResponse& response);
+  /// Remembers whether the attempt that this request reports has failed (rule J10).
+  void note_result(const names::JobRequest& request);
+  [[nodiscard]] bool has_failed_here(const std::string& name) const;
 
  private:
   void advance();
