@@ -19,6 +19,7 @@
 ///     {"type":"ask"}     RunnerRequest    {"type":"answer"}  RunnerResponse
 ///     {"type":"report"}  Report           {"type":"call"}    RunnerWakeup
 ///     {"type":"job"}     JobRequest       {"type":"run"}     JobResponse
+///     {"type":"hold"}    HoldRequest      {"type":"held"}    HoldResponse
 ///                                         {"type":"notice"}  RunnerNotice
 ///
 /// A runner first reads the node's hello. After that, it sends a request whenever its state changes
@@ -52,7 +53,7 @@ struct RunnerHello {
   std::optional<bool> has_vip{};
   Duration delay{0};  ///< The node passes this on as Claim::delay.
   bool job = false;   ///< The name belongs to a scheduled job and not to a service.
-  /// The connection does not ask for the name, and carries only JobRequests.
+  /// The connection does not ask for the name, and carries only JobRequests and HoldRequests.
   bool records = false;
   bool notices = false;  ///< The runner wants RunnerNotices.
   bool operator==(const RunnerHello&) const = default;
@@ -75,6 +76,7 @@ struct NodeHello {
   bool delays = false;   ///< The node supports takeover delays. Older versions ignore them.
   bool jobs = false;     ///< The node supports scheduled jobs.
   bool notices = false;  ///< The node sends RunnerNotices.
+  bool holds = false;    ///< The node accepts HoldRequests on this connection.
   bool operator==(const NodeHello&) const = default;
 };
 
@@ -176,6 +178,22 @@ struct RunnerResponse {
   /// IP. If it is set, this message is not a response to any request, and has no other content.
   std::string conflict{};
   bool operator==(const RunnerResponse&) const = default;
+};
+
+/// A job's request to keep a service on this machine, like POST /names/NAME/hold.
+struct HoldRequest {
+  std::uint64_t number = 0;
+  std::string name{};  ///< The name of the service.
+  Duration wanted{0};  ///< 0: the job only asks whether the service is here.
+  bool operator==(const HoldRequest&) const = default;
+};
+/// The node's response to a HoldRequest.
+struct HoldResponse {
+  std::uint64_t number = 0;
+  std::optional<Token> token{};  ///< The service's token. None: it is not here, or is leaving.
+  Duration lasts{0};     ///< How long no other machine can get it, from when the request was sent.
+  bool running = false;  ///< The service is in the state `running`.
+  bool operator==(const HoldResponse&) const = default;
 };
 
 /// What a runner needs only for its on-change hook. The node sends it whenever it changes.

@@ -76,6 +76,8 @@ void LocalNode::on_line(std::string_view text) {
     listener_.on_job(*job);
   } else if (const auto* const notice = std::get_if<names::RunnerNotice>(&*message)) {
     listener_.on_notice(*notice);
+  } else if (const auto* const held = std::get_if<names::HoldResponse>(&*message)) {
+    listener_.on_held(*held);
   }
 }
 

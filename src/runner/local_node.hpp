@@ -27,6 +27,7 @@ class LocalNode {
     std::function<void()> on_lost = [] {};
     std::function<void(const names::JobResponse& response)> on_job = [](const auto&) {};
     std::function<void(const names::RunnerNotice& notice)> on_notice = [](const auto&) {};
+    std::function<void(const names::HoldResponse& response)> on_held = [](const auto&) {};
   };
   /// `paths`: where the node might be listening (net::local_paths()).
   LocalNode(net::Loop& loop, std::vector<std::string> paths, const names::RunnerHello& hello,

@@ -159,7 +159,7 @@ std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const 
   const auto until = runner_.until();
   if (!until || net::Loop::now() < restart_at_) return std::nullopt;
   if (settings_.schedule && permitted_ != runner_.token()) return std::nullopt;
-  WorkLease lease{.until = *until, .token = runner_.token().value_or(Token{})};
+  WorkLease lease{.until = std::min(*until, limit_), .token = runner_.token().value_or(Token{})};
   const ReleaseReason move_reason = on_answer_ ? offer_reason_ : ReleaseReason::handover;
   if (ends_ || runner_.must_end()) lease.end = revocation(ends_.value_or(move_reason));
   return lease;

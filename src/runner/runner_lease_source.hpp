@@ -48,6 +48,11 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     permitted_ = token;
     listener_.on_change();
   }
+  /// Makes a scheduled job's command stop by this time, even if the lease lasts longer.
+  void limit(Instant until) {
+    limit_ = until;
+    listener_.on_change();
+  }
   /// True if all programs are dead but the on-duck hook failed. The lease is then not released, so
   /// the next machine must wait for it to expire.
   [[nodiscard]] bool stop_has_failed() const { return stop_has_failed_; }
@@ -130,6 +135,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   Listener listener_;
   keeper::TakeAddresses addresses_free_;
   std::optional<Token> permitted_;     ///< See permit().
+  Instant limit_ = Instant::max();     ///< See limit().
   bool works_ = false;                 ///< True from work_begins() until work_ended().
   bool stop_has_failed_ = false;       ///< The current lease's last hook failed.
   bool is_failing_ = false;            ///< The first argument of the last set_failures().

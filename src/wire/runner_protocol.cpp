@@ -13,12 +13,14 @@ BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay, job,
                        records, notices))
 BOOST_DESCRIBE_STRUCT(NodeHello, (),
-                      (versions, version, cluster, id, refused, delays, jobs, notices))
+                      (versions, version, cluster, id, refused, delays, jobs, notices, holds))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
                        unhealthy_token, units))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))
+BOOST_DESCRIBE_STRUCT(HoldRequest, (), (number, name, wanted))
+BOOST_DESCRIBE_STRUCT(HoldResponse, (), (number, token, lasts, running))
 
 }  // namespace names
 
@@ -76,8 +78,9 @@ std::optional<std::string> flaw_in(const RunnerResponseText& text) {
   return "token, lasts_us, promise_us and cluster_id must be all present or all absent";
 }
 
-constexpr std::array<std::string_view, 4> runner_types{"runner", "ask", "report", "job"};
-constexpr std::array<std::string_view, 5> node_types{"node", "answer", "call", "run", "notice"};
+constexpr std::array<std::string_view, 5> runner_types{"runner", "ask", "report", "job", "hold"};
+constexpr std::array<std::string_view, 6> node_types{"node", "answer", "call",
+                                                     "run",  "notice", "held"};
 
 }  // namespace
 
@@ -123,6 +126,8 @@ template <>
 inline constexpr bool mostly_usual<&names::RunnerHello::notices> = true;
 template <>
 inline constexpr bool mostly_usual<&names::NodeHello::notices> = true;
+template <>
+inline constexpr bool mostly_usual<&names::NodeHello::holds> = true;
 template <>
 inline constexpr bool mostly_usual<&RunnerRequestText::failed> = true;
 template <>
@@ -244,6 +249,8 @@ std::string encode_line(const names::RunnerWakeup& it) { return node_line(it); }
 std::string encode_line(const names::RunnerNotice& it) { return node_line(it); }
 std::string encode_line(const names::JobRequest& it) { return runner_line(it); }
 std::string encode_line(const names::JobResponse& it) { return node_line(it); }
+std::string encode_line(const names::HoldRequest& it) { return runner_line(it); }
+std::string encode_line(const names::HoldResponse& it) { return node_line(it); }
 
 }  // namespace wire
 }  // namespace duckduckgoose

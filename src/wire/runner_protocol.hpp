@@ -24,9 +24,10 @@ struct UnknownMessage {
 };
 
 using RunnerMessage = std::variant<names::RunnerHello, names::RunnerRequest, names::Report,
-                                   names::JobRequest, UnknownMessage>;
-using NodeMessage = std::variant<names::NodeHello, names::RunnerResponse, names::RunnerWakeup,
-                                 names::JobResponse, names::RunnerNotice, UnknownMessage>;
+                                   names::JobRequest, names::HoldRequest, UnknownMessage>;
+using NodeMessage =
+    std::variant<names::NodeHello, names::RunnerResponse, names::RunnerWakeup, names::JobResponse,
+                 names::RunnerNotice, names::HoldResponse, UnknownMessage>;
 
 [[nodiscard]] std::expected<RunnerMessage, WireError> decode_runner_message(std::string_view text);
 [[nodiscard]] std::expected<NodeMessage, WireError> decode_node_message(std::string_view text);
@@ -44,5 +45,7 @@ using NodeMessage = std::variant<names::NodeHello, names::RunnerResponse, names:
 [[nodiscard]] std::string encode_line(const names::RunnerNotice& notice);
 [[nodiscard]] std::string encode_line(const names::JobRequest& request);
 [[nodiscard]] std::string encode_line(const names::JobResponse& response);
+[[nodiscard]] std::string encode_line(const names::HoldRequest& request);
+[[nodiscard]] std::string encode_line(const names::HoldResponse& response);
 
 }  // namespace duckduckgoose::wire

@@ -65,7 +65,8 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                       listener_.on_job(request,
                                        [this, who](const auto& it) { runners_.send(who, it); });
                     },
-                .on_job_exit = listener_.on_job_exit}},
+                .on_job_exit = listener_.on_job_exit,
+                .on_hold = std::bind_front(&NameExchange::hold_for_job, this)}},
       sync_{context, engine, peers, [this] { return runners_here(); }},
       units_{context,
              {.is_attached = std::bind_front(&NameExchange::is_attached, this),
@@ -197,6 +198,20 @@ std::optional<Instant> NameExchange::hold(const std::string& name, Duration want
   const auto until = agent_.hold(net::Loop::now(), name, wanted);
   update();
   return until;
+}
+
+/// The job shares this machine's clock, so the hold needs no margin for drift.
+names::HoldResponse NameExchange::hold_for_job(const names::HoldRequest& request) {
+  using enum names::ServiceState;
+  if (!is_attached(request.name) || is_job_here(request.name)) return {.number = request.number};
+  const Instant now = net::Loop::now();
+  const names::NameAgent::Entry& entry = agent_.entries().at(request.name);
+  const names::ServiceState state = runners_.report_of(entry.runners.front().id).state;
+  const Token token = entry.token;
+  const auto until = hold(request.name, std::min(request.wanted, engine_.config().promise));
+  if (!until) return {.number = request.number};
+  return {request.number, token, std::max(*until - now, Duration{0}),
+          state == running || state == unknown};
 }
 
 std::optional<names::NameAllocator::Moved> NameExchange::move(const std::string& name,

@@ -167,6 +167,7 @@ class NameExchange {
   void renew_version();
   [[nodiscard]] std::optional<std::string> attach(names::RunnerId who,
                                                   const names::RunnerHello& hello);
+  [[nodiscard]] names::HoldResponse hold_for_job(const names::HoldRequest& request);
   void check_for_conflict(names::RunnerId runner);
   void answer(names::RunnerId runner, const names::RunnerRequest& request);
 

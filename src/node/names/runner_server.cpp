@@ -120,10 +120,12 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   const auto* const request = message ? std::get_if<names::RunnerRequest>(&*message) : nullptr;
   const auto* const report = message ? std::get_if<names::Report>(&*message) : nullptr;
   const auto* const job = message ? std::get_if<names::JobRequest>(&*message) : nullptr;
+  const auto* const hold = message ? std::get_if<names::HoldRequest>(&*message) : nullptr;
   Connection& runner = connections_.at(from);
   const bool needs_hello = request != nullptr || report != nullptr;
   const bool is_out_of_place =
       (hello != nullptr && is_runner) || (needs_hello && (!is_runner || runner.is_for_records)) ||
+      (hold != nullptr && !runner.is_for_records) ||
       (job != nullptr && (!runner.is_for_records || job->name != runner.name));
   if (!message || is_out_of_place) {
     const std::string why =
@@ -135,6 +137,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   }
   if (hello != nullptr) return greet(from, *hello);
   if (job != nullptr) return listener_.on_job(from, *job);
+  if (hold != nullptr) return send(from, listener_.on_hold(*hold));
   if (report != nullptr) {
     const bool begins = is_active(report->state) && !is_active(runner.report.state);
     set_report(runner, *report);
@@ -223,7 +226,8 @@ void RunnerServer::send_hello(names::RunnerId to, const std::optional<std::strin
                             .refused = refused,
                             .delays = true,
                             .jobs = true,
-                            .notices = connections_.at(to).wants_notices});
+                            .notices = connections_.at(to).wants_notices,
+                            .holds = connections_.at(to).is_for_records});
 }
 
 /// Without a secret, anyone who can reach this node has full access. Otherwise the caller is

@@ -40,6 +40,7 @@ class RunnerServer {
     /// A request on a connection with RunnerHello::records. The other callbacks ignore these.
     std::function<void(names::RunnerId, const names::JobRequest&)> on_job;
     std::function<void(const std::string& name)> on_job_exit;  ///< Such a connection has closed.
+    std::function<names::HoldResponse(const names::HoldRequest&)> on_hold;
   };
 
   /// `me` is this node's ID. If the server cannot listen on any socket path, it logs why, and

@@ -47,7 +47,8 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
     aside_.forget(GiveUpCause::crash_loop);
     aside_.forget(GiveUpCause::command_failed);
   }
-  has_exited_ = has_exited_ || step.out.exit;
+  // A scheduled job can make another attempt, which its lease source has to permit.
+  has_exited_ = has_exited_ || (step.out.exit && !job_->programs.is_foreground);
   const bool cannot_begin = !is_clean() || (job_ != nullptr && inputs.keeper_is_silent);
   const bool is_at_work = inputs.lease && holds_lease_;
   aside_.update(step, is_shutting_down_ || (cannot_begin && !is_at_work));
