@@ -7,6 +7,7 @@
 
 #include "os/exit_code.hpp"
 #include "os/process/orphan_reaper.hpp"
+#include "runner/job_messages.hpp"
 #include "runner/name_lease_source.hpp"
 #include "runner/store_lease_source.hpp"
 #include "store/version.hpp"
@@ -88,7 +89,7 @@ void RunnerProcess::on_work(const keeper::FromKeeper& message) {
   if (exit != nullptr && exit->part == keeper::ProgramKind::command) {
     if (library_) library_->reset();
     if (job_ && is_stopping_ && exit_.message.empty())
-      exit_ = {exit->exit_code, "job " + settings_.name + " was interrupted by SIGTERM"};
+      exit_ = {exit->exit_code, interruption_message(settings_.name, "by SIGTERM")};
   }
   const bool left_others = exit != nullptr
                                ? exit->left_others

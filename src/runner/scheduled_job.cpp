@@ -1,11 +1,28 @@
 #include "runner/scheduled_job.hpp"
 
+#include <fmt/format.h>
+
+#include <chrono>
 #include <utility>
 
 #include "os/exit_code.hpp"
+#include "runner/job_messages.hpp"
 #include "store/version.hpp"
 
 namespace duckduckgoose::runner {
+namespace {
+
+constexpr Duration failure_poll_interval = std::chrono::milliseconds{5};
+/// How long a wait lasts before it is explained at a terminal.
+constexpr Duration explain_interval = std::chrono::milliseconds{500};
+
+names::JobInvocation::Kind kind_of(const Schedule& schedule) {
+  using enum names::JobInvocation::Kind;
+  if (schedule.is_now) return now;
+  return schedule.service.empty() ? scheduled : beside;
+}
+
+}  // namespace
 
 ScheduledJob::ScheduledJob(net::Loop& loop, Log& log, const Settings& settings,
                            RunnerLeaseSource& lease, std::function<void()> on_compete,
@@ -13,11 +30,12 @@ ScheduledJob::ScheduledJob(net::Loop& loop, Log& log, const Settings& settings,
     : loop_{loop},
       log_{log},
       settings_{settings},
+      schedule_{*settings.schedule},
       lease_{lease},
       on_compete_{std::move(on_compete)},
       on_end_{std::move(on_end)},
-      invocation_{settings.name, settings.schedule->period, settings.schedule->invocation,
-                  net::Loop::now()},
+      invocation_{settings.name, schedule_.period, schedule_.invocation, net::Loop::now(),
+                  kind_of(schedule_)},
       node_{loop,
             settings.node_paths,
             {.version = std::string{store::program_version},
@@ -25,37 +43,135 @@ ScheduledJob::ScheduledJob(net::Loop& loop, Log& log, const Settings& settings,
              .job = true,
              .records = true},
             {.on_hello = [this](const names::NodeHello& hello) { on_hello(hello); },
-             .on_job =
-                 [this](const names::JobResponse& response) {
-                   why_ = response.why;
-                   perform(invocation_.on_response(net::Loop::now(), response));
-                 }}} {
+             .on_job = [this](const names::JobResponse& response) { on_response(response); },
+             .on_held = [this](const names::HoldResponse& response) { on_held(response); }}} {
+  if (!schedule_.service.empty()) hold_.emplace(loop_, node_, lease_, schedule_.service);
   node_.connect_after(Duration{0});
+  explain_timer_ = loop_.timer_at(net::Loop::now() + explain_interval, [this] { explain_wait(); });
   perform(invocation_.on_timer(net::Loop::now()));
 }
 
 /// Replacing the node must not stop a running command, so only the first node can cause the job to
 /// be rejected.
 void ScheduledJob::on_hello(const names::NodeHello& hello) {
-  if (hello.jobs && !hello.refused) return perform(invocation_.on_connected(net::Loop::now()));
-  why_ = hello.refused.value_or(
-      "the local node runs an older version that does not support jobs; restart the node to "
-      "upgrade it");
+  is_node_unusable_ = !hello.jobs || hello.refused || (hold_ && !hello.holds);
+  if (!is_node_unusable_) {
+    awaits_service_ = hold_.has_value();
+    return hold_ ? hold_->ask() : perform(invocation_.on_connected(net::Loop::now()));
+  }
+  response_.why =
+      hello.refused.value_or(fmt::format("the local node runs an older version that does not "
+                                         "support {}; restart the node to upgrade it",
+                                         hello.jobs ? "--name for jobs" : "jobs"));
   node_.leave_for(LocalNode::backoff_max);
+  if (invocation_.state() == Invocation::State::saving)
+    return end(exit_for(names::JobVerdict::unconfirmed));
   if (invocation_.state() != Invocation::State::joining) return;
   end({hello.refused ? exit_code::unauthorised : exit_code::configuration,
        exit_for(names::JobVerdict::refused).message});
 }
 
+/// --now must not create a run that only another machine could carry out.
+void ScheduledJob::on_held(const names::HoldResponse& response) {
+  if (!hold_) return;
+  hold_->on_response(response);
+  if (!std::exchange(awaits_service_, false)) return;
+  if (schedule_.is_now && !hold_->is_running() && invocation_.state() == Invocation::State::joining)
+    return end(
+        {exit_code::try_again, "cannot run job " + settings_.name + ": " + why_unconfirmed()});
+  perform(invocation_.on_connected(net::Loop::now()));
+}
+
+void ScheduledJob::on_response(const names::JobResponse& response) {
+  response_ = response;
+  if (response.early && !schedule_.is_now)
+    schedule_.warn(early_run_message(settings_.name, schedule_.period));
+  perform(invocation_.on_response(net::Loop::now(), response));
+}
+
+/// While a failure is being judged, the end of the lease must not turn it into an interruption.
+void ScheduledJob::follow_lease() {
+  if (hold_) hold_->follow_lease();
+  if (failed_at_) return;
+  const bool can_run = !hold_ || hold_->has_begun();
+  perform(invocation_.on_lease(net::Loop::now(), can_run ? lease_.held_token() : std::nullopt));
+}
+
 void ScheduledJob::finish(int exit_code) {
   exit_code_ = exit_code;
-  perform(invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
+  if (exit_code == 0) return perform(invocation_.on_exit(net::Loop::now(), 0));
+  failed_at_ = net::Loop::now();
+  if (hold_) hold_->ask();
+  judge_failure();
+}
+
+/// A failure does not finish the run if a shutdown, or the departure of the job's service, might
+/// have caused it (J5).
+void ScheduledJob::judge_failure() {
+  const int exit_code = exit_code_.value_or(0);
+  const bool awaits_node =
+      hold_ && hold_->has_begun() && !hold_->has_response_since(failed_at_.value_or(Instant{}));
+  const auto is_shutting_down = awaits_node ? std::nullopt : schedule_.is_shutting_down();
+  if (!is_shutting_down) {
+    failure_timer_ =
+        loop_.timer_at(net::Loop::now() + failure_poll_interval, [this] { judge_failure(); });
+    return;
+  }
+  failed_at_.reset();
+  if (*is_shutting_down)
+    return end(
+        {exit_code, interruption_message(settings_.name, "because this machine is shutting down")});
+  if (!hold_ || (hold_->has_begun() && hold_->is_running())) {
+    perform(invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
+  } else if (is_stop_requested_) {
+    end({exit_code, interruption_message(settings_.name, "by SIGTERM")});
+  } else {
+    exit_code_.reset();
+    lease_.give_back(ReleaseReason::handover, {});
+  }
+  follow_lease();
 }
 
 bool ScheduledJob::abandon() {
-  if (!has_ended_ && invocation_.state() == Invocation::State::saving) return false;
+  is_stop_requested_ = true;
+  if (!has_ended_ && exit_code_) return false;
   has_ended_ = true;
   return true;
+}
+
+void ScheduledJob::on_interrupted() {
+  const std::string message = interruption_message(
+      settings_.name, hold_ && !hold_->is_running()
+                          ? "because service " + schedule_.service + " stopped on this machine"
+                          : "because this machine lost its lease");
+  if (schedule_.rewind_input()) return schedule_.warn(message + "; waiting for the next attempt");
+  end({exit_code::try_again, message + "; this machine makes no further attempt, because the job's "
+                                       "input came from a pipe and cannot be read again"});
+}
+
+/// Each reason is printed once, even if details such as a duration change.
+void ScheduledJob::explain_wait() {
+  if (has_ended_) return;
+  explain_timer_ = loop_.timer_at(net::Loop::now() + explain_interval, [this] { explain_wait(); });
+  if (invocation_.attempt() > 0) return explain_timer_.cancel();
+  if (!schedule_.expects_node && !node_.is_here() &&
+      invocation_.state() == Invocation::State::joining) {
+    return end({exit_code::configuration,
+                fmt::format("cannot run job {}: jobs need a node, but none is running on this "
+                            "machine ({}); an external store (DUCK_ELECTOR) cannot run jobs",
+                            settings_.name, settings_.node)});
+  }
+  const bool is_elsewhere = node_.is_here() && response_.verdict == names::JobVerdict::running;
+  const std::string why = invocation_.is_yielding()
+                              ? "the other machines have a head start, because this one is a "
+                                "witness or its last attempt failed"
+                              : why_unconfirmed();
+  const std::string topic =
+      is_elsewhere ? std::to_string(response_.attempt) : why.substr(0, why.find(':'));
+  if (std::exchange(explained_, topic) == topic) return;
+  schedule_.inform(is_elsewhere ? joined_run_message(settings_.name, response_) +
+                                      "; waiting for it to finish"
+                                : "waiting to start job " + settings_.name + ": " + why);
 }
 
 /// The runner's callbacks are invoked last, because they can call back into this object.
@@ -68,15 +184,14 @@ void ScheduledJob::perform(const Invocation::Effects& effects) {
                             [this] { perform(invocation_.on_timer(net::Loop::now())); });
   }
   if (effects.send) node_.send(*effects.send);
-  if (effects.was_interrupted) {
-    settings_.schedule->warn(
-        "job " + settings_.name +
-        " was interrupted because this machine lost its lease; waiting for the next attempt");
-  }
+  if (effects.was_interrupted) on_interrupted();
   if (effects.outcome) return end(exit_for(*effects.outcome));
   if (effects.compete) on_compete_();
   if (effects.give_back) lease_.give_back(ReleaseReason::handover, {});
-  if (effects.permit) lease_.permit(*effects.permit);
+  if (!effects.permit) return;
+  schedule_.inform(
+      fmt::format("starting job {} on this machine (attempt {})", settings_.name, attempt()));
+  lease_.permit(*effects.permit);
 }
 
 ProcessExit ScheduledJob::exit_for(names::JobVerdict outcome) const {
@@ -87,18 +202,44 @@ ProcessExit ScheduledJob::exit_for(names::JobVerdict outcome) const {
   if (exit_code_)
     return {*exit_code_,
             job + " has finished, but might be repeated because its result was not saved: " + why};
-  if (outcome == finished || outcome == running)
-    return {settings_.schedule->exit_code_elsewhere, {}};
-  if (outcome == refused) return {exit_code::configuration, "cannot run " + job + ": " + why_};
-  if (outcome == skipped) return {exit_code::try_again, "skipped this run of " + job + ": " + why_};
+  if (outcome == finished || outcome == running) {
+    const std::string run = joined_run_message(settings_.name, response_);
+    if (schedule_.is_now) return {exit_code::try_again, "did not run the job here: " + run};
+    schedule_.inform(run + (outcome == finished ? "; to run the job here, add --now"
+                                                : "; giving up after one period"));
+    return {schedule_.exit_code_elsewhere, {}};
+  }
+  if (outcome == refused)
+    return {exit_code::configuration, "cannot run " + job + ": " + response_.why};
+  if (outcome == skipped) {
+    const std::string message = "skipped this run of " + job + ": " + response_.why;
+    if (response_.quiet) schedule_.inform(message);
+    return {exit_code::try_again, response_.quiet ? "" : message};
+  }
   if (outcome == abandoned)
     return {exit_code::try_again, "all three attempts of " + job + " were interrupted"};
+  if (lacks_service()) {
+    return {
+        exit_code::try_again,
+        fmt::format(
+            "missed this run of {}: no machine was running service {} and able to start the job",
+            job, schedule_.service)};
+  }
   return {exit_code::try_again, "could not confirm the run of " + job + " in time: " + why};
 }
 
+/// True if nothing but the absence of the job's service keeps this machine from running the job.
+bool ScheduledJob::lacks_service() const {
+  return node_.is_here() && response_.why.empty() && hold_ && !hold_->is_running();
+}
+
 std::string ScheduledJob::why_unconfirmed() const {
-  if (!node_.is_here()) return "the local node (" + settings_.node + ") is not running";
-  return why_.empty() ? "the job's lease was not granted, or the goose did not respond" : why_;
+  if (!node_.is_here() && !is_node_unusable_)
+    return "the local node (" + settings_.node + ") is not running";
+  if (lacks_service() && !exit_code_)
+    return "service " + schedule_.service + " is not running on this machine";
+  return response_.why.empty() ? "the job's lease was not granted, or the goose did not respond"
+                               : response_.why;
 }
 
 void ScheduledJob::end(ProcessExit exit) {

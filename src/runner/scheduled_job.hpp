@@ -4,6 +4,7 @@
 #include "names/job_invocation.hpp"
 #include "runner/local_node.hpp"
 #include "runner/runner_lease_source.hpp"
+#include "runner/service_hold.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -15,7 +16,7 @@ class ScheduledJob {
   ScheduledJob(net::Loop& loop, Log& log, const Settings& settings, RunnerLeaseSource& lease,
                std::function<void()> on_compete, std::function<void(ProcessExit)> on_end);
 
-  void follow_lease() { perform(invocation_.on_lease(net::Loop::now(), lease_.held_token())); }
+  void follow_lease();
   /// The command has exited by itself.
   void finish(int exit_code);
   /// Ends the invocation without a result, so that an attempt in progress counts as interrupted.
@@ -27,23 +28,38 @@ class ScheduledJob {
   using Invocation = names::JobInvocation;
 
   void on_hello(const names::NodeHello& hello);
+  void on_response(const names::JobResponse& response);
+  void on_held(const names::HoldResponse& response);
+  void judge_failure();
+  void on_interrupted();
+  void explain_wait();
   void perform(const Invocation::Effects& effects);
   [[nodiscard]] ProcessExit exit_for(names::JobVerdict outcome) const;
+  [[nodiscard]] bool lacks_service() const;
   [[nodiscard]] std::string why_unconfirmed() const;
   void end(ProcessExit exit);
 
   net::Loop& loop_;
   Log& log_;
   const Settings& settings_;
+  const Schedule& schedule_;
   RunnerLeaseSource& lease_;
   std::function<void()> on_compete_;
   std::function<void(ProcessExit)> on_end_;
   Invocation invocation_;
   LocalNode node_;
-  std::string why_;               ///< The explanation in the last response.
-  std::optional<int> exit_code_;  ///< Set if the command has finished on this machine.
+  std::optional<ServiceHold> hold_;  ///< None: the job is not tied to a service.
+  bool is_node_unusable_ = false;    ///< The last node was too old, or rejected this user.
+  bool awaits_service_ = false;  ///< The node has connected, but has not said where the service is.
+  names::JobResponse response_;  ///< The last response.
+  std::string explained_;  ///< What the user at the terminal was last told about, if anything.
+  std::optional<Instant> failed_at_;  ///< Set while judge_failure() has not decided.
+  bool is_stop_requested_ = false;    ///< abandon() was called.
+  std::optional<int> exit_code_;      ///< Set if the command has finished on this machine.
   bool has_ended_ = false;
   net::Timer timer_;
+  net::Timer failure_timer_;
+  net::Timer explain_timer_;
 };
 
 }  // namespace duckduckgoose::runner

@@ -61,6 +61,15 @@ struct Schedule {
   int exit_code_elsewhere = 0;   ///< The exit code if another machine has run the job.
   /// Prints a warning. A job's runner keeps no log, because cron mails all output.
   std::function<void(const std::string& message)> warn{};
+  /// Tells the user at a terminal what the invocation is doing.
+  std::function<void(const std::string& message)> inform = [](const std::string&) {};
+  bool is_now = false;       ///< --now.
+  std::string service{};     ///< --name. Empty: the job can run on any machine.
+  bool expects_node = true;  ///< False if this machine is set up for an external store.
+  /// Prepares standard input for another attempt. False: the input has been used up.
+  std::function<bool()> rewind_input = [] { return true; };
+  /// Whether this machine is shutting down. It must not block. None: call it again shortly.
+  std::function<std::optional<bool>()> is_shutting_down = [] { return false; };
 };
 
 /// A runner's startup settings, which have already been validated.

@@ -66,6 +66,7 @@ enum class Opt : std::uint8_t {
   exit_code,
   job,
   every,
+  now,
   node,
   name,
   all,

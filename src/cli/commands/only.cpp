@@ -349,7 +349,8 @@ Expected<int> run_only(const ParsedCommand& call) {
   const auto on_duck =
       call.values.number(Opt::exit_code, 0, 255, 0, "expected a number from 0 to 255");
   if (!on_duck) return std::unexpected(on_duck.error());
-  if (call.values.has_flag(Opt::job) || call.values.has_flag(Opt::every))
+  if (call.values.has_flag(Opt::job) || call.values.has_flag(Opt::every) ||
+      call.values.has_flag(Opt::now))
     return run_job(call, *on_duck);
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());

@@ -20,6 +20,7 @@
 #include "cli/args/error_output.hpp"
 #include "cli/args/terminal.hpp"
 #include "cli/client/installed_node.hpp"
+#include "cli/commands/schedule.hpp"
 #include "cli/commands/service_config.hpp"
 #include "cli/config/change_hook.hpp"
 #include "cli/config/ignored_settings.hpp"
@@ -40,7 +41,6 @@
 #include "raft/text.hpp"
 #include "runner/run.hpp"
 #include "store/directory.hpp"
-#include "store/fresh.hpp"
 #include "store/system_files.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "wire/address.hpp"
@@ -228,23 +228,13 @@ Expected<std::uint16_t> port_for_job(const Values& values) {
                    "a job requires a node on this machine, such as localhost:4001");
 }
 
-Expected<Duration> period_of_job(const Values& values) {
-  const auto period = values.duration(Opt::every);
-  if (!period) return std::unexpected(period.error());
-  if (!*period)
-    return refuse(exit_code::usage,
-                  "--job requires --every, the time between runs, as in --every 1d");
-  if (**period >= names::period_min) return **period;
-  return refuse_value(*values.find(Opt::every),
-                      "the minimum is " + wire::to_text(names::period_min));
-}
-
 /// A job has no service file, and none of the variables that configure a service apply to it.
 Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
   const Values& values = config.values = call.values;
-  if (!values.has_flag(Opt::job)) return refuse(exit_code::usage, "--every requires --job NAME");
-  if (values.has_flag(Opt::name))
-    return refuse(exit_code::usage, "--job and --name cannot be used together");
+  if (!values.has_flag(Opt::job)) {
+    return refuse(exit_code::usage, "{} requires --job NAME",
+                  values.has_flag(Opt::now) ? "--now" : "--every");
+  }
   config.name = values.find(Opt::job).value_or(SettingValue{}).text;
   std::optional<std::string> level;
   for (const auto& done :
@@ -268,10 +258,8 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
 Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
   ServiceConfig config;
   if (auto can = read_job(call, config); !can) return std::unexpected(can.error());
-  const auto period = period_of_job(call.values);
-  if (!period) return std::unexpected(period.error());
-  const auto invocation = store::random_bits();
-  if (!invocation) return refuse(exit_code::system, invocation.error().message);
+  auto schedule = read_schedule(call.values, exit_code_elsewhere);
+  if (!schedule) return std::unexpected(schedule.error());
   auto settings = prepare_runner(call, config, {});
   if (!settings) return std::unexpected(settings.error());
   // Without this check, the invocation would start a run that it cannot carry out.
@@ -286,10 +274,7 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
                   "crontab, with `-- runuser -u USER -- CMD`",
                   config.name);
   }
-  settings->schedule = {.period = *period,
-                        .invocation = *invocation & wire::integer_max,
-                        .exit_code_elsewhere = exit_code_elsewhere,
-                        .warn = [](const std::string& message) { print_error(message); }};
+  settings->schedule = *std::move(schedule);
   // `pkill -9 -f` on the job's command line kills both the keeper and the runner. No unit cleans up
   // after a job, and the node might be unable to see its processes.
   os::Containment& containment = settings->job->programs.containment;

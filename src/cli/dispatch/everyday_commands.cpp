@@ -155,7 +155,8 @@ const std::vector<Command> everyday_table{
          "root's crontab on any number of machines. One of them runs CMD and exits with its exit "
          "code. The others wait silently, start CMD again if it is interrupted, and exit with 0, "
          "or with the code given by -E. The exit code is 75 if the run was skipped or could not "
-         "be confirmed. See docs/jobs.md. The rest of this text applies without --job.\n\n"
+         "be confirmed. With --name, the job runs on the machine where that service is running. "
+         "See docs/jobs.md. The rest of this text applies without --job.\n\n"
          "If the local node is the goose (the leader), run CMD and exit with its exit code. "
          "No other node becomes the goose until CMD has exited. If the local node is a duck, "
          "do nothing and exit with 0, or with the code given by -E.\n\n"
@@ -171,17 +172,19 @@ const std::vector<Command> everyday_table{
          "the service until CMD has exited, and CMD also gets DUCK_NAME in its environment. "
          "This requires `duckduckgoose run --name` to be running for the service on some of "
          "the machines.",
-     .options = {Opt::job, Opt::every, Opt::exit_code, Opt::name, Opt::node, Opt::secret_file,
-                 Opt::insecure, Opt::contain},
+     .options = {Opt::job, Opt::every, Opt::now, Opt::exit_code, Opt::name, Opt::node,
+                 Opt::secret_file, Opt::insecure, Opt::contain},
      .examples = {{"duckduckgoose only --job backup --every 1d -- /usr/local/bin/backup",
                    "Run a daily job on one machine (add this to every crontab)"},
+                  {"duckduckgoose only --job dump --every 1d --name db -- /usr/local/bin/dump",
+                   "Run a daily job on the machine where the service db is running"},
                   {"duckduckgoose only -- flock -n /run/lock/dump \\\n"
                    "  sh -c 'dump >FILE && ping-monitor'",
                    "Prevent overlapping runs, and do nothing at all on a duck"},
                   {"duckduckgoose only -E 75 --node localhost:4002 -- sh -c 'date >>log'",
                    "Exit with 75 if the node on port 4002 is a duck"},
                   {"duckduckgoose only --name report -- /usr/local/bin/nightly-report",
-                   "Run a job on the machine that has the service report"}},
+                   "Run a command on the machine that has the service report"}},
      .run = run_only},
     {.name = "handover",
      .group = "Maintenance",

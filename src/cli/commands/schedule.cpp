@@ -1,0 +1,108 @@
+#include "cli/commands/schedule.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <string>
+#include <system_error>
+
+#include "cli/args/terminal.hpp"
+#include "cli/config/ignored_settings.hpp"
+#include "cli/systemd/systemd.hpp"
+#include "names/job_table.hpp"
+#include "os/process/standard_input.hpp"
+#include "os/text_file.hpp"
+#include "store/fresh.hpp"
+#include "wire/duration.hpp"
+#include "wire/input.hpp"
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+void inform(const std::string& message) {
+  if (is_terminal(STDERR_FILENO)) print_error(message);
+}
+
+/// Unlike other durations, a period can be given in weeks.
+Expected<Duration> period_of_job(const Values& values) {
+  const auto value = values.find(Opt::every);
+  if (!value)
+    return refuse(exit_code::usage,
+                  "--job requires --every, the time between runs, as in --every 1d");
+  const std::string number = value->text.substr(0, value->text.find_first_not_of("0123456789. "));
+  const std::string unit = value->text.substr(number.size());
+  const bool is_weeks =
+      std::ranges::any_of(std::array{"w", "week", "weeks"},
+                          [&unit](const char* it) { return wire::is_same_name(unit, it); });
+  const auto parsed =
+      wire::parse_duration(is_weeks && !number.empty() ? number + "d" : value->text);
+  if (!parsed) return bad_value(*value, parsed.error().reason);
+  const Duration period = *parsed * (is_weeks ? 7 : 1);
+  if (period < names::period_min || period > wire::duration_max) {
+    return refuse_value(*value, "the minimum is " + wire::to_text(names::period_min) +
+                                    ", and the maximum is 366 days");
+  }
+  if (unit == "M")
+    inform("--every " + value->text +
+           " counts minutes, not months; for a monthly job, write --every 28d");
+  return period;
+}
+
+/// Cron does not pass on the variables in the configuration file.
+bool uses_external_store(const Values& values) {
+  const std::string file = os::text_of_file(std::string{settings_file}, os::settings_bytes_max);
+  const Environment configured{variables_in_environment_file(file)};
+  return std::ranges::any_of(std::array{&values.environment(), &configured}, [](const auto* it) {
+    return !it->find("DUCK_ELECTOR").value_or("").empty();
+  });
+}
+
+/// Asks in a thread, because systemd might be slow while the runner has to renew its lease.
+std::optional<bool> is_systemd_stopping(std::future<bool>& response) {
+  if (access("/run/systemd/system", F_OK) != 0) return false;
+  const auto ask = [] { return systemctl("is-system-running 2>/dev/null").output == "stopping\n"; };
+  try {
+    if (!response.valid()) response = std::async(std::launch::async, ask);
+  } catch (const std::system_error&) {
+    return ask();
+  }
+  if (response.wait_for(Duration{0}) != std::future_status::ready) return std::nullopt;
+  return response.get();
+}
+
+}  // namespace
+
+Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_elsewhere) {
+  const auto period = period_of_job(values);
+  if (!period) return std::unexpected(period.error());
+  const auto service = values.name();
+  if (!service) return std::unexpected(service.error());
+  if (*service == values.find(Opt::job).value_or(SettingValue{}).text) {
+    return refuse(
+        exit_code::usage,
+        "--job and --name must differ, because a job and a service cannot have the same name");
+  }
+  const auto invocation = store::random_bits();
+  if (!invocation) return refuse(exit_code::system, invocation.error().message);
+  return runner::Schedule{
+      .period = *period,
+      .invocation = *invocation & wire::integer_max,
+      .exit_code_elsewhere = exit_code_elsewhere,
+      .warn = [](const std::string& message) { print_error(message); },
+      .inform = inform,
+      .is_now = values.has_flag(Opt::now),
+      .service = service->value_or(""),
+      .expects_node = !uses_external_store(values),
+      .rewind_input = [input = std::make_shared<os::StandardInput>()] { return input->rewind(); },
+      .is_shutting_down =
+          [response = std::make_shared<std::future<bool>>()] {
+            return is_systemd_stopping(*response);
+          }};
+}
+
+}  // namespace duckduckgoose::cli
