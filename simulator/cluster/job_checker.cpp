@@ -46,7 +46,8 @@ void JobChecker::tick() {
   }
 }
 
-JobChecker::Invocation& JobChecker::invoke(std::size_t place) {
+JobChecker::Invocation& JobChecker::invoke(std::size_t place, bool is_now,
+                                           const std::string& service) {
   const std::string number = std::to_string(invocations_.size());
   const std::string who = name_of_place(place) + " invocation " + number;
   SimCluster::Runner& runner = cluster_.add_runner(cluster_[place].machine, std::string{job_name});
@@ -55,10 +56,14 @@ JobChecker::Invocation& JobChecker::invoke(std::size_t place) {
   };
   runner.settings.job->programs.command.push_back(number);
   runner.settings.job->on_exit = supervise::OnExit::stop;
+  runner.settings.job->programs.is_foreground = true;
   runner.settings.schedule = {.period = period,
                               .invocation = prng_.below(wire::integer_max),
                               .exit_code_elsewhere = elsewhere,
-                              .warn = runner.on_line};
+                              .warn = runner.on_line,
+                              .inform = runner.on_line,
+                              .is_now = is_now,
+                              .service = service};
   cluster_.tell(who + " begins");
   Invocation& it =
       invocations_.emplace_back(&runner, place, ticks_.size() - 1, cluster_.world.now());
@@ -92,12 +97,19 @@ void JobChecker::act(Duration promise) {
 }
 
 bool JobChecker::is_job(const fake::Program& program) {
-  return program.what.words.front() == job_name;
+  return program.what.words.front() == job_name || program.what.words.front() == service_name;
 }
 
-/// A few commands outlast the period, and some ignore SIGTERM.
-fake::Behaviour JobChecker::behaviour_of(const fake::Program& /*program*/) {
-  if (runs_for_) return {.runs_for = runs_for_};
+/// A few commands outlast the period, and some ignore SIGTERM or leave a process behind.
+fake::Behaviour JobChecker::behaviour_of(const fake::Program& program) {
+  if (program.what.words.front() == service_name) return {};
+  const bool ignores_sigterm = service_place_.has_value();
+  if (runs_for_) {
+    return {.runs_for = runs_for_,
+            .exit_code = exit_code_,
+            .stops_after = ignores_sigterm ? std::nullopt : std::optional{Duration{0}},
+            .leftover_runs_for = leftover_runs_for_};
+  }
   const Duration longest = prng_.below(8) == 0   ? 2 * period
                            : prng_.below(2) == 0 ? window
                                                  : milliseconds{200};
@@ -105,10 +117,23 @@ fake::Behaviour JobChecker::behaviour_of(const fake::Program& /*program*/) {
                           .exit_code = static_cast<int>(prng_.below(2)),
                           .stops_after = prng_.up_to(milliseconds{20})};
   if (prng_.below(4) == 0) command.stops_after.reset();
+  if (prng_.below(4) == 0) command.leftover_runs_for = prng_.up_to(std::chrono::seconds{4});
   return command;
 }
 
+void JobChecker::see_service(const fake::Program& program) {
+  if (program.exit_code) return;
+  service_place_ = program.machine;
+  expect(!is_running() || attempts_.back().by->place == program.machine, "a job holds its service",
+         "the service starts while the job is still running on another machine");
+}
+
 void JobChecker::see(const fake::Program& program) {
+  if (program.what.words.front() == service_name) return see_service(program);
+  if (program.is_leftover) {
+    leftovers_ += program.exit_code ? -1 : 1;
+    return;
+  }
   const Invocation& by = invocations_.at(std::stoul(program.what.words.back()));
   const Instant now = cluster_.world.now();
   if (program.exit_code) {
@@ -117,9 +142,10 @@ void JobChecker::see(const fake::Program& program) {
     attempts_.back().has_finished = *program.exit_code <= 1;
     return;
   }
-  const Attempt attempt{&by, now, token_of(program), attempt_of(program)};
+  const Attempt attempt{&by, now, token_of(program), attempt_of(program), program.id};
   by.runner->on_line("the command starts, attempt " + std::to_string(attempt.number));
-  expect(!is_running(), "one copy of a job", "it starts while it is still running");
+  expect(!is_running() && leftovers_ == 0, "one copy of a job",
+         "it starts while it is still running");
   expect(attempts_.empty() || attempt.token > attempts_.back().token, "growing tokens",
          "an attempt has an old token");
   expect(attempt.number >= 1 && attempt.number <= 3, "three attempts",

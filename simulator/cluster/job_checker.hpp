@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/prng.hpp"
@@ -40,6 +41,8 @@ class JobChecker {
   static constexpr Duration window = period / 2;
   /// The exit code passed to -E. No command uses this code.
   static constexpr int elsewhere = 42;
+  /// The service that the drill for --name uses.
+  static constexpr std::string_view service_name = "db";
 
  private:
   struct Invocation {
@@ -57,11 +60,14 @@ class JobChecker {
     Instant started;
     Token token;
     int number = 0;  ///< DUCK_ATTEMPT.
+    pid_t process = 0;
     std::optional<Instant> ended{};
     bool has_finished = false;  ///< The command exited by itself.
   };
 
-  Invocation& invoke(std::size_t place);
+  /// `is_now` and `service` are the options --now and --name.
+  Invocation& invoke(std::size_t place, bool is_now = false, const std::string& service = {});
+  void see_service(const fake::Program& program);
   [[nodiscard]] bool is_running() const { return !attempts_.empty() && !attempts_.back().ended; }
   [[nodiscard]] bool is_saved(const Attempt& attempt) const;
   [[nodiscard]] bool have_all_exited();
@@ -73,6 +79,12 @@ class JobChecker {
   [[nodiscard]] int exit_code_of(const Invocation& invocation);
   void expect_run(std::size_t place, bool runs, const std::string& what);
   void drill_interruptions(const std::vector<std::size_t>& places);
+  void drill_head_start(std::size_t broken, std::size_t other);
+  void drill_now(std::size_t a, std::size_t b);
+  void drill_leftovers(std::size_t a, std::size_t b);
+  void drill_service(std::size_t a, std::size_t b);
+  void take_service_away(std::size_t place, SimCluster::Runner& service);
+  [[nodiscard]] bool starts_on(std::size_t place, std::size_t attempts_before, Duration limit);
   void restart_all(Duration downtime);
 
   SimCluster& cluster_;
@@ -84,6 +96,10 @@ class JobChecker {
   std::vector<Attempt> attempts_;
   Instant observed_;
   std::optional<Duration> runs_for_;  ///< How long each command takes. None: a random time.
+  int exit_code_ = 0;                 ///< The commands' exit code if `runs_for_` is set.
+  std::optional<Duration> leftover_runs_for_;  ///< Used only if `runs_for_` is set.
+  int leftovers_ = 0;  ///< The living processes that have outlived their command.
+  std::optional<std::size_t> service_place_;  ///< Where the service last started.
 };
 
 }  // namespace duckduckgoose::sim

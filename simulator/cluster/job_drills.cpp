@@ -96,11 +96,128 @@ void JobChecker::drill() {
          drill_invariant, "a run must be skipped while the last one is in progress");
   expect(exit_code_of(slow) == 0, drill_invariant, "a slow run must finish");
   drill_interruptions(places);
+  drill_head_start(a, b);
+  drill_now(a, b);
+  drill_leftovers(a, b);
+  drill_service(a, b);
 
   restart_all(days{34});
   expect(is_listed(cluster_, a), drill_invariant, "a job must be remembered for 35 days");
   restart_all(days{2});
   expect(!is_listed(cluster_, a), drill_invariant, "a job must be forgotten after 35 days");
+}
+
+bool JobChecker::starts_on(std::size_t place, std::size_t attempts_before, Duration limit) {
+  return cluster_.run_until([&] { return attempts_.size() > attempts_before; }, limit) &&
+         attempts_.back().by->place == place;
+}
+
+void JobChecker::drill_head_start(std::size_t broken, std::size_t other) {
+  const Duration head_start = names::head_start_of(period);
+  const auto next_run = [this](int exit_code) {
+    static_cast<void>(cluster_.run_until([this] { return have_all_exited(); }, period));
+    cluster_.run_for(period);
+    exit_code_ = exit_code;
+    return attempts_.size();
+  };
+  runs_for_ = short_run;
+  next_run(1);
+  expect(exit_code_of(invoke(broken)) == 1, drill_invariant, "a failed run must not be repeated");
+  for (int run = 0; run < 2; ++run) {
+    const std::size_t before = next_run(0);
+    invoke(broken);
+    cluster_.run_for(head_start / 4);
+    invoke(other);
+    expect(starts_on(other, before, window), drill_invariant,
+           "a machine whose last attempt failed must let another one go first");
+  }
+  std::size_t before = next_run(1);
+  invoke(broken, true);
+  expect(starts_on(broken, before, head_start), drill_invariant, "--now must give no head start");
+  before = next_run(0);
+  invoke(broken);
+  expect(starts_on(broken, before, window), drill_invariant,
+         "a machine that gives a head start must run the job if no other does");
+  before = next_run(0);
+  invoke(broken);
+  expect(starts_on(broken, before, head_start), drill_invariant,
+         "a success must end the head start");
+  next_run(0);
+}
+
+void JobChecker::drill_now(std::size_t a, std::size_t b) {
+  expect_run(a, true, "a scheduled invocation");
+  runs_for_ = window / 2;
+  const std::size_t before = attempts_.size();
+  const Invocation& retry = invoke(b, true);
+  expect(starts_on(b, before, window) && attempts_.back().number == 1, drill_invariant,
+         "--now must start a new run within the window");
+  expect(exit_code_of(invoke(a, true)) == exit_code::try_again && is_running(), drill_invariant,
+         "--now must fail immediately while a run is in progress");
+  expect(exit_code_of(retry) == 0, drill_invariant, "the run of --now must finish");
+}
+
+void JobChecker::drill_leftovers(std::size_t a, std::size_t b) {
+  runs_for_ = short_run;
+  leftover_runs_for_ = period;
+  const Invocation& first = invoke(a, true);
+  static_cast<void>(cluster_.run_until([this] { return leftovers_ > 0; }, window));
+  leftover_runs_for_.reset();
+  const Invocation& second = invoke(b, true);
+  cluster_.run_for(seconds{1});
+  expect(leftovers_ == 1, drill_invariant, "a leftover process must have time to finish");
+  expect(exit_code_of(first) == 0 && exit_code_of(second) == 0 &&
+             cluster_.world.now() < second.began + window,
+         drill_invariant, "a leftover process must be killed in the end");
+}
+
+/// In the last case, the command fails because its service has stopped.
+void JobChecker::take_service_away(std::size_t place, SimCluster::Runner& service) {
+  const std::size_t fault = prng_.below(5);
+  cluster_.tell("fault of the service: " + std::to_string(fault));
+  if (fault == 0) return service.kill();
+  if (fault == 1) return cluster_.cut_power(place);
+  if (fault == 2) return cluster_.freeze(place);
+  service.keeper->take_signal(SIGTERM);
+  if (fault == 3) return;
+  cluster_.run_for(milliseconds{30});
+  cluster_.world.programs.signal(attempts_.back().process, SIGKILL);
+}
+
+/// Meanwhile, see_service() checks that the service never moves away from a running job.
+void JobChecker::drill_service(std::size_t a, std::size_t b) {
+  const std::string name{service_name};
+  const auto start_service = [&](std::size_t place) -> SimCluster::Runner& {
+    SimCluster::Runner& runner = cluster_.add_runner(cluster_[place].machine, name);
+    static_cast<void>(runner.start());
+    return runner;
+  };
+  cluster_.run_for(period);
+  const Invocation& alone = invoke(a, false, name);
+  expect(exit_code_of(alone) == exit_code::try_again &&
+             alone.runner->ended->message.starts_with("missed"),
+         drill_invariant, "a run must be missed if its service runs nowhere");
+  SimCluster::Runner& first = start_service(b);
+  cluster_.run_for(period);
+  SimCluster::Runner& second = start_service(a);
+  runs_for_ = period;
+  const std::size_t before = attempts_.size();
+  const Invocation& spare = invoke(a, false, name);
+  cluster_.run_for(seconds{1});
+  invoke(b, false, name);
+  const bool has_started = starts_on(b, before, window);
+  expect(has_started, drill_invariant, "a job must run where its service is running");
+  if (!has_started) return;
+  cluster_.run_for(prng_.up_to(window / 2));
+  expect(is_running(), drill_invariant, "a job must keep running while its service stays");
+  runs_for_ = short_run;
+  take_service_away(b, first);
+  expect(starts_on(a, before + 1, period) && attempts_.back().number == 2 && service_place_ == a &&
+             exit_code_of(spare) == 0,
+         drill_invariant, "a job must start again where its service comes up");
+  first.end_all();
+  second.end_all();
+  cluster_.resume(b);
 }
 
 /// Stops each attempt with SIGTERM, until the attempts or the machines are used up.

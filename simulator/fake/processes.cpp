@@ -53,7 +53,9 @@ void Containment::signal(pid_t program, int number) {
   World::the().programs.signal(program, number);
 }
 bool Containment::has_group(pid_t program) { return World::the().programs.is_of_others(program); }
-bool Containment::has_others(const std::vector<pid_t>& /*known*/) const { return false; }
+bool Containment::has_others(const std::vector<pid_t>& /*known*/) const {
+  return World::the().programs.has_leftovers(run_id_);
+}
 bool Containment::left_others(pid_t /*program*/) const { return false; }
 std::optional<int> Containment::reap(pid_t program) { return World::the().programs.reap(program); }
 

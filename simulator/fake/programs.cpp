@@ -55,6 +55,16 @@ void Programs::end(pid_t id, int exit_code) {
   found->second.exit_code = exit_code;
   const auto parent_id = found->second.parent;
   if (on_change) on_change(found->second);
+  const auto leftover_time = found->second.behaviour.leftover_runs_for;
+  if (leftover_time && exit_code < exit_code::signalled) {
+    Program& child = all_[++last_id_] = found->second;
+    child.id = last_id_;
+    child.behaviour = {};
+    child.is_leftover = true;
+    child.exit_code.reset();
+    end_at(world_.now() + *leftover_time, child.id, 0);
+    if (on_change) on_change(child);
+  }
   const auto parent = on_child_end.find(parent_id);
   if (parent != on_child_end.end()) parent->second();
 }
@@ -90,6 +100,12 @@ bool Programs::kill_all(const std::string& run_id) {
     signal(it.id, SIGKILL);
   }
   return is_any;
+}
+
+bool Programs::has_leftovers(const std::string& run_id) const {
+  return std::ranges::any_of(all_ | std::views::values, [&run_id](const Program& it) {
+    return it.is_leftover && !it.exit_code && it.run_id == run_id;
+  });
 }
 
 void Programs::kill_orphans() {

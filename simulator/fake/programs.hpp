@@ -28,6 +28,8 @@ struct Behaviour {
   std::optional<Duration> stops_after = Duration{0};
   /// The program survives its parent's death, like a child process of a real program.
   bool outlives_parent = false;
+  /// How long a child keeps running after the program has exited by itself. None: it has no child.
+  std::optional<Duration> leftover_runs_for{};
 };
 
 /// One of the goose's programs: its command, a hook or a health check. It is a single process and,
@@ -40,6 +42,7 @@ struct Program {
   os::Program what;
   Behaviour behaviour;
   bool is_forbidden = false;       ///< The program exits immediately without doing anything.
+  bool is_leftover = false;        ///< This is the child from Behaviour::leftover_runs_for.
   std::optional<int> exit_code{};  ///< Set once the program has exited.
 };
 
@@ -64,6 +67,8 @@ class Programs {
   /// Sends SIGKILL to all programs of a run, and returns whether there were any. A parent still
   /// sees its dead children until it reaps them.
   bool kill_all(const std::string& run_id);
+
+  [[nodiscard]] bool has_leftovers(const std::string& run_id) const;
 
   /// The process has exited, and its programs die with it.
   void lose_parent(std::uint64_t parent);

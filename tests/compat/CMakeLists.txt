@@ -25,3 +25,6 @@ foreach(name disable mixed rolling strange)
   ddg_add_process_test(compat.${name} ${name}_test.py LABEL slow
     ARGS $<TARGET_FILE:duckduckgoose> $<TARGET_FILE:next_release>)
 endforeach()
+
+# scripts/test builds the earlier package before it starts the tests.
+ddg_add_process_test(compat.old_jobs old_jobs_test.py LABEL slow ARGS $<TARGET_FILE:duckduckgoose>)

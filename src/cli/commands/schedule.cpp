@@ -64,7 +64,6 @@ bool uses_external_store(const Values& values) {
 
 /// Asks in a thread, because systemd might be slow while the runner has to renew its lease.
 std::optional<bool> is_systemd_stopping(std::future<bool>& response) {
-  if (access("/run/systemd/system", F_OK) != 0) return false;
   const auto ask = [] { return systemctl("is-system-running 2>/dev/null").output == "stopping\n"; };
   try {
     if (!response.valid()) response = std::async(std::launch::async, ask);

@@ -9,7 +9,7 @@ import subprocess
 import unittest
 import urllib.request
 
-from tests.support import harness, scratch
+from tests.support import harness, processes, scratch
 from tests.support.runner_fixture import Runner, RunnersTest
 
 ELSEWHERE = 42
@@ -32,19 +32,24 @@ class JobTest(RunnersTest):
         self.home = pathlib.Path(self.folder)
         self.a, self.b, self.c = self.machines
 
-    def words_for(self, node: harness.Node, script: str, every: str = "1h") -> list[str]:
+    def words_for(self, node: harness.Node, script: str, every: str = "1h",
+                  options: str = "") -> list[str]:
         note = f"cd {self.home}; echo {node.port} $DUCK_ATTEMPT $DUCK_TOKEN >>starts; "
         return ["only", "--job", self.name, "--every", every, "-E", str(ELSEWHERE),
-                "--node", node.address, "--", "sh", "-c", note + script]
+                "--node", node.address, *options.split(), "--", "sh", "-c", note + script]
 
-    def call(self, node: harness.Node, script: str = "", **more: str) -> tuple[int, str, str]:
-        return harness.call(*self.words_for(node, script), **more)
+    def call(self, node: harness.Node, script: str = "", options: str = "",
+             **more: str) -> tuple[int, str, str]:
+        return harness.call(*self.words_for(node, script, options=options), **more)
 
-    def invoke(self, node: harness.Node, script: str, every: str = "1h") -> Runner:
+    def invoke(self, node: harness.Node, script: str, every: str = "1h", options: str = "",
+               stdin: object = subprocess.DEVNULL, **variables: str) -> Runner:
         it = Runner(self.folder, node.port)
         it.log = self.home / f"invocation-{len(self.nodes)}.log"
         self.nodes.append(it)
-        return it.start_as([harness.PROGRAM, *self.words_for(node, script, every)])
+        it.input = stdin
+        return it.start_as([harness.PROGRAM, *self.words_for(node, script, every, options)],
+                           **variables)
 
     def starts(self) -> list[list[int]]:
         """For each start of the command: the node's port, the attempt and the token."""
@@ -70,6 +75,11 @@ class JobTest(RunnersTest):
             joined["name"] == self.name for joined in json.loads(jobs.read_text())["joined"]))
         return it
 
+    def noted_pid(self) -> int:
+        """Waits until the command has written a process ID to the file `pid`."""
+        file = self.home / "pid"
+        return int(harness.until("it writes its PID", lambda: file.exists() and file.read_text()))
+
     def finish(self) -> None:
         (self.home / "done").touch()
 
@@ -94,19 +104,22 @@ class Runs(JobTest):
         self.assertEqual(self.call(self.b, "cat", typed="text"), (0, "text", ""))
 
     def test_a_late_machine_joins_but_a_retry_runs(self) -> None:
-        codes = [self.call(it)[0] for it in (self.a, self.b, self.a, self.b)]
-        self.assertEqual(codes, [0, ELSEWHERE, 0, 0])
+        results = [self.call(it) for it in (self.a, self.b, self.a, self.b)]
+        self.assertEqual([(code, "invoked it twice" in err) for code, _, err in results],
+                         [(0, False), (ELSEWHERE, False), (0, True), (0, True)])
         first, second, _ = self.starts()
         self.assertGreater(second[2], first[2])
 
     def test_is_skipped_while_the_previous_run_is_in_progress(self) -> None:
         first = self.running(self.a)
         self.assert_refused(self.call(self.a), harness.TRY_AGAIN, "skipped", "still in progress")
+        self.assertEqual(self.call(self.b, options="--now")[0], harness.TRY_AGAIN)
         self.finish()
         self.assertEqual((first.wait(), first.words()), (0, ""))
 
-    def test_warns_of_background_processes(self) -> None:
-        code, _, err = self.call(self.a, "sleep 1000 &")
+    def test_warns_only_of_background_processes_that_it_has_to_kill(self) -> None:
+        self.assertEqual(self.call(self.a, "(sleep 0.1; echo late) &"), (0, "late\n", ""))
+        code, _, err = self.call(self.a, "sleep 1000 &", "--now")
         self.assertEqual(code, 0)
         self.assertIn("killed the background processes", err)
 
@@ -143,6 +156,42 @@ class Interruptions(JobTest):
         self.assertEqual(self.starts()[1][:2], [self.b.port, 2])
         self.finish()
         self.assertEqual(second.wait(), 0)
+
+    def test_sigterm_after_the_command_has_exited_keeps_its_result(self) -> None:
+        self.hand_over_to(self.b, self.a)
+        first = self.invoke(self.a, f"echo $$ >pid; {UNTIL_DONE}; exit 7")
+        self.until_starts(1)
+        goose = self.b.pid()
+        os.kill(goose, signal.SIGSTOP)
+        self.addCleanup(self.until_voters, self.machines, 3)
+        try:
+            self.finish()
+            harness.until("the command is gone", lambda: not processes.exists(self.noted_pid()))
+            first.signal(signal.SIGTERM)
+        finally:
+            os.kill(goose, signal.SIGCONT)
+        self.assertEqual(first.wait(), 7)
+        self.assertEqual(self.record()["exit_code"], 7)
+
+    def test_a_failure_during_a_shutdown_repeats_the_run_but_a_success_does_not(self) -> None:
+        (self.home / "systemctl").write_text("#!/bin/sh\necho stopping; exit 1")
+        (self.home / "systemctl").chmod(0o755)
+        path = f"{self.home}:{os.environ['PATH']}"
+        self.assert_ends(self.invoke(self.a, "exit 3", PATH=path), 3, "is shutting down", "ssh")
+        self.assertEqual(self.invoke(self.b, "", PATH=path).wait(), 0)
+        self.assertEqual((self.record()["state"], self.record()["attempts"]), ("succeeded", 2))
+
+    def test_killing_every_process_that_shows_the_job_kills_its_children(self) -> None:
+        first = self.invoke(self.a, "sleep 1000 & echo $! >pid; wait")
+        child = self.noted_pid()
+        self.addCleanup(self.until_voters, self.machines, 3)
+        self.addCleanup(self.a.start, DUCK_PROMISE="3s")
+        self.a.kill()  # The packaged node cannot see the job's processes either.
+        first.signal(signal.SIGSTOP)
+        for it in processes.children(first.process.pid) + [first.process.pid]:
+            if b"--job" in pathlib.Path(f"/proc/{it}/cmdline").read_bytes():
+                os.kill(it, signal.SIGKILL)
+        harness.until("the job's child is dead", lambda: not processes.alive(child))
 
     def test_a_crash_repeats_the_run(self) -> None:
         first = self.running(self.a)
@@ -198,7 +247,8 @@ class Refusals(JobTest):
         for words, why in (("--job x", "requires --every"), ("--every 1d", "requires --job"),
                            ("--job x --every 1", "with a unit"), ("--job x --every 1s", "minimum"),
                            ("--job X --every 1d", "invalid job name"),
-                           ("--job x --every 1d --name y", "--name"),
+                           ("--job x --every 1d --name x", "must differ"),
+                           ("--now", "requires --job"), ("--job x --every 53w", "maximum"),
                            ("--job x --every 1d --node 192.0.2.1:1", "on this machine")):
             self.assert_refused(harness.call("only", *words.split(), "--", "true"), 2, why)
 
@@ -232,6 +282,10 @@ class Refusals(JobTest):
         nodes[1].start()
         self.until_one_goose(nodes[:2])
         harness.until("the run is missed", lambda: self.record(nodes[1]).get("state") == "missed")
+
+    def test_with_an_external_store_and_no_node(self) -> None:
+        self.assert_ends(self.invoke(self.node(), "", DUCK_ELECTOR="script:/bin/true"),
+                         harness.CONFIGURATION, "jobs need a node")
 
     def test_without_a_node(self) -> None:
         self.assert_ends(self.invoke(self.node(), "", "2s"), harness.TRY_AGAIN, "is not running")

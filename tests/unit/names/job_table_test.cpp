@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
+#include <vector>
+
 /// The edges of the job table that the simulator's single job does not reach.
 namespace duckduckgoose::names {
 namespace {
@@ -78,6 +82,78 @@ TEST_F(Jobs, superseded_attempt_counts_as_a_success_but_does_not_finish_the_run)
   EXPECT_NE(send({.run = run, .token = Token{1}, .exit_code = 0}, Token{2}).why, "");
   EXPECT_EQ(send({.run = run}, Token{2}).verdict, running);
   EXPECT_EQ(table.jobs.front().succeeded, table.clock);
+}
+
+TEST_F(Jobs, repeated_report_of_a_success_changes_nothing) {
+  const std::uint64_t run = send({}).run;
+  ASSERT_EQ(send({.run = run, .token = Token{1}}, Token{1}).verdict, start);
+  ASSERT_EQ(send({.run = run, .token = Token{2}}, Token{2}).verdict, start);
+  for (const Token token : {Token{1}, Token{2}}) {
+    table.advance(1min);
+    static_cast<void>(send({.age = 1min, .run = run, .token = token, .exit_code = 0}));
+    EXPECT_EQ(table.jobs.front().succeeded, table.clock);
+    const std::vector<JobRecord> before = table.jobs;
+    table.advance(2s);
+    static_cast<void>(send({.age = 1min + 2s, .run = run, .token = token, .exit_code = 0}));
+    EXPECT_EQ(table.jobs, before);
+  }
+}
+
+TEST_F(Jobs, one_fast_clock_makes_the_next_run_due_but_forgets_no_job) {
+  const std::uint64_t run = send({}).run;
+  table.advance(std::chrono::days{60});
+  table.limit_lead(std::chrono::days{60});
+  EXPECT_FALSE(table.jobs.front().is_unused(table.clock));
+  EXPECT_EQ(send({.age = 1h}).run, run + 1);
+}
+
+TEST_F(Jobs, one_slow_clock_does_not_turn_the_table_back_before_its_records) {
+  const std::uint64_t run = send({}).run;
+  table.advance(24h);
+  table.limit_lead(std::chrono::days{60});
+  EXPECT_EQ(send({}).run, run + 1);
+}
+
+TEST_F(Jobs, second_invocation_within_the_window_is_early) {
+  const JobResponse first = send({});
+  table.advance(10min);
+  EXPECT_TRUE(send({.after = first.run, .previous = first.clock}).early);
+}
+
+TEST_F(Jobs, regular_schedule_is_never_early_even_across_daylight_saving_time) {
+  struct Schedule {
+    Duration period;
+    std::vector<Duration> gaps;
+  };
+  // Debian's cron runs a job that is due in the skipped hour at the end of that hour.
+  for (const Schedule& it :
+       {Schedule{24h, {24h, 23h, 24h, 25h, 23h + 30min, 23h + 30min, 72h}},
+        Schedule{2h, {2h, 3h, 2h, 1h + 30min, 1h + 30min}}, Schedule{1h, {1h, 1h, 2h}}}) {
+    table = {};
+    std::array<JobResponse, 3> machines{};
+    for (const Duration gap : it.gaps) {
+      table.advance(gap - 30s);
+      std::ranges::rotate(machines, machines.begin() + 1);  // another machine is first
+      for (JobResponse& last : machines) {
+        table.advance(10s);
+        last = send({.period = it.period, .after = last.run, .previous = last.clock});
+        EXPECT_FALSE(last.early);
+      }
+      EXPECT_EQ(machines.front().run, machines.back().run);
+    }
+  }
+}
+
+TEST_F(Jobs, only_one_machine_reports_each_skipped_run) {
+  ASSERT_EQ(send({.run = send({}).run, .token = Token{1}}, Token{1}).verdict, start);
+  for (const std::uint64_t first : {1U, 2U}) {
+    table.advance(24h);
+    EXPECT_FALSE(send({.now = true, .node = NodeId{3}}, Token{1}).quiet);
+    EXPECT_FALSE(send({.node = NodeId{first}}, Token{1}).quiet);
+    const JobResponse other = send({.node = NodeId{3}}, Token{1});
+    EXPECT_TRUE(other.verdict == skipped && other.quiet);
+    EXPECT_FALSE(send({.node = NodeId{first}}, Token{1}).quiet) << "its response might be lost";
+  }
 }
 
 TEST_F(Jobs, next_run_waits_while_the_last_attempt_is_in_doubt) {

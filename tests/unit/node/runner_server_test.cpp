@@ -83,6 +83,27 @@ TEST_F(RunnerServer, accepts_a_job_request_only_for_the_name_in_the_hello) {
   }
 }
 
+TEST(JobRecords, are_not_confirmed_until_a_quorum_has_saved_them) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  ASSERT_EQ(cluster.goose(), "a");
+  cluster.run_for(10s);
+  Caller job{cluster};
+  job.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .records = true}));
+  const auto send = [&](Duration clock) {
+    EXPECT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+    job.heard.clear();
+    job.line->send(
+        wire::encode_line(names::JobRequest{.name = "backup", .period = 1h, .clock = clock}));
+    EXPECT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+    return std::get<names::JobResponse>(wire::decode_node_message(job.heard).value());
+  };
+  const names::JobResponse first = send(Duration{0});
+  ASSERT_EQ(first.verdict, names::JobVerdict::stale);
+  for (const char* const voter : {"b", "c"}) cluster.cut_off(voter, true);
+  EXPECT_EQ(send(first.clock).verdict, names::JobVerdict::unconfirmed);
+}
+
 TEST_F(RunnerServer, end_after_the_hello_if_there_is_no_common_version) {
   Caller newer{cluster};
   newer.greet("mail", {.min = 2, .max = 3});

@@ -97,8 +97,8 @@ TEST(ProtocolPage, shows_every_line_of_a_runner_and_its_node) {
       shown.insert(type_of_frame(line));
     }
   }
-  EXPECT_EQ(shown, (std::set<std::string>{"answer", "ask", "call", "job", "node", "notice",
-                                          "report", "run", "runner"}));
+  EXPECT_EQ(shown, (std::set<std::string>{"answer", "ask", "call", "held", "hold", "job", "node",
+                                          "notice", "report", "run", "runner"}));
 }
 
 TEST(ProtocolPage, names_every_word_that_is_sent) {

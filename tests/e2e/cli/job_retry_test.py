@@ -1,0 +1,144 @@
+"""`only --job`: which machine makes an attempt, what input it gets, and what a terminal shows."""
+
+import contextlib
+import json
+import os
+import pty
+import signal
+import subprocess
+
+from tests.e2e.cli.job_test import ELSEWHERE, UNTIL_DONE, JobTest
+from tests.support import harness
+from tests.support.runner_fixture import Runner
+
+
+class Retries(JobTest):
+    def in_terminal(self, node: harness.Node, script: str = "", every: str = "1h") -> str:
+        """Returns what the invocation has printed."""
+        reader, writer = pty.openpty()
+        self.addCleanup(os.close, reader)
+        subprocess.run([harness.PROGRAM, *self.words_for(node, script, every)], check=False,
+                       env=harness.environment(), stdin=subprocess.DEVNULL, stderr=writer,
+                       timeout=harness.LIMIT)
+        os.close(writer)
+        output = b""
+        with contextlib.suppress(OSError):  # A closed terminal reports EIO.
+            while part := os.read(reader, 4096):
+                output += part
+        return " ".join(output.decode().split())
+
+    def test_now_runs_on_a_machine_that_would_have_joined(self) -> None:
+        self.assertEqual(self.call(self.a, "exit 1")[0], 1)
+        self.assertEqual(self.call(self.b, options="--now"), (0, "", ""))
+        self.assertEqual([it[:2] for it in self.starts()], [[self.a.port, 1], [self.b.port, 1]])
+
+    def test_now_is_refused_on_a_cordoned_machine(self) -> None:
+        self.addCleanup(self.c.command, "uncordon")
+        harness.until("c is cordoned", lambda: self.c.command("cordon")[0] == 0)
+        self.assert_refused(self.call(self.c, options="--now"), harness.CONFIGURATION, "cordoned")
+        self.assertEqual(self.record(), {})
+
+    def test_a_terminal_shows_where_the_run_took_place_and_what_it_waits_for(self) -> None:
+        self.assertIn("on this machine (attempt 1)", self.in_terminal(self.a, "exit 3"))
+        self.assertRegex(self.in_terminal(self.b),
+                         f"began .* ago failed with exit code 3 on {self.a.address}.*--now")
+        self.assertIn("the other machines have a head start", self.in_terminal(self.a))
+
+    def test_a_witness_gives_a_head_start_but_still_runs_the_job(self) -> None:
+        first = self.first()
+        witness = self.joined(first, DUCK_WITNESS="yes")
+        self.until_voters([first, witness, self.joined(first)], 3)
+        self.assertRegex(self.in_terminal(witness), "head start.*on this machine")
+
+    def test_a_period_can_be_in_weeks_and_a_capital_m_gets_a_warning(self) -> None:
+        self.assertIn("minutes, not months", self.in_terminal(self.a, every="1M"))
+        self.assertEqual(self.record()["period_ms"], 60_000)
+        self.assertEqual(self.invoke(self.b, "", "2 Weeks", "--now").wait(), 0)
+        self.assertEqual(self.record()["period_ms"], 14 * 86_400_000)
+
+
+class BesideService(JobTest):
+    """Stopping the service is also the quickest way to interrupt an attempt."""
+
+    def service_on(self, node: harness.Node) -> Runner:
+        runner = Runner(self.folder, node.port)
+        runner.log = self.home / f"service-{len(self.nodes)}.log"
+        self.nodes.append(runner)
+        runner.start_for(f"{self.name}.db", "--", "sleep", "infinity")
+        self.addCleanup(self.stop, runner)
+        harness.until("the service runs", lambda: json.loads(node.command(
+            "status", "--name", f"{self.name}.db", "--json")[1] or "{}").get("state") == "running")
+        return runner
+
+    @staticmethod
+    def stop(service: Runner) -> None:
+        if service.runs():
+            service.signal(signal.SIGTERM)
+            service.wait()
+
+    def beside(self, node: harness.Node, script: str, **more: object) -> Runner:
+        return self.invoke(node, script, options=f"--name {self.name}.db", **more)
+
+    def test_starts_again_where_the_service_comes_up(self) -> None:
+        service = self.service_on(self.b)
+        script = f"echo $DUCK_NAME; {UNTIL_DONE}"
+        spare, active = self.beside(self.a, script), self.beside(self.b, script)
+        self.until_starts(1)
+        self.stop(service)
+        self.service_on(self.a)
+        self.until_starts(2)
+        self.finish()
+        self.assertEqual([it[:2] for it in self.starts()], [[self.b.port, 1], [self.a.port, 2]])
+        self.assertEqual((spare.wait(), spare.words()), (0, f"{self.name}\n"))
+        self.assert_ends(active, ELSEWHERE, "interrupted because service")
+
+    def test_fails_like_any_job_while_the_service_stays(self) -> None:
+        self.service_on(self.b)
+        self.assertEqual(self.beside(self.b, "exit 4").wait(), 4)
+        self.assertEqual(self.record()["attempts"], 1)
+
+    def test_is_missed_if_the_service_runs_nowhere(self) -> None:
+        self.assert_refused(self.call(self.a, options="--now --name db"), harness.TRY_AGAIN,
+                            "service db is not running on this machine")
+        self.assert_ends(self.invoke(self.a, "", "10s", "--name db"), harness.TRY_AGAIN,
+                         "missed this run", "service db")
+
+    def test_second_attempt_gets_the_same_input_or_does_not_start(self) -> None:
+        (self.home / "input").write_text("skipped\ntext\n")
+        file = self.enterContext(open(self.home / "input", "rb", buffering=0))
+        file.readline()
+        service = self.service_on(self.a)
+        script = f"timeout 1 cat >>read; echo >>has-read; {UNTIL_DONE}"
+        closed, idle, used = (self.pipe() for _ in range(3))
+        closed[1].close()
+        invocations = []
+        for number, stdin in enumerate((file, closed[0], idle[0], used[0])):
+            words = self.words_for(self.a, script, options=f"--name {self.name}.db")
+            words[words.index(self.name)] += f"-{number}"
+            it = Runner(self.folder, self.a.port)
+            it.input, it.log = stdin, self.home / f"input-{number}.log"
+            self.nodes.append(it)
+            invocations.append(it.start_as([harness.PROGRAM, *words]))
+        self.until_starts(4)
+        used[1].write(b"late\n")
+        self.until_reads(4)
+        self.stop(service)
+        self.assert_ends(invocations.pop(), harness.TRY_AGAIN, "came from a pipe")
+        self.service_on(self.a)
+        self.until_reads(7)
+        self.finish()
+        self.assertEqual([it.wait() for it in invocations], [0, 0, 0])
+        lines = (self.home / "read").read_text().split()
+        self.assertEqual([it for it in lines if it != "late"], ["text", "text"])
+
+    def pipe(self) -> list:
+        return [self.enterContext(open(it, mode, buffering=0))
+                for it, mode in zip(os.pipe(), ("rb", "wb"))]
+
+    def until_reads(self, count: int) -> None:
+        file = self.home / "has-read"
+        harness.until(f"{count} reads", lambda: file.exists() and len(file.read_text()) == count)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,108 @@
+#include "names/job_invocation.hpp"
+
+#include <gtest/gtest.h>
+
+/// The responses that the simulator's nodes rarely or never give.
+namespace duckduckgoose::names {
+namespace {
+
+using namespace std::chrono_literals;
+using Kind = JobInvocation::Kind;
+
+class Invocation : public ::testing::Test {
+ protected:
+  void begin(Kind kind, Duration period = 24h) {
+    invocation = JobInvocation{"backup", period, 6, now, kind};
+    take(invocation.on_connected(now));
+  }
+  void take(const JobInvocation::Effects& it) {
+    effects = it;
+    if (it.send) request = *it.send;
+  }
+  void respond(JobResponse response) {
+    response.number = request.number;
+    response.clock = 1000h;
+    take(invocation.on_response(now, response));
+  }
+  void wait_for(Duration time) { take(invocation.on_timer(now += time)); }
+  void get_lease() {
+    respond({.verdict = JobVerdict::waiting, .run = 1});
+    take(invocation.on_lease(now, Token{1}));
+  }
+  void run_until_saving() {
+    begin(Kind::scheduled);
+    get_lease();
+    respond({.verdict = JobVerdict::start, .run = 1, .attempt = 1});
+    ASSERT_EQ(effects.permit, Token{1});
+    take(invocation.on_exit(now, 0));
+  }
+
+  Instant now{1h};
+  JobInvocation invocation{"backup", 24h, 6, now};
+  JobInvocation::Effects effects;
+  JobRequest request;  ///< The last one that was sent.
+};
+
+TEST_F(Invocation, gives_the_lease_back_if_the_machine_is_cordoned_before_the_start) {
+  begin(Kind::scheduled);
+  get_lease();
+  EXPECT_FALSE(effects.give_back);
+  respond({.verdict = JobVerdict::waiting, .run = 1});
+  EXPECT_TRUE(effects.give_back);
+}
+
+TEST_F(Invocation, keeps_reporting_its_result_until_it_is_saved) {
+  run_until_saving();
+  respond({.verdict = JobVerdict::unconfirmed});
+  EXPECT_FALSE(effects.outcome);
+  wait_for(1s);
+  ASSERT_TRUE(effects.send);
+  respond({.verdict = JobVerdict::finished, .run = 1});
+  EXPECT_EQ(effects.outcome, JobVerdict::finished);
+}
+
+TEST_F(Invocation, stops_reporting_to_a_goose_that_does_not_support_jobs) {
+  run_until_saving();
+  respond({.verdict = JobVerdict::refused, .why = "too old"});
+  EXPECT_EQ(effects.outcome, JobVerdict::unconfirmed);
+}
+
+TEST_F(Invocation, gives_a_head_start_of_5_s_or_a_quarter_of_the_window) {
+  for (const auto& [period, head_start] : {std::pair<Duration, Duration>{24h, 5s}, {8s, 1s}}) {
+    begin(Kind::scheduled, period);
+    respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
+    EXPECT_FALSE(effects.compete);
+    wait_for(head_start - 1ms);
+    EXPECT_FALSE(effects.compete);
+    EXPECT_EQ(effects.wake_at, now + 1ms);
+    wait_for(1ms);
+    EXPECT_TRUE(effects.compete);
+  }
+}
+
+TEST_F(Invocation, gives_no_head_start_beside_a_service) {
+  begin(Kind::beside);
+  respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
+  EXPECT_TRUE(effects.compete);
+}
+
+TEST_F(Invocation, with_now_replaces_a_run_that_it_has_merely_joined) {
+  begin(Kind::now);
+  const std::uint64_t first = request.invocation;
+  respond({.verdict = JobVerdict::waiting, .run = 1, .attempt = 1});
+  ASSERT_TRUE(effects.send);
+  EXPECT_FALSE(effects.compete);
+  EXPECT_EQ(request.run, 0U);
+  EXPECT_NE(request.invocation, first);
+  respond({.verdict = JobVerdict::waiting, .run = 2});
+  EXPECT_TRUE(effects.compete);
+}
+
+TEST_F(Invocation, with_now_does_not_wait_for_the_whole_window) {
+  begin(Kind::now);
+  wait_for(JobInvocation::wait_for_now);
+  EXPECT_EQ(effects.outcome, JobVerdict::unconfirmed);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::names
