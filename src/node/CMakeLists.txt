@@ -6,7 +6,7 @@ function(read_page_part variable file)
 endfunction()
 read_page_part(PAGE_STYLE page.css)
 foreach(file text.js services.js verdict.js top.js timeline.js machines.js service_lanes.js
-    changes.js watch.js)
+    jobs.js changes.js watch.js)
   read_page_part(PAGE_SCRIPT ${file})
 endforeach()
 configure_file(http/page/page.html page.html @ONLY)

@@ -11,15 +11,15 @@ EVERY = 1  # second, as a real node
 
 class FakePageNode:
     """`page` is the text of the page, and `headers` are those of its answer. `status`, `history`,
-    `members` and `names` are what the node answers to GET requests for these paths. With a `prefix`
-    it stands behind a web server, which shows it below that path. `wants_login`: that server sends
-    each reader to its own page first.
+    `members`, `names` and `jobs` are what the node answers to GET requests for these paths. With a
+    `prefix` it stands behind a web server, which shows it below that path. `wants_login`: that
+    server sends each reader to its own page first.
     """
 
     def __init__(self, page, headers, port=0):
         self.page, self.headers = page, headers
         self.status, self.history, self.members = {}, {"tenures": []}, None
-        self.names = {"names": []}
+        self.names, self.jobs = {"names": []}, {"jobs": []}
         self.asked = []     # The paths of all requests.
         self.readers = []   # A queue for each reader of /events.
         self.has_room = True  # For one more reader.
@@ -55,7 +55,7 @@ class FakePageNode:
         is_inside = f"{path}/".startswith(f"{self.prefix}/")
         path = path.removeprefix(self.prefix) or "/" if is_inside else ""
         bodies = {"/status": self.status, "/history": self.history, "/members": self.members,
-                  "/names": self.names}
+                  "/names": self.names, "/jobs": self.jobs}
         if "?names" not in request.path:
             bodies["/history"] = {key: it for key, it in self.history.items() if key != "names"}
         if path == "/":

@@ -72,6 +72,7 @@ function accept(answer) {
   isPastNew ||= Boolean(next.goose) && next.since_ms < 10 * second && before.cause !== next.cause;
   if (isPastNew) readHistory();
   followServices();
+  followJobs();
   if (next.voters + next.observers > next.members.length) {
     if (before?.sequence !== next.sequence || members.length === 0) readMembers();
   } else {
@@ -146,6 +147,7 @@ function draw() {
   drawFindings(all);
   drawRanges(view, $(all.length > 0 ? "services-title" : "machines-title"));
   drawServices(all, serviceSpans, view);
+  drawJobs(hasGoose);
   drawMachines(state, members, came, spans, view);
   drawChanges([...serviceSpans, ...spans]);
   drawCommands(state, all);
