@@ -126,6 +126,17 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
   return request;
 }
 
+/// The goose refuses a timeout that is too long for jobs only if one has been invoked during its
+/// tenure, so the records of earlier runs have to be checked separately.
+void warn_of_stopped_jobs(TargetNode asked) {
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  const auto jobs = ask_jobs(asked);
+  if (!jobs || jobs->empty()) return;
+  print_error("warning: these jobs cannot run with an election timeout (promise) above " +
+              wire::to_text(names::promise_max_with_names) + ": " +
+              joined(*jobs, [](const wire::JobStatus& it) { return it.name; }));
+}
+
 }  // namespace
 
 Expected<int> show_change(const ParsedCommand& call, const TargetNode& asked,
@@ -179,7 +190,10 @@ Expected<int> run_set(const ParsedCommand& call) {
   if (!asked) return std::unexpected(asked.error());
   const auto request = settings_asked_for(call.arguments.front(), call.arguments.back());
   if (!request) return std::unexpected(request.error());
-  return ask_change(call, *asked, "POST", "/settings", wire::to_json(*request));
+  auto result = ask_change(call, *asked, "POST", "/settings", wire::to_json(*request));
+  const bool stops_jobs = span_of(request->promise_ms.value_or(0)) > names::promise_max_with_names;
+  if (stops_jobs && !call.values.has_flag(Opt::quiet)) warn_of_stopped_jobs(*asked);
+  return result;
 }
 
 }  // namespace duckduckgoose::cli
