@@ -149,6 +149,8 @@ std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& wo
 }
 
 CliError with_other_spelling(TargetNode asked, const std::string& name, CliError why) {
+  // The node might not know that the name is a job's, because only voters keep the records.
+  why.message = why_not_a_service(asked, name).value_or(why.message);
   const auto found = name_like(std::move(asked), name);
   if (!found || found->name == name) return why;
   if (name != wire::to_lower(name)) why.exit_code = exit_code::usage;
@@ -247,6 +249,21 @@ std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
                {result, trouble_with(it).empty() ? Style::plain : Style::red}});
   }
   return table.lines(paint);
+}
+
+std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs) {
+  return std::string{json.substr(0, json.rfind('}'))} + "," +
+         wire::job_json(wire::JobList{std::move(jobs)}).substr(1);
+}
+
+std::optional<std::string> why_not_a_service(TargetNode asked, const std::string& name) {
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  const auto jobs = ask_jobs(asked);
+  if (!jobs || std::ranges::count(*jobs, name, &wire::JobStatus::name) == 0) return std::nullopt;
+  // A service can take over the name of a job that still has a record.
+  if (const auto service = name_like(asked, name); service && service->name == name) return {};
+  return name + " is a scheduled job, not a service. To see its latest run, use `duckduckgoose " +
+         "status`.";
 }
 
 std::string trouble_with(const wire::JobStatus& job) {

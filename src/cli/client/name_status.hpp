@@ -35,7 +35,7 @@ namespace duckduckgoose::cli {
 
 /// Improves `why`, an error saying that there is no service `name`, by suggesting a service whose
 /// name differs only in case. If such a service exists and `name` has uppercase letters, the exit
-/// code becomes 2.
+/// code becomes 2. If `name` is a job, the error says so instead.
 [[nodiscard]] CliError with_other_spelling(TargetNode asked, const std::string& name, CliError why);
 
 /// The table of services that `status` prints. Empty: the cluster has none.
@@ -56,6 +56,11 @@ namespace duckduckgoose::cli {
 [[nodiscard]] Expected<std::vector<wire::JobStatus>> ask_jobs(const TargetNode& asked);
 [[nodiscard]] std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
                                                   const Colorizer& paint);
+/// Adds the key `jobs` to the JSON object `json`.
+[[nodiscard]] std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs);
+/// Explains that `name` is a job and not a service. None: it is not a job, or the request failed.
+[[nodiscard]] std::optional<std::string> why_not_a_service(TargetNode asked,
+                                                           const std::string& name);
 /// What went wrong with the job's latest run, as a clause. Empty: nothing.
 [[nodiscard]] std::string trouble_with(const wire::JobStatus& job);
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/client/client.hpp"
+#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/config/node_files.hpp"
 #include "cli/doctor/merged_history.hpp"
@@ -113,6 +114,13 @@ Expected<std::optional<Token>> token_of(const TargetNode& asked, const std::stri
   return answer && answer->status.goose ? answer->status.token : std::nullopt;
 }
 
+/// Describes a name that no machine holds as a service. Without a goose, a name that has no history
+/// might be a job's.
+std::string no_holder_text(const TargetNode& asked, const std::string& name, bool is_unknown) {
+  if (is_unknown) return "there is no goose, and no history of a service named " + name;
+  return why_not_a_service(asked, name).value_or(name + " is down");
+}
+
 /// Describes the time since the last tenure, which has no row of its own. `why` is empty if
 /// unknown.
 std::string no_goose_text(const std::vector<wire::PastTenure>& tenures, const std::string& why,
@@ -205,6 +213,7 @@ Expected<int> run_history(const ParsedCommand& call) {
   auto tenures = merged(seen, present);
   const wire::WallTime now = wall_now();
   const std::string no_goose = no_goose_text(tenures, status.cause, now, answer.has_value());
+  const bool is_unknown = !status.goose && tenures.empty();
   const auto keep_recent = [&](auto& periods) {
     std::erase_if(periods,
                   [&](const auto& it) { return *since && it.until && *it.until < now - **since; });
@@ -222,7 +231,8 @@ Expected<int> run_history(const ParsedCommand& call) {
   // Programs that parse the table expect one line per tenure.
   const std::size_t columns = is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
   if (!present) {
-    const std::string text = *name ? **name + " is down" : paint(Style::red, no_goose);
+    const std::string text =
+        *name ? no_holder_text(*asked, **name, is_unknown) : paint(Style::red, no_goose);
     for (const std::string& line : folded(text, columns, 2)) print_line(line);
   }
   if (present || !tenures.empty()) {

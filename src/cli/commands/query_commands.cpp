@@ -86,6 +86,13 @@ void print_names(TargetNode asked, const Colorizer& paint) {
   if (const auto jobs = ask_jobs(asked)) print_lines(jobs_lines(*jobs, paint));
 }
 
+/// The node's status with the cluster's jobs added, unless the goose cannot list them.
+std::string json_with_jobs(TargetNode asked, const std::string& status) {
+  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  const auto jobs = ask_jobs(asked);
+  return jobs ? with_jobs(status, *jobs) : status;
+}
+
 /// Only the goose detects that another machine also has a --vip address, so a duck's status alone
 /// is not enough.
 void note_trouble_of_goose(const Values& values, const TargetNode& asked,
@@ -123,7 +130,7 @@ Expected<int> run_status(const ParsedCommand& call) {
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
   if (!is_quiet && call.values.has_flag(Opt::json)) {
-    print_body(answer->body);
+    print_body(status.goose && !*name ? json_with_jobs(*asked, answer->body) : answer->body);
   } else if (!is_quiet && *name) {
     const auto all = ask_names(*asked).value_or(std::vector<wire::SharedName>{});
     const auto known = std::ranges::find(all, **name, &wire::SharedName::name);

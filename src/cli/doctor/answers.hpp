@@ -67,7 +67,8 @@ struct Answers {
   std::vector<wire::PastTenure> tenures{};  ///< The merged history of all nodes.
   /// The cluster's services. Empty: there are none, or there is no goose.
   std::vector<wire::SharedName> names{};
-  std::vector<wire::JobStatus> jobs{};  ///< The latest run of each scheduled job.
+  /// The latest run of each scheduled job. None: the goose could not list them.
+  std::optional<std::vector<wire::JobStatus>> jobs{};
   /// The node that supplied the member list. 0: no node responded.
   NodeId asked{};
   /// The port of the node that systemd starts on this machine. None: its unit is not installed.

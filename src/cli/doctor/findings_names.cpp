@@ -131,9 +131,10 @@ void note_disabled_services(const Answers& answers, Findings& found) {
 
 void note_jobs(const Answers& answers, Findings& found) {
   const auto goose = goose_in(answers);
-  for (const wire::JobStatus& it : answers.jobs) {
+  if (!goose || !answers.jobs) return;
+  for (const wire::JobStatus& it : *answers.jobs) {
     const std::string trouble = trouble_with(it);
-    if (!goose || trouble.empty()) continue;
+    if (trouble.empty()) continue;
     found.add(it.state == names::RunState::failed ? "job_failed" : "job_missed", goose->name,
               "reports that " + trouble, {});
   }

@@ -271,8 +271,9 @@ Expected<Answers> collect_answers(const ParsedCommand& call) {
     const auto seed = std::ranges::find(answers.nodes, answers.asked, &NodeAnswer::id);
     if (seed != answers.nodes.end()) {
       answers.names = names_known_to(*seed, call.values);
-      if (const auto asked = target_at(call.values, dial_address_of(*seed), discovery_timeout))
-        answers.jobs = ask_jobs(*asked).value_or(std::vector<wire::JobStatus>{});
+      if (const auto asked = target_at(call.values, dial_address_of(*seed), discovery_timeout)) {
+        if (auto jobs = ask_jobs(*asked)) answers.jobs = *std::move(jobs);
+      }
     }
     add_cordoned_runners(answers);
     add_names_not_taken(call, answers);

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
 #include "os/exit_code.hpp"
@@ -232,7 +233,8 @@ std::string status_all_json(const Answers& answers, const std::vector<wire::Find
                             .error = it.silence ? std::optional{it.error} : std::nullopt,
                             .status = it.status ? it.body : std::string{}});
   }
-  return wire::to_json(survey);
+  const std::string json = wire::to_json(survey);
+  return answers.jobs ? with_jobs(json, *answers.jobs) : json;
 }
 
 int exit_code_of(const Answers& answers, const std::vector<wire::Finding>& findings) {

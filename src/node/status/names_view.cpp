@@ -271,7 +271,7 @@ std::vector<wire::SharedName> names_here(const StatusInputs& facts, const std::s
   for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
     // The command can keep running until the last grant expires.
     const auto here = status_here(facts, name, now);
-    if (!here && entry.runners.empty()) continue;
+    if ((!here && entry.runners.empty()) || facts.name_exchange.is_job_here(name)) continue;
     wire::SharedName& shown = names.emplace_back(name);
     shown.cause = cause;
     shown.runners = 1;

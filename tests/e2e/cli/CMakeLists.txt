@@ -1,7 +1,8 @@
 # Tests with real processes. Each has a folder and ports of its own. The sanitizers make the start of
 # a process slow, so only a few of these tests are quick.
 set(quick completion demo founding help main_job members only unit unit_group)
-set(long cordon death hooks job kubernetes membership probes recover run states takeover)
+set(long cordon death hooks job job_idioms job_status kubernetes membership probes recover run
+  states takeover)
 set(timed keeper left_behind survey)
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 list(FILTER scripts EXCLUDE REGEX "/(endless_loop|names|service|slow_save|slow_sweep)_test")  # see below
