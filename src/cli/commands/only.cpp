@@ -16,6 +16,7 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/client/client.hpp"
+#include "cli/client/name_status.hpp"
 #include "cli/config/job.hpp"
 #include "cli/config/node_files.hpp"
 #include "net/address.hpp"
@@ -60,7 +61,8 @@ class Hold {
     };
     const auto first = ask_status(asked_, name_);
     if (!first && !name_.empty() && first.error().exit_code == exit_code::no) {
-      return not_run("no machine is running " + name_ + " or waiting to run it");
+      return not_run(why_not_a_service(asked_, name_)
+                         .value_or("no machine is running " + name_ + " or waiting to run it"));
     }
     if (!first) return std::unexpected(first.error());
     status_ = first->status;

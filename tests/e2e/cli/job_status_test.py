@@ -15,6 +15,8 @@ class Status(JobTest):
                 result, out, err = node.command(*words, "--name", self.name)
                 self.assertEqual(result, code)
                 self.assertIn(f"{self.name} is a scheduled job", out + err)
+        self.assert_refused(harness.call("only", "--name", self.name, "--node", node.address, "--",
+                                         "true"), harness.TRY_AGAIN, "is a scheduled job")
         self.assertEqual(self.ask(node, "/names")["names"], [])
         self.assertEqual(node.command("spread")[1], "there are no services\n")
         survey = json.loads(node.command("status", "--all", "--json")[1])
