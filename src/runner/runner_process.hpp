@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -43,6 +44,11 @@ class RunnerProcess {
   }
 
  private:
+  /// How long a runner waits for its node, or for its first successful readiness check, before it
+  /// warns. A short wait for both is normal at boot, as is a short wait for the node whenever it
+  /// restarts.
+  static constexpr Duration warning_delay = std::chrono::seconds{10};
+
   [[nodiscard]] std::unique_ptr<RunnerLeaseSource> make_lease_source();
   void on_work(const keeper::FromKeeper& message);
   void lock_directory();
