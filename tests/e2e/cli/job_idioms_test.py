@@ -1,0 +1,223 @@
+"""A script behaves under `only --job` as it does under `flock -n`, from cron and in a terminal."""
+
+import concurrent.futures
+import contextlib
+import dataclasses
+import fcntl
+import os
+import pathlib
+import re
+import select
+import shlex
+import shutil
+import subprocess
+import termios
+import time
+import unittest
+from collections.abc import Callable, Iterator
+
+from tests.e2e.cli.job_idioms import (CRON, DIFFERENCES, IDIOMS, STATUS_LINES, Difference, Idiom,
+                                      Until)
+from tests.support import harness, processes
+
+MANUAL = pathlib.Path(__file__).parents[3] / "docs/jobs.md"
+PARALLEL = 6
+# Status lines, the echo of Ctrl-C and Ctrl-Z, and the shell's reports about its jobs.
+NOT_FROM_THE_SCRIPT = re.compile(r"duckduckgoose: .*\n|\^[CZ]|\[1\].*\n|^Terminated\n", re.M)
+
+
+@dataclasses.dataclass
+class Result:
+    """Everything that a user can observe."""
+
+    output: str
+    codes: list[int]  # One for each command line.
+    files: dict[str, str]
+    modes: dict[str, int]
+    terminal: list | None  # The settings that the next command would find.
+
+
+class Invocation:
+    """One start of an idiom, with its own home directory and its own session."""
+
+    def __init__(self, home: pathlib.Path, idiom: Idiom, guard: list[str]) -> None:
+        self.home, self.work, self.idiom = home, home / "work", idiom
+        self.work.mkdir(parents=True)
+        (home / "lock").touch()
+        self.programs = {self.work / "job": f"{idiom.shebang}{idiom.script}\n",
+                         home / "guard": f'#!/bin/sh\nexec {shlex.join(guard)} "$@"\n'}
+        for path, text in self.programs.items():
+            path.write_text(text)
+            path.chmod(0o755)
+        self.environment = {"HOME": str(home), "PATH": f"{home}:/usr/bin:/bin", "SHELL": "/bin/sh"}
+        self.environment |= {k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}
+        self.reader, self.output, self.has_ended = -1, "", False
+
+    @contextlib.contextmanager
+    def session(self, words: list[str], stdin: int, out: int) -> Iterator[subprocess.Popen]:
+        """Starts a session, and kills what is left of it if the idiom does not finish."""
+        def members() -> list[int]:
+            return [pid for pid in processes.everyone()
+                    if processes.stat(pid)[3:4] == [str(shell.pid)] and processes.exists(pid)]
+        shell = subprocess.Popen(["setsid", *words], cwd=self.work, env=self.environment,
+                                 stdin=stdin, stdout=out, stderr=out)
+        for it in {stdin, out}:
+            os.close(it)
+        try:
+            yield shell
+        except BaseException:
+            processes.kill_all(members)
+            raise
+        finally:
+            shell.wait(harness.LIMIT)
+            os.close(self.reader)
+
+    def read_until(self, what: object, check: Callable[[], object]) -> None:
+        deadline = time.monotonic() + harness.LIMIT
+        while not check():
+            if time.monotonic() > deadline:
+                raise AssertionError(f"timed out waiting for {what!r}: {self.output[-2000:]!r}")
+            if select.select([] if self.has_ended else [self.reader], [], [], 0.03)[0]:
+                data = b""
+                with contextlib.suppress(OSError):  # A terminal reports its end as EIO.
+                    data = os.read(self.reader, 1 << 16)
+                self.has_ended = not data
+                self.output += data.decode("latin-1").replace("\r", "")
+
+    def is_unlocked(self) -> bool:
+        """flock leaves background processes running, but they inherit its lock."""
+        with open(self.home / "lock", "rb") as lock, contextlib.suppress(BlockingIOError):
+            fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            return True
+        return False
+
+    def result(self, output: str, codes: list[int], terminal: list | None = None) -> Result:
+        paths = {str(it.relative_to(self.work)): it for it in self.work.rglob("*")
+                 if it not in self.programs}
+        files = {k: it.read_bytes().decode("latin-1") for k, it in paths.items() if it.is_file()}
+        return Result(output.replace(str(self.home), "~"), codes, files,
+                      {k: it.lstat().st_mode for k, it in paths.items()}, terminal)
+
+    def from_cron(self) -> Result:
+        stdin, unused = os.pipe()
+        os.close(unused)
+        self.reader, out = os.pipe()
+        with self.session(["sh", "-c", self.idiom.line], stdin, out) as shell:
+            self.read_until("the end", lambda: self.has_ended and shell.poll() is not None)
+            self.read_until("the background processes", self.is_unlocked)
+        code = shell.returncode
+        return self.result(self.output, [code if code >= 0 else 128 - code])
+
+    def numbers_in(self, name: str) -> list[int]:
+        path = self.home / name
+        return list(map(int, path.read_text().split())) if path.exists() else []
+
+    def is_stopped(self) -> bool:
+        return any(processes.stands_still(pid) and processes.stands_still(os.getpgid(pid))
+                   for pid in self.numbers_in("pid"))
+
+    def until_prompts(self, count: int) -> None:
+        self.read_until(Until.SHELL, lambda: len(self.numbers_in("codes")) >= count)
+
+    def converse(self) -> None:
+        """Types the line and the dialogue, and waits for the shell's last prompt."""
+        prompts = 1
+        self.until_prompts(prompts)
+        os.write(self.reader, f"{self.idiom.line}\n".encode())
+        self.read_until("the echo", lambda: f"{self.idiom.line}\n" in self.output)
+        self.output = self.output.partition(f"{self.idiom.line}\n")[2]
+        start = 0
+        for cue, keys in self.idiom.dialogue:
+            if cue is Until.SHELL:
+                prompts += 1
+                self.until_prompts(prompts)
+            elif cue is Until.NO_ECHO:
+                self.read_until(cue, lambda: not termios.tcgetattr(self.reader)[3] & termios.ECHO)
+            elif cue is Until.STOPPED:
+                self.read_until(cue, self.is_stopped)
+            else:
+                self.read_until(cue, lambda: cue in self.output[start:])
+            start = len(self.output)
+            os.write(self.reader, keys.encode())
+        self.until_prompts(prompts + 1)
+
+    def from_terminal(self) -> Result:
+        self.reader, theirs = os.openpty()
+        # The prompt goes to a file, because it would race with the output of background processes.
+        self.environment |= {"TERM": "dumb", "PS1": "", "PS2": "",
+                             "PROMPT_COMMAND": "echo $? >>~/codes"}
+        bash = ["--ctty", "bash", "--norc", "--noediting", "-i"]
+        with self.session(bash, theirs, theirs):
+            self.converse()
+            self.read_until("the background processes", self.is_unlocked)
+            settings = termios.tcgetattr(self.reader)[:4]
+            os.write(self.reader, b"\x04")
+            self.read_until("the end", lambda: self.has_ended)
+        lines = NOT_FROM_THE_SCRIPT.sub("", self.output.removesuffix("exit\n")).split("\n")
+        # The shell adds a newline after Ctrl-C.
+        output = "".join(f"{it}\n" for it in lines if it)
+        return self.result(output, self.numbers_in("codes")[1:], settings)
+
+    def start(self, place: str) -> Result:
+        return self.from_cron() if place == CRON else self.from_terminal()
+
+
+class Idioms(harness.ClusterTest):
+    maxDiff = 4000
+
+    def invocations(self, node: harness.Node, job: str, name: str) -> list[Invocation]:
+        """The idiom under flock and under `only`."""
+        idiom, home = IDIOMS[name], pathlib.Path(self.folder, job).resolve()
+        flock = ["flock", "-n", str(home / "flock/lock")]
+        only = [harness.PROGRAM, "only", "--job", job, "--every", "1h",
+                "--node", node.address, "--"]
+        self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{job}", ignore_errors=True)
+        dialogue = DIFFERENCES[name].dialogue if name in DIFFERENCES else None
+        changed = dataclasses.replace(idiom, dialogue=dialogue or idiom.dialogue)
+        return [Invocation(home / "flock", idiom, flock), Invocation(home / "only", changed, only)]
+
+    def assert_differs(self, flock: Result, only: Result, difference: Difference) -> None:
+        self.assertNotEqual(only, flock, "the difference no longer exists")
+        expected = dataclasses.replace(flock, codes=difference.codes or flock.codes)
+        if difference.output is not None:
+            self.assertRegex(only.output, rf"\A{difference.output}\Z")
+            expected.output = only.output
+        if difference.files is not None:
+            expected.files = difference.files
+            expected.modes = {it: flock.modes.get(it) for it in difference.files}
+        self.assertEqual(vars(only), vars(expected))
+
+    def test_behave_as_under_flock(self) -> None:
+        node = self.first()
+        cases = [(name, place) for name, idiom in IDIOMS.items() for place in idiom.places]
+        self.assertLessEqual(len(cases), 128, "a cluster has at most 128 jobs")
+        # All scripts are written first. A file cannot be executed while another thread's child
+        # still has it open for writing.
+        pairs = [self.invocations(node, f"idiom-{node.port}-{number}", name)
+                 for number, (name, _) in enumerate(cases)]
+        pool = concurrent.futures.ThreadPoolExecutor(PARALLEL)
+        self.addCleanup(pool.shutdown, cancel_futures=True)
+        runs = [[pool.submit(it.start, place) for it in pair]
+                for pair, (_, place) in zip(pairs, cases)]
+        for (name, place), (under_flock, under_only) in zip(cases, runs):
+            with self.subTest(name, place=place):
+                flock = under_flock.result()
+                self.assertIn(IDIOMS[name].shows, flock.output, "the idiom fails under flock")
+                only = under_only.result()
+                if name in DIFFERENCES:
+                    self.assert_differs(flock, only, DIFFERENCES[name])
+                else:
+                    self.assertEqual(vars(only), vars(flock))
+
+
+class Manual(unittest.TestCase):
+    def test_lists_every_difference(self) -> None:
+        self.assertLessEqual(DIFFERENCES.keys(), IDIOMS.keys())
+        section = MANUAL.read_text().partition("# Differences from plain cron\n")[2]
+        text = " ".join(section.partition("\n## ")[0].split())
+        phrases = {STATUS_LINES, *(it.phrase for it in DIFFERENCES.values())}
+        self.assertEqual([it for it in sorted(phrases) if it not in text], [])
+
+
+if __name__ == "__main__":
+    harness.main()
