@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <csignal>
 #include <utility>
 
@@ -11,6 +12,17 @@ namespace duckduckgoose::os {
 ControllingTerminal::ControllingTerminal()
     : terminal_{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)} {
   for (const int it : {SIGTTIN, SIGTTOU}) std::signal(it, SIG_IGN);
+  tcgetattr(terminal_.get(), &settings_);
+}
+
+ControllingTerminal::~ControllingTerminal() {
+  if (is_abandoned()) tcsetpgrp(terminal_.get(), getpgrp());
+}
+
+/// True if the terminal still belongs to a process group that no longer exists.
+bool ControllingTerminal::is_abandoned() const {
+  const pid_t foreground = tcgetpgrp(terminal_.get());
+  return foreground > 1 && kill(-foreground, 0) != 0 && errno == ESRCH;
 }
 
 /// The signal that stopped the child proves nothing, because su(1) and runuser(1) stop themselves
@@ -20,17 +32,22 @@ void ControllingTerminal::on_child_stopped(pid_t child) {
 }
 
 /// A program that is killed at a password prompt leaves the echo turned off.
-void ControllingTerminal::on_child_exited(pid_t child, bool was_killed) {
+void ControllingTerminal::on_child_exited(pid_t child, int signal) {
+  const bool had_terminal = tcgetpgrp(terminal_.get()) == child;
   if (child == waiting_) waiting_ = 0;
-  if (child == borrower_) take_back(was_killed);
+  // If the child had the terminal, Ctrl-C has not reached the rest of this process's group.
+  if (signal == SIGINT && !interrupt_target_) interrupt_target_ = had_terminal ? 0 : getpid();
+  if (!had_terminal) return;
+  tcsetpgrp(terminal_.get(), getpgrp());
+  if (signal != 0) tcsetattr(terminal_.get(), TCSANOW, &settings_);
 }
 
 bool ControllingTerminal::lend() {
   if (waiting_ == 0) return false;
   const pid_t foreground = tcgetpgrp(terminal_.get());
-  if (foreground == getpgrp()) {
+  if (foreground == getpgrp() || is_abandoned()) {
     tcgetattr(terminal_.get(), &settings_);
-    tcsetpgrp(terminal_.get(), borrower_ = waiting_);
+    tcsetpgrp(terminal_.get(), waiting_);
   } else if (foreground > 0 && foreground != waiting_) {
     return true;
   }
@@ -38,14 +55,14 @@ bool ControllingTerminal::lend() {
   return false;
 }
 
-void ControllingTerminal::take_back(bool restores_settings) {
-  const pid_t borrower = std::exchange(borrower_, 0);
-  if (borrower == 0) return;
-  const pid_t foreground = tcgetpgrp(terminal_.get());
-  const bool has_shell_taken_it = foreground != borrower && kill(-foreground, 0) == 0;
-  if (foreground <= 0 || has_shell_taken_it) return;
-  tcsetpgrp(terminal_.get(), getpgrp());
-  if (restores_settings) tcsetattr(terminal_.get(), TCSANOW, &settings_);
+/// A caller that has redirected both streams is not interactive, and expects an exit code.
+void ControllingTerminal::pass_on_interrupt() const {
+  if (!interrupt_target_ || (isatty(STDIN_FILENO) == 0 && isatty(STDERR_FILENO) == 0)) return;
+  sigset_t interrupt;
+  sigemptyset(&interrupt);
+  sigaddset(&interrupt, SIGINT);
+  kill(*interrupt_target_, SIGINT);
+  pthread_sigmask(SIG_UNBLOCK, &interrupt, nullptr);
 }
 
 }  // namespace duckduckgoose::os

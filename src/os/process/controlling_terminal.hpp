@@ -3,35 +3,42 @@
 #include <sys/types.h>
 #include <termios.h>
 
+#include <optional>
+
 #include "os/descriptor.hpp"
 
 namespace duckduckgoose::os {
 
 /// Lends this process's terminal to a child in another process group. The kernel stops such a child
 /// when it uses the terminal, for example to ask for a password. Until that happens the terminal
-/// stays with this process's group, which might include a calling script or a pager. Source:
-/// credentials(7).
+/// stays with this process's group if that might include a calling script or a pager (see
+/// Program::takes_terminal). Source: credentials(7).
 class ControllingTerminal {
  public:
   /// Makes this process ignore SIGTTIN and SIGTTOU, which would stop it while the terminal is lent.
   ControllingTerminal();
-  ~ControllingTerminal() { take_back(true); }
+  ~ControllingTerminal();
   ControllingTerminal(const ControllingTerminal&) = delete;
   ControllingTerminal& operator=(const ControllingTerminal&) = delete;
 
   [[nodiscard]] bool exists() const { return terminal_.is_open(); }
   void on_child_stopped(pid_t child);
-  void on_child_exited(pid_t child, bool was_killed);
+  /// `signal` has killed the child. 0: the child has exited by itself.
+  void on_child_exited(pid_t child, int signal);
   /// Lends the terminal to a stopped child, and resumes that child. Returns true if the child is
   /// still waiting because this process is in the background, in which case call this again soon.
   bool lend();
+  /// If Ctrl-C has killed a child, kills this process with SIGINT too. A shell would otherwise
+  /// continue its loop or script.
+  void pass_on_interrupt() const;
 
  private:
-  void take_back(bool restores_settings);
+  [[nodiscard]] bool is_abandoned() const;
 
   Descriptor terminal_;
-  pid_t waiting_ = 0;   ///< The stopped process group. 0: none.
-  pid_t borrower_ = 0;  ///< The process group that has the terminal. 0: it is not lent.
+  pid_t waiting_ = 0;  ///< The stopped process group. 0: none.
+  /// The argument for kill(2) in pass_on_interrupt(). None: no child has died of SIGINT.
+  std::optional<pid_t> interrupt_target_;
   termios settings_{};  ///< The terminal's settings before it was lent.
 };
 

@@ -30,6 +30,8 @@ struct Program {
   bool keeps_descriptors = true;
   /// The program shares the standard input of this process. False: its input is empty.
   bool keeps_input = false;
+  /// The program becomes the terminal's foreground job, if no other program needs the terminal.
+  bool takes_terminal = false;
   KillMode kill_mode = KillMode::group;
   /// The descriptor that receives standard output and standard error. -1: both are inherited.
   int output = -1;

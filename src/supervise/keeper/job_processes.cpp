@@ -31,6 +31,7 @@ std::expected<void, std::string> JobProcesses::start(ProgramKind part) {
       {.words = argv_of(part),
        .environment = os::environment_with(environment_),
        .keeps_input = job_.is_foreground,
+       .takes_terminal = job_.is_foreground,
        .kill_mode = part == ProgramKind::command ? job_.kill_mode : os::KillMode::group,
        .output = is_captured ? job_.health_output->write_end() : -1});
   if (!started) return std::unexpected{started.error()};
@@ -78,7 +79,7 @@ bool JobProcesses::pass_on(int number) const {
   const pid_t command = process(ProgramKind::command);
   if (number == SIGTERM) return false;
   if (command == 0) return number != SIGINT && number != SIGHUP && number != SIGQUIT;
-  number == SIGINT ? os::Containment::signal(command, number) : signal(number);
+  number == SIGINT || number == SIGQUIT ? os::Containment::signal(command, number) : signal(number);
   // A stopped process would never act on Ctrl-C.
   if (number == SIGINT) os::Containment::signal(command, SIGCONT);
   return true;

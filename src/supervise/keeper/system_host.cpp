@@ -68,6 +68,10 @@ class SystemHost final : public Host {
     if (!terminal_.emplace().exists()) terminal_.reset();
   }
 
+  void pass_on_interrupt() const {
+    if (terminal_) terminal_->pass_on_interrupt();
+  }
+
   /// Blocks until an event arrives, or until the time last passed to wake_at().
   void wait() {
     set_clock();
@@ -128,7 +132,8 @@ class SystemHost final : public Host {
         if (terminal_ && how.si_pid != node_) terminal_->on_child_stopped(how.si_pid);
         continue;
       }
-      if (terminal_) terminal_->on_child_exited(how.si_pid, how.si_code != CLD_EXITED);
+      if (terminal_)
+        terminal_->on_child_exited(how.si_pid, how.si_code == CLD_EXITED ? 0 : how.si_status);
       if (how.si_code == CLD_EXITED) return Death{how.si_pid, how.si_status, std::nullopt};
       return Death{how.si_pid, exit_code::signalled + how.si_status, how.si_status};
     }
@@ -243,7 +248,9 @@ int keep(std::optional<os::Job> job, Log& log, const BeNode& be_node, const Igno
     system.wait();
     keeper.run_once();
   }
-  return keeper.end();
+  const int exit_code = keeper.end();
+  if (exit_code == exit_code::signalled + SIGINT) system.pass_on_interrupt();
+  return exit_code;
 }
 
 }  // namespace duckduckgoose::keeper

@@ -97,7 +97,7 @@ IDIOMS = {
         "for pid in ${all[*]}; do wait $pid; echo code $?; done", "code 3"),
     "stop a progress reporter": Idiom(
         "sleep 1000 & kill $!; wait $! 2>/dev/null; echo code $?", "code 143", shebang=POSIX),
-    "xargs -P": Idiom("seq 6 | xargs -P3 -I{} sh -c 'echo {} >part{}'; cat part*", "5\n6"),
+    "xargs -P": Idiom("seq 6 | xargs -P 3 -I{} sh -c 'echo {} >part{}'; cat part*", "5\n6"),
     "timeout": Idiom("timeout 0.2 sleep 1000; echo code $?", "code 124"),
     "flock inside": Idiom(
         "exec 9>lock; flock -n 9 && echo locked; flock -n lock true || echo busy", "locked\nbusy"),
@@ -157,6 +157,8 @@ IDIOMS = {
         "exec openssl passwd -6 -salt salt", "$6$salt$", (Until.NO_ECHO, "secret\n")),
     "prompt in a pipeline": interactive(ASK, "dumping sales", ("database?", "sales\n"),
                                         line="guard ./job | cat"),
+    "prompt with a time limit": interactive(ASK, "dumping sales", ("database?", "sales\n"),
+                                            line="guard timeout --foreground 1h ./job"),
     "pager": interactive(
         "echo page; until [ -e go ]; do sleep 0.05; done", "got q", ("page", "q\n"),
         line="guard ./job | { head -1; read -r key </dev/tty; echo got $key; touch go; }"),
@@ -188,14 +190,16 @@ DIFFERENCES = {
     "start a daemon": Difference(
         "are killed", output="started\nduckduckgoose: .*background processes.*\n",
         files={"go": ""}),
+    "ignored SIGPIPE": Difference("SIGPIPE", output="y\n141 0\n"),
     "our variables": Difference(
-        "`DUCK_",
-        output="DUCK_ATTEMPT DUCK_CAUSE DUCK_CLUSTER DUCK_ID DUCK_NAME DUCK_TOKEN end\n"),
+        "`DUCK_", output="DUCK_ATTEMPT DUCK_CAUSE DUCK_CLUSTER DUCK_ID DUCK_NAME DUCK_RUN_ID "
+                         "DUCK_TOKEN end\n"),
     "Ctrl-Z": Difference("Ctrl-Z", output="Which database.\nsales\ndumping sales\n", codes=[0],
                          dialogue=(("database?", CTRL_Z), ("^Z", "sales\n"))),
     "Ctrl-Z after a prompt": Difference(
         "Ctrl-Z", codes=[0],
-        output="Which database.\nstock\ndumping stock\nWhich database.\nsales\ndumping sales\n",
+        output="Which database.\nstock\ndumping stock\n"
+               "Which database.\nsales\ndumping sales\n",
         dialogue=(("database?", "stock\n"), ("database?", CTRL_Z), ("^Z", "sales\n"))),
 }
 # The test ignores the lines that `only` itself prints in a terminal.

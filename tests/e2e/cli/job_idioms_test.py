@@ -12,6 +12,7 @@ import shlex
 import shutil
 import subprocess
 import termios
+import threading
 import time
 import unittest
 from collections.abc import Callable, Iterator
@@ -22,6 +23,7 @@ from tests.support import harness, processes
 
 MANUAL = pathlib.Path(__file__).parents[3] / "docs/jobs.md"
 PARALLEL = 6
+CANCELLED = threading.Event()
 # Status lines, the echo of Ctrl-C and Ctrl-Z, and the shell's reports about its jobs.
 NOT_FROM_THE_SCRIPT = re.compile(r"duckduckgoose: .*\n|\^[CZ]|\[1\].*\n|^Terminated\n", re.M)
 
@@ -40,7 +42,7 @@ class Result:
 class Invocation:
     """One start of an idiom, with its own home directory and its own session."""
 
-    def __init__(self, home: pathlib.Path, idiom: Idiom, guard: list[str]) -> None:
+    def __init__(self, home: pathlib.Path, idiom: Idiom, guard: list[str], runtime: str) -> None:
         self.home, self.work, self.idiom = home, home / "work", idiom
         self.work.mkdir(parents=True)
         (home / "lock").touch()
@@ -49,7 +51,8 @@ class Invocation:
         for path, text in self.programs.items():
             path.write_text(text)
             path.chmod(0o755)
-        self.environment = {"HOME": str(home), "PATH": f"{home}:/usr/bin:/bin", "SHELL": "/bin/sh"}
+        self.environment = {"HOME": str(home), "PATH": f"{home}:/usr/bin:/bin", "SHELL": "/bin/sh",
+                            "XDG_RUNTIME_DIR": runtime}  # for the socket of a user's node
         self.environment |= {k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}
         self.reader, self.output, self.has_ended = -1, "", False
 
@@ -75,7 +78,7 @@ class Invocation:
     def read_until(self, what: object, check: Callable[[], object]) -> None:
         deadline = time.monotonic() + harness.LIMIT
         while not check():
-            if time.monotonic() > deadline:
+            if time.monotonic() > deadline or CANCELLED.is_set():
                 raise AssertionError(f"timed out waiting for {what!r}: {self.output[-2000:]!r}")
             if select.select([] if self.has_ended else [self.reader], [], [], 0.03)[0]:
                 data = b""
@@ -113,8 +116,8 @@ class Invocation:
         return list(map(int, path.read_text().split())) if path.exists() else []
 
     def is_stopped(self) -> bool:
-        return any(processes.stands_still(pid) and processes.stands_still(os.getpgid(pid))
-                   for pid in self.numbers_in("pid"))
+        found = map(processes.stat, self.numbers_in("pid"))
+        return any(it[:1] == ["T"] and processes.stands_still(it[2]) for it in found)
 
     def until_prompts(self, count: int) -> None:
         self.read_until(Until.SHELL, lambda: len(self.numbers_in("codes")) >= count)
@@ -174,7 +177,8 @@ class Idioms(harness.ClusterTest):
         self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{job}", ignore_errors=True)
         dialogue = DIFFERENCES[name].dialogue if name in DIFFERENCES else None
         changed = dataclasses.replace(idiom, dialogue=dialogue or idiom.dialogue)
-        return [Invocation(home / "flock", idiom, flock), Invocation(home / "only", changed, only)]
+        return [Invocation(home / "flock", idiom, flock, self.folder),
+                Invocation(home / "only", changed, only, self.folder)]
 
     def assert_differs(self, flock: Result, only: Result, difference: Difference) -> None:
         self.assertNotEqual(only, flock, "the difference no longer exists")
@@ -188,7 +192,7 @@ class Idioms(harness.ClusterTest):
         self.assertEqual(vars(only), vars(expected))
 
     def test_behave_as_under_flock(self) -> None:
-        node = self.first()
+        node = self.first(XDG_RUNTIME_DIR=self.folder)
         cases = [(name, place) for name, idiom in IDIOMS.items() for place in idiom.places]
         self.assertLessEqual(len(cases), 128, "a cluster has at most 128 jobs")
         # All scripts are written first. A file cannot be executed while another thread's child
@@ -197,13 +201,16 @@ class Idioms(harness.ClusterTest):
                  for number, (name, _) in enumerate(cases)]
         pool = concurrent.futures.ThreadPoolExecutor(PARALLEL)
         self.addCleanup(pool.shutdown, cancel_futures=True)
+        self.addCleanup(CANCELLED.set)
         runs = [[pool.submit(it.start, place) for it in pair]
                 for pair, (_, place) in zip(pairs, cases)]
+        # A subtest would swallow the exception with which SIGTERM ends this test.
+        concurrent.futures.wait([it for pair in runs for it in pair], 6 * harness.LIMIT)
         for (name, place), (under_flock, under_only) in zip(cases, runs):
             with self.subTest(name, place=place):
-                flock = under_flock.result()
+                flock = under_flock.result(0)
                 self.assertIn(IDIOMS[name].shows, flock.output, "the idiom fails under flock")
-                only = under_only.result()
+                only = under_only.result(0)
                 if name in DIFFERENCES:
                     self.assert_differs(flock, only, DIFFERENCES[name])
                 else:
