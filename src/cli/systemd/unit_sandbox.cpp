@@ -44,7 +44,7 @@ std::string obstacle_to(const UnitProperties& unit, const std::string& path,
                      ? ""
                      : fmt::format("{0}= {1} {2}; add {3}={2} to the unit", key,
                                    source == target ? "write-protects" : "hides", path,
-                                   path == "/usr" ? "BindReadOnlyPaths" : "BindPaths");
+                                   path.starts_with("/usr") ? "BindReadOnlyPaths" : "BindPaths");
     }
   }
   return obstacle;
@@ -64,10 +64,14 @@ std::string refusal(const UnitProperties& unit, const std::string& obstacle) {
 std::string why_sandbox_blocks_guard(const UnitProperties& unit, const std::string& program) {
   const bool has_copy = unit.contains("RootDirectory") &&
                         access((value_of(unit, "RootDirectory") + program).c_str(), X_OK) == 0;
-  // The program's libraries are needed too.
-  const std::string needed = program.starts_with("/usr/") ? "/usr" : program;
-  std::string obstacle =
-      has_copy || obstacle_to(unit, program).empty() ? "" : obstacle_to(unit, needed);
+  // If all of /usr is hidden, the fix must also bring back the program's libraries.
+  std::string obstacle = obstacle_to(unit, "/usr");
+  if (obstacle.empty()) {
+    obstacle = obstacle_to(unit, program);
+    if (obstacle.empty()) obstacle = obstacle_to(unit, "/usr/lib");
+  } else if (has_copy || obstacle_to(unit, program).empty()) {
+    obstacle.clear();
+  }
   const bool can_ask_node = obstacle_to(unit, "/proc").empty() &&
                             value_of(unit, "PrivateNetwork") != "yes" &&
                             !unit.contains("NetworkNamespacePath");

@@ -35,6 +35,8 @@ TEST(UnitSandbox, is_refused_with_the_setting_and_the_fix) {
       {{{"RootDirectory", "/jail"}, {"BindPaths", "/usr:/usr"}}, "RootDirectory= hides /run/"},
       {{{"TemporaryFileSystem", "/:ro"}},
        "TemporaryFileSystem= hides /usr; add BindReadOnlyPaths=/usr "},
+      {{{"TemporaryFileSystem", "/usr/lib"}}, "TemporaryFileSystem= hides /usr/lib;"},
+      {{{"BindPaths", "/jail/bin:/usr/bin"}}, "add BindReadOnlyPaths=/usr/bin/duckduckgoose "},
       {{{"MountImages", "-/tools.img:/usr:root:ro"}}, "MountImages= hides /usr"},
       {{{"BindPaths", "/srv/run:/run"}, {"PrivateNetwork", "yes"}}, "BindPaths= hides /run/"},
       {{{"BindReadOnlyPaths", "/run:/run"}, {"Type", "oneshot"}},
