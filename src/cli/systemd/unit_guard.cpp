@@ -24,6 +24,7 @@
 #include "cli/systemd/unit.hpp"
 #include "cli/systemd/unit_record.hpp"
 #include "os/descriptor.hpp"
+#include "os/process/cgroup.hpp"
 #include "os/process/program.hpp"
 #include "os/run_directory.hpp"
 #include "os/runner_unit.hpp"
@@ -63,10 +64,10 @@ std::optional<bool> may_start(const std::string& name) {
   return answer == runner::StartAnswer::yes;
 }
 
-/// The ID of the unit that this process runs in, if the runner for `name` manages it.
-std::optional<std::string> own_unit_in(const std::string& name) {
+/// The unit that this process runs in, if the runner for `name` manages it.
+std::optional<Unit> own_unit_in(const std::string& name) {
   for (const Unit& it : recorded_units(name)) {
-    if (is_own_unit(it.name)) return it.name;
+    if (is_own_unit(it.name)) return it;
   }
   return std::nullopt;
 }
@@ -127,10 +128,18 @@ int check_start(const std::string& name) {
     const auto marker = OneshotMarker::of_own_unit(service);
     const auto answer = may_start(service);
     if (answer == true) {
+      const auto own = own_unit_in(service);
+      if (own && os::Cgroup::at(own->group).lacks_this_process()) {
+        print_error(
+            "this unit cannot start because its Slice= has changed, so its runner could not kill "
+            "it; restart duckduckgoose@" +
+            service);
+        return refuse_in(ask_about_own_unit(1), true);
+      }
       // Without the record, a start that fails halfway would not block the next machine.
       if (marker && !marker->write(WorkRecord::started))
         return refuse_in(ask_about_own_unit(1), true);
-      if (const auto id = own_unit_in(service)) TurnLog{service}.add(TurnLog::permitted, *id);
+      if (own) TurnLog{service}.add(TurnLog::permitted, own->name);
       return exit_code::success;
     }
     might_have_work = might_have_work || (marker && marker->read() != WorkRecord::stopped);

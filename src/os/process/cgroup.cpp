@@ -155,6 +155,11 @@ std::vector<pid_t> Cgroup::processes() const {
   return found;
 }
 
+bool Cgroup::lacks_this_process() const {
+  const std::string mounted = mount_point();
+  return !mounted.empty() && !(mounted + path_of("self") + "/").starts_with(path_ + "/");
+}
+
 void Cgroup::kill() const { static_cast<void>(write_to(path_ + "/cgroup.kill", "1")); }
 
 /// systemd can stall while starting a unit, and resume after the service has moved to another

@@ -45,6 +45,8 @@ class Cgroup {
   [[nodiscard]] bool enter() const;
   /// The group's processes that are visible to us.
   [[nodiscard]] std::vector<pid_t> processes() const;
+  /// True if the calling process is known to be neither in the group nor in one of its subgroups.
+  [[nodiscard]] bool lacks_this_process() const;
   /// Sends SIGKILL to all processes in the group.
   void kill() const;
   /// True if the group has no live processes.

@@ -126,6 +126,14 @@ class LostGuard(UnitRunnerTest):
         self.assertEqual(self.jobs()[-1], "start --no-block web.service")
 
 
+class ChangedSlice(UnitRunnerTest):
+    def test_keeps_the_unit_from_starting_where_the_runner_cannot_kill_it(self) -> None:
+        self.runs(self.goose)
+        self.until_state("running")
+        self.assertEqual(ask_guard(self.home, "web.service"), 0)
+        self.assertNotEqual(ask_guard(self.home, "web.service", parent="heavy"), 0)
+
+
 class WorkingDirectory(UnitRunnerTest):
     def runner_without_access(self, setting: str) -> Runner:
         """Like root on an NFS share with root_squash, this runner cannot override permissions."""

@@ -33,9 +33,9 @@ CLEANS_UP = {"SubState": "stop-post", "ControlPID": 7, "ExecStopPost": "{ code=(
 START_AGAIN = "start --job-mode=ignore-dependencies --no-block web.service"
 
 
-def ask_guard(home: pathlib.Path, unit: str, name: str = "web") -> int:
+def ask_guard(home: pathlib.Path, unit: str, name: str = "web", parent: str = "system") -> int:
     """Runs the guard of a service as if systemd had started it in the control group of `unit`."""
-    (home / "own-group").write_text(f"0::/system.slice/{unit}\n")
+    (home / "own-group").write_text(f"0::/{parent}.slice/{unit}\n")
     words = [name if it == "web" else it for it in GUARD]
     return subprocess.run(
         ["unshare", "--mount", "--net", "sh", "-ec", 'mount --bind "$0" /proc/$$/cgroup; exec "$@"',
