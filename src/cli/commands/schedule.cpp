@@ -41,7 +41,7 @@ Expected<Duration> period_of_job(const Values& values) {
                           [&unit](const char* it) { return wire::is_same_name(unit, it); });
   const auto parsed =
       wire::parse_duration(is_weeks && !number.empty() ? number + "d" : value->text);
-  if (!parsed) return bad_value(*value, parsed.error().reason);
+  if (!parsed) return bad_value(*value, parsed.error().reason + "; for a weekly job, write 1w");
   const Duration period = *parsed * (is_weeks ? 7 : 1);
   if (period < names::period_min || period > wire::duration_max) {
     return refuse_value(*value, "the minimum is " + wire::to_text(names::period_min) +

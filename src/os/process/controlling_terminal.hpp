@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 #include <termios.h>
+#include <unistd.h>
 
 #include <optional>
 
@@ -22,14 +23,15 @@ class ControllingTerminal {
   ControllingTerminal& operator=(const ControllingTerminal&) = delete;
 
   [[nodiscard]] bool exists() const { return terminal_.is_open(); }
+  void on_interrupt() { interrupt_target_ = interrupt_target_.value_or(getpid()); }
   void on_child_stopped(pid_t child);
   /// `signal` has killed the child. 0: the child has exited by itself.
   void on_child_exited(pid_t child, int signal);
   /// Lends the terminal to a stopped child, and resumes that child. Returns true if the child is
   /// still waiting because this process is in the background, in which case call this again soon.
   bool lend();
-  /// If Ctrl-C has killed a child, kills this process with SIGINT too. A shell would otherwise
-  /// continue its loop or script.
+  /// If Ctrl-C has reached this process or killed a child, kills this process with SIGINT too. A
+  /// shell would otherwise continue its loop or script.
   void pass_on_interrupt() const;
 
  private:
@@ -37,7 +39,7 @@ class ControllingTerminal {
 
   Descriptor terminal_;
   pid_t waiting_ = 0;  ///< The stopped process group. 0: none.
-  /// The argument for kill(2) in pass_on_interrupt(). None: no child has died of SIGINT.
+  /// The argument for kill(2) in pass_on_interrupt(). None: there was no interrupt.
   std::optional<pid_t> interrupt_target_;
   termios settings_{};  ///< The terminal's settings before it was lent.
 };

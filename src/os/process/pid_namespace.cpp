@@ -56,11 +56,11 @@ Forked fork_into_namespace() {
 }
 
 /// The init process's main loop. It forwards signals, reaps zombies, and exits with the program.
-[[noreturn]] void be_first(pid_t program, KillMode kill_mode, const sigset_t& awaited,
+[[noreturn]] void be_first(pid_t program, const Program& settings, const sigset_t& awaited,
                            const std::function<void()>& left_others) {
   closefrom(STDERR_FILENO + 1);  // or readers of inherited pipes would never see EOF
   prctl(PR_SET_NAME, "ddg-init");
-  const bool ends_group = kill_mode == KillMode::group;
+  const bool ends_group = settings.kill_mode == KillMode::group;
   bool is_stopping = false;
   std::optional<int> exit_code;
   // When the init process exits, the kernel kills everything else in the namespace. So if the whole
@@ -77,8 +77,13 @@ Forked fork_into_namespace() {
       continue;
     }
     int status = 0;
-    for (pid_t dead = 0; (dead = waitpid(-1, &status, WNOHANG)) > 0;) {
-      if (dead == program) exit_code = exit_code_of(status);
+    const int options = WNOHANG | (settings.takes_terminal ? WUNTRACED : 0);
+    for (pid_t child = 0; (child = waitpid(-1, &status, options)) > 0;) {
+      if (WIFSTOPPED(status)) {
+        kill(-program, SIGCONT);  // Ctrl-Z must not suspend it.
+      } else if (child == program) {
+        exit_code = exit_code_of(status);
+      }
     }
   }
   const bool has_others = std::ranges::any_of(children_of(getpid()), is_alive);
@@ -125,7 +130,7 @@ std::expected<pid_t, std::string> start_in_pid_namespace(
   if (inner == 0) become(program, mask);
   if (inner < 0) _exit(exit_code::not_executable);
   setpgid(inner, inner);
-  be_first(inner, program.kill_mode, awaited, [&] { left_others(forked.outer_id); });
+  be_first(inner, program, awaited, [&] { left_others(forked.outer_id); });
 }
 
 }  // namespace duckduckgoose::os

@@ -322,23 +322,25 @@ std::optional<std::string> why_not_run(const Program& program) {
          "single quotes around arguments such as URLs";
 }
 
-/// If our parent leads the foreground group, a shell has started it as a job of its own. Only a
+Descriptor open_terminal() { return Descriptor{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)}; }
+
+}  // namespace
+
+/// If this process leads the foreground group, a shell has started it as a job of its own. Only a
 /// pipe can then lead to another program that needs the terminal, such as a pager.
-void take_terminal() {
+bool has_terminal_to_itself() {
   const auto is_pipe = [](int descriptor) {
     struct stat file{};
     return fstat(descriptor, &file) == 0 && S_ISFIFO(file.st_mode);
   };
-  const Descriptor terminal{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)};
-  if (tcgetpgrp(terminal.get()) == getppid() && !is_pipe(STDOUT_FILENO) && !is_pipe(STDERR_FILENO))
-    tcsetpgrp(terminal.get(), getpid());
+  return tcgetpgrp(open_terminal().get()) == getpid() && !is_pipe(STDOUT_FILENO) &&
+         !is_pipe(STDERR_FILENO);
 }
-
-}  // namespace
 
 void become(const Program& program, const sigset_t& mask) {
   setpgid(0, 0);
-  if (program.takes_terminal) take_terminal();  // while SIGTTOU is still ignored
+  // This has to happen while SIGTTOU is still ignored.
+  if (program.takes_terminal) tcsetpgrp(open_terminal().get(), getpid());
   restore_signals(mask);
   const int nothing = program.keeps_input ? -1 : open("/dev/null", O_RDONLY);
   if (nothing > STDIN_FILENO) {

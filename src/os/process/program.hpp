@@ -30,7 +30,7 @@ struct Program {
   bool keeps_descriptors = true;
   /// The program shares the standard input of this process. False: its input is empty.
   bool keeps_input = false;
-  /// The program becomes the terminal's foreground job, if no other program needs the terminal.
+  /// The program becomes the terminal's foreground job.
   bool takes_terminal = false;
   KillMode kill_mode = KillMode::group;
   /// The descriptor that receives standard output and standard error. -1: both are inherited.
@@ -85,6 +85,9 @@ void set_variable(std::vector<std::string>& entries, const std::string& name,
 /// must stay ignored. For example, nohup(1) ignores SIGHUP, and a shell ignores SIGINT for
 /// background jobs.
 void add_unless_ignored(int signal, sigset_t& set);
+
+/// True if this process is in the foreground of a terminal that no other program needs.
+[[nodiscard]] bool has_terminal_to_itself();
 
 /// Executes `program` in the calling process, which must be freshly forked. The program gets its
 /// own process group, default signal handlers, and the signal mask `mask`. If exec fails, prints

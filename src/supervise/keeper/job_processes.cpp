@@ -4,11 +4,32 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstddef>
 #include <utility>
+#include <vector>
 
+#include "os/process/processes.hpp"
 #include "os/process/program.hpp"
 
 namespace duckduckgoose::keeper {
+namespace {
+
+/// Signals the command's group, and the descendants that have left it, as timeout(1) does. A
+/// stopped process would never act on the signal, so they are all resumed too.
+void interrupt(pid_t command, int number) {
+  constexpr std::size_t processes_max = 1024;
+  std::vector tree{command};
+  for (std::size_t i = 0; i < std::min(tree.size(), processes_max); ++i) {
+    for (const pid_t child : os::children_of(tree[i])) tree.push_back(child);
+  }
+  std::erase_if(tree, [command](pid_t it) { return getpgid(it) == command; });
+  for (const int signal : {number, SIGCONT}) {
+    os::Containment::signal(command, signal);
+    for (const pid_t it : tree) kill(it, signal);
+  }
+}
+
+}  // namespace
 
 std::vector<std::string> JobProcesses::argv_of(ProgramKind part) const {
   switch (part) {
@@ -31,7 +52,7 @@ std::expected<void, std::string> JobProcesses::start(ProgramKind part) {
       {.words = argv_of(part),
        .environment = os::environment_with(environment_),
        .keeps_input = job_.is_foreground,
-       .takes_terminal = job_.is_foreground,
+       .takes_terminal = job_.is_foreground && os::has_terminal_to_itself(),
        .kill_mode = part == ProgramKind::command ? job_.kill_mode : os::KillMode::group,
        .output = is_captured ? job_.health_output->write_end() : -1});
   if (!started) return std::unexpected{started.error()};
@@ -79,9 +100,7 @@ bool JobProcesses::pass_on(int number) const {
   const pid_t command = process(ProgramKind::command);
   if (number == SIGTERM) return false;
   if (command == 0) return number != SIGINT && number != SIGHUP && number != SIGQUIT;
-  number == SIGINT || number == SIGQUIT ? os::Containment::signal(command, number) : signal(number);
-  // A stopped process would never act on Ctrl-C.
-  if (number == SIGINT) os::Containment::signal(command, SIGCONT);
+  number == SIGINT || number == SIGQUIT ? interrupt(command, number) : signal(number);
   return true;
 }
 

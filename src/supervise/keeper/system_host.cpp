@@ -101,6 +101,7 @@ class SystemHost final : public Host {
         has_dead_child_ = true;
         continue;
       }
+      if (number == SIGINT && terminal_) terminal_->on_interrupt();
       const bool is_ignored =
           ignore_ && std::ranges::find(os::for_services, number) != os::for_services.end();
       if (!is_ignored) return number;
@@ -249,7 +250,7 @@ int keep(std::optional<os::Job> job, Log& log, const BeNode& be_node, const Igno
     keeper.run_once();
   }
   const int exit_code = keeper.end();
-  if (exit_code == exit_code::signalled + SIGINT) system.pass_on_interrupt();
+  if (exit_code > exit_code::signalled) system.pass_on_interrupt();
   return exit_code;
 }
 

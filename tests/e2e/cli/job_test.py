@@ -214,6 +214,12 @@ class Interruptions(JobTest):
         self.assertEqual((first.wait(), second.wait()), (128 + signal.SIGINT, ELSEWHERE))
         self.assertEqual(len(self.starts()), 1)
 
+    def test_sigint_also_reaches_a_command_in_another_process_group(self) -> None:
+        first = self.invoke(self.a, "timeout 1h sh -c 'echo $$ >pid; exec sleep 1000'; exit 0")
+        self.noted_pid()
+        first.signal(signal.SIGINT)
+        self.assertEqual((first.wait(), first.words()), (128 + signal.SIGINT, ""))
+
     def test_a_handover_and_a_restart_of_the_node_do_not_interrupt(self) -> None:
         self.hand_over_to(self.a, self.b)
         first = self.running(self.a)
