@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <csignal>
 #include <utility>
 
 #include "os/exit_code.hpp"
@@ -99,9 +100,12 @@ void ScheduledJob::follow_lease() {
 
 void ScheduledJob::finish(int exit_code) {
   exit_code_ = exit_code;
-  if (exit_code == 0) return perform(invocation_.on_exit(net::Loop::now(), 0));
+  if (exit_code == 0 || exit_code == exit_code::signalled + SIGINT)
+    return perform(invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
   failed_at_ = net::Loop::now();
-  if (hold_) hold_->ask();
+  if (hold_)
+    schedule_.inform("the job has failed; checking whether service " + schedule_.service +
+                     " has stopped");
   judge_failure();
 }
 
@@ -109,8 +113,10 @@ void ScheduledJob::finish(int exit_code) {
 /// have caused it (J5).
 void ScheduledJob::judge_failure() {
   const int exit_code = exit_code_.value_or(0);
+  const Instant noticed_by =
+      failed_at_.value_or(Instant{}) + (is_stop_requested_ ? Duration{0} : schedule_.service_lag);
   const bool awaits_node =
-      hold_ && hold_->has_begun() && !hold_->has_response_since(failed_at_.value_or(Instant{}));
+      hold_ && hold_->has_kept_running() && !hold_->has_response_since(noticed_by);
   const auto is_shutting_down = awaits_node ? std::nullopt : schedule_.is_shutting_down();
   if (!is_shutting_down) {
     failure_timer_ =
@@ -121,7 +127,7 @@ void ScheduledJob::judge_failure() {
   if (*is_shutting_down)
     return end(
         {exit_code, interruption_message(settings_.name, "because this machine is shutting down")});
-  if (!hold_ || (hold_->has_begun() && hold_->is_running())) {
+  if (!hold_ || hold_->has_kept_running()) {
     perform(invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
   } else if (is_stop_requested_) {
     end({exit_code, interruption_message(settings_.name, "by SIGTERM")});
@@ -141,7 +147,7 @@ bool ScheduledJob::abandon() {
 
 void ScheduledJob::on_interrupted() {
   const std::string message = interruption_message(
-      settings_.name, hold_ && !hold_->is_running()
+      settings_.name, hold_ && hold_->was_down()
                           ? "because service " + schedule_.service + " stopped on this machine"
                           : "because this machine lost its lease");
   if (schedule_.rewind_input()) return schedule_.warn(message + "; waiting for the next attempt");

@@ -31,6 +31,7 @@ void ServiceHold::follow_lease() {
   node_.hurry(job_token_.has_value());
   expiry_timer_.cancel();
   if (!job_token_) return;
+  was_down_ = false;
   expire_at(net::Loop::now() + lease_.promise());
   ask();
 }
@@ -49,6 +50,7 @@ void ServiceHold::on_response(const names::HoldResponse& response) {
       response.token && response.token == service_token_.value_or(*response.token);
   answered_ = sent_;
   is_running_ = is_same_turn && response.running;
+  was_down_ = was_down_ || (has_begun() && !is_running_);
   const Duration interval =
       job_token_ ? lease_.promise() / renewals_per_promise : service_poll_interval;
   ask_timer_ = loop_.timer_at(now + interval, [this] { ask(); });

@@ -27,6 +27,10 @@ class ServiceHold {
   [[nodiscard]] bool has_begun() const { return service_token_.has_value(); }
   /// True if the last response said that the service is running here, in the same turn as before.
   [[nodiscard]] bool is_running() const { return is_running_; }
+  /// True if the service has been running in every response since the hold began.
+  [[nodiscard]] bool has_kept_running() const { return has_begun() && !was_down_; }
+  /// True if the service has stopped or left during the latest hold.
+  [[nodiscard]] bool was_down() const { return was_down_; }
   [[nodiscard]] bool has_response_since(Instant time) const { return answered_ >= time; }
 
  private:
@@ -42,6 +46,7 @@ class ServiceHold {
   std::optional<Token> service_token_;  ///< The turn that is held. None: no hold has begun.
   Instant until_;                       ///< When the hold expires.
   bool is_running_ = false;
+  bool was_down_ = false;
   net::Timer ask_timer_;
   net::Timer expiry_timer_;
 };

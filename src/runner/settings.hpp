@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -63,8 +64,10 @@ struct Schedule {
   std::function<void(const std::string& message)> warn{};
   /// Tells the user at a terminal what the invocation is doing.
   std::function<void(const std::string& message)> inform = [](const std::string&) {};
-  bool is_now = false;       ///< --now.
-  std::string service{};     ///< --name. Empty: the job can run on any machine.
+  bool is_now = false;    ///< --now.
+  std::string service{};  ///< --name. Empty: the job can run on any machine.
+  /// How late the service's runner might notice that the service has stopped.
+  Duration service_lag = std::chrono::seconds{2};
   bool expects_node = true;  ///< False if this machine is set up for an external store.
   /// Prepares standard input for another attempt. False: the input has been used up.
   std::function<bool()> rewind_input = [] { return true; };

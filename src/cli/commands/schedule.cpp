@@ -15,6 +15,7 @@
 #include "cli/systemd/systemd.hpp"
 #include "names/job_table.hpp"
 #include "os/process/standard_input.hpp"
+#include "os/run_directory.hpp"
 #include "os/text_file.hpp"
 #include "store/fresh.hpp"
 #include "wire/duration.hpp"
@@ -88,7 +89,7 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
   }
   const auto invocation = store::random_bits();
   if (!invocation) return refuse(exit_code::system, invocation.error().message);
-  return runner::Schedule{
+  runner::Schedule schedule{
       .period = *period,
       .invocation = *invocation & wire::integer_max,
       .exit_code_elsewhere = exit_code_elsewhere,
@@ -102,6 +103,9 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
           [response = std::make_shared<std::future<bool>>()] {
             return is_systemd_stopping(*response);
           }};
+  if (*service && os::RunDirectory{**service}.has(os::RunDirectory::groups))
+    schedule.service_lag += unit_poll_interval;
+  return schedule;
 }
 
 }  // namespace duckduckgoose::cli

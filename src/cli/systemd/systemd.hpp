@@ -15,6 +15,8 @@
 /// Talks to systemd through systemctl(1). Each call blocks until it completes or times out.
 namespace duckduckgoose::cli {
 
+/// How often an active unit is polled. Only polling detects a stop while no process has exited.
+inline constexpr Duration unit_poll_interval = std::chrono::seconds{10};
 /// The minimum and maximum poll intervals while a unit is starting or stopping.
 inline constexpr Duration unit_backoff_min = std::chrono::milliseconds{10};
 inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};

@@ -28,7 +28,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration unit_poll_interval = 10s;
 /// Stopping a oneshot unit does not make any process exit, so only polling systemd can detect it.
 constexpr Duration oneshot_poll_interval = 2s;
 

@@ -49,7 +49,7 @@ class JobProcesses {
   void signal(int number) const;
   [[nodiscard]] bool is_foreground() const { return job_.is_foreground; }
   /// Forwards a signal to a foreground command. Returns false if the signal should stop the runner
-  /// instead. Like a terminal, this sends SIGINT and SIGQUIT to the whole process group.
+  /// instead. SIGINT and SIGQUIT go to all of the command's processes.
   [[nodiscard]] bool pass_on(int number) const;
 
   /// Records that a child has exited, and returns which program it was. None: it was not one of the

@@ -8,7 +8,7 @@ import signal
 import subprocess
 
 from tests.e2e.cli.job_test import ELSEWHERE, UNTIL_DONE, JobTest
-from tests.support import harness
+from tests.support import harness, processes
 from tests.support.runner_fixture import Runner
 
 
@@ -96,6 +96,13 @@ class BesideService(JobTest):
         self.service_on(self.b)
         self.assertEqual(self.beside(self.b, "exit 4").wait(), 4)
         self.assertEqual(self.record()["attempts"], 1)
+
+    def test_starts_again_if_the_service_turns_out_to_have_crashed(self) -> None:
+        service = self.service_on(self.b)
+        job = self.beside(self.b, "echo $$ >pid; [ $DUCK_ATTEMPT = 2 ]")
+        harness.until("the attempt has failed", lambda: not processes.exists(self.noted_pid()))
+        processes.kill(processes.child_named(service.process.pid, "sleep"))
+        self.assert_ends(job, 0, "interrupted because service")
 
     def test_is_missed_if_the_service_runs_nowhere(self) -> None:
         self.assert_refused(self.call(self.a, options="--now --name db"), harness.TRY_AGAIN,
