@@ -155,6 +155,11 @@ void JobChecker::drill_now(std::size_t a, std::size_t b) {
   expect(exit_code_of(invoke(a, true)) == exit_code::try_again && is_running(), drill_invariant,
          "--now must fail immediately while a run is in progress");
   expect(exit_code_of(retry) == 0, drill_invariant, "the run of --now must finish");
+  runs_for_ = short_run;
+  cluster_.run_for(period);
+  static_cast<void>(exit_code_of(invoke(b, true)));
+  expect_run(a, true, "a scheduled invocation just after --now");
+  expect_run(b, false, "the same scheduled run on the machine that used --now");
 }
 
 void JobChecker::drill_leftovers(std::size_t a, std::size_t b) {

@@ -18,7 +18,7 @@ bool might_run(const JobRecord& record, const JobLease& lease) {
 }
 
 bool is_after_window(const JobRecord& record, const JobRequest& request, Duration began) {
-  return began > record.invoked + window_of(request.period);
+  return began > record.scheduled.value_or(record.invoked) + window_of(request.period);
 }
 
 /// Whether the request is for a later run than the record's (J1, J2).
@@ -139,6 +139,8 @@ JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
                .run = request.run != 0 ? request.run : record->run + 1,
                .invocation = request.invocation,
                .invoked = began,
+               .scheduled = request.now ? std::optional{record->scheduled.value_or(record->invoked)}
+                                        : std::nullopt,
                .succeeded = record->succeeded};
   }
   response.verdict = advance_run(*record, request, lease, clock);

@@ -105,8 +105,10 @@ struct JobRecord {
   std::string name{};
   Duration period{0};
   std::uint64_t run = 0;  ///< Increases with each run, even if the job is forgotten in between.
-  std::uint64_t invocation = 0;       ///< The invocation that created the run.
-  Duration invoked{0};                ///< When the run's first invocation began.
+  std::uint64_t invocation = 0;  ///< The invocation that created the run.
+  Duration invoked{0};           ///< When the run's first invocation began.
+  /// Set if --now has started the run: when the last scheduled run's window began (J11).
+  std::optional<Duration> scheduled{};
   std::optional<Duration> skipped{};  ///< When a later run was last skipped because of this one.
   NodeId skipped_on{};                ///< The machine that was the first to skip that run.
   std::uint8_t attempts = 0;

@@ -11,8 +11,8 @@ namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(RunState, waiting, running, succeeded, failed, interrupted, missed)
 BOOST_DESCRIBE_STRUCT(JobRecord, (),
-                      (name, period, run, invocation, invoked, skipped, skipped_on, attempts, token,
-                       node, address, started, exit_code, lasted, succeeded))
+                      (name, period, run, invocation, invoked, scheduled, skipped, skipped_on,
+                       attempts, token, node, address, started, exit_code, lasted, succeeded))
 BOOST_DESCRIBE_STRUCT(JobTable, (), (stamp, clock, jobs))
 
 std::optional<std::string> flaw_in(const JobRequest& request) {

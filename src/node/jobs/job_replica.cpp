@@ -94,13 +94,16 @@ void JobReplica::add_previous(names::JobRequest& request) {
   request.previous = last->began;
 }
 
+/// An invocation with --now must not make the next scheduled one look like a retry (J11).
 void JobReplica::note_joined(const names::JobRequest& request, const names::JobResponse& response) {
   advance();
-  const bool failed = has_failed_here(request.name);
+  const auto found = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
+  const wire::JoinedRun last = found == saved_.joined.end() ? wire::JoinedRun{} : *found;
+  const Duration began = response.clock - std::min(request.age, response.clock);
   std::erase_if(saved_.joined, [&](const auto& it) { return it.name == request.name; });
   if (saved_.joined.size() >= names::jobs_max) saved_.joined.erase(saved_.joined.begin());
   saved_.joined.push_back({request.name, request.invocation, response.run,
-                           response.clock - std::min(request.age, response.clock), failed});
+                           request.now ? last.began : began, last.failed});
   save();
 }
 
