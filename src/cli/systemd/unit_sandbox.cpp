@@ -25,7 +25,10 @@ std::string obstacle_to(const UnitProperties& unit, const std::string& path,
   for (const std::string key : {"RootDirectory", "RootImage"}) {
     const std::string root = value_of(unit, key);
     if (root.size() <= 1 || value_of(unit, "RootDirectoryStartOnly") == "yes") continue;
-    obstacle = fmt::format("{}= hides {}; add RootDirectoryStartOnly=yes to the unit", key, path);
+    obstacle = fmt::format(
+        "{}= hides {}; add RootDirectoryStartOnly=yes to the unit, but note that its other "
+        "commands, such as ExecStop=, then run outside that root",
+        key, path);
   }
   std::size_t depth = 0;
   for (const std::string key :

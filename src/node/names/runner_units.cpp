@@ -79,15 +79,15 @@ void RunnerUnits::poll() {
   const auto before = std::exchange(missing_, {});
   auto detached_before = std::exchange(detached_since_, {});
   foreign_.clear();
-  const std::set<std::string> started = services_in(os::RunDirectory::parent);
   for (const std::string& name : services_in(os::enabled_units, "duckduckgoose@", ".service")) {
-    if (started.contains(name) || listener_.is_attached(name) ||
-        missing_.size() == names::names_max)
+    // A runner that cannot write to /run leaves a directory but no record.
+    if (listener_.is_attached(name) || missing_.size() == names::names_max ||
+        wire::read_unit_record(name))
       continue;
     if (context_.settings.port_of_runner(name) != context_.server.port()) continue;
     missing_[name] = {stopped, "its runner is enabled but has not started"};
   }
-  for (const std::string& name : started) {
+  for (const std::string& name : services_in(os::RunDirectory::parent)) {
     if (listener_.is_attached(name)) continue;
     const auto record = wire::read_unit_record(name);
     if (!record) continue;

@@ -281,6 +281,10 @@ class Units(StatesTest):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\n")
         self.assertIn("has not started", self.until_findings("name_nowhere"))
 
+    def test_a_runner_that_could_not_write_its_record_is_missed(self):
+        pathlib.Path("/run/duckduckgoose-names", self.name).mkdir(parents=True, exist_ok=True)
+        self.test_a_runner_that_is_enabled_and_has_not_started_is_missed()
+
     def test_a_runner_of_another_cluster_or_of_a_store_is_no_fault(self):
         port = harness.free_port()
         for line in f"DUCK_PORT={port}", "DUCK_ELECTOR=script:/nowhere":
