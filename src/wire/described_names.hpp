@@ -103,6 +103,8 @@ inline constexpr bool mostly_usual<&names::JobRequest::node> = true;
 template <>
 inline constexpr bool mostly_usual<&names::JobRequest::now> = true;
 template <>
+inline constexpr std::string_view other_key<&names::JobResponse::age> = "age_us";
+template <>
 inline constexpr bool mostly_usual<&names::JobResponse::address> = true;
 template <>
 inline constexpr bool mostly_usual<&names::JobResponse::early> = true;
