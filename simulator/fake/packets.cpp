@@ -44,6 +44,7 @@ Packets::~Packets() {
 bool Packets::send(std::string_view packet) {
   World& world = World::the();
   if (!world.lines.contains(impl_->number)) return false;
+  if (const auto& hook = world.lines.at(impl_->number).during_send) hook();
   world.call_at(world.now(), 0, [&world, number = impl_->number, text = std::string{packet}] {
     const auto line = world.lines.find(number);
     if (line != world.lines.end()) line->second.on_packet(text);

@@ -192,6 +192,8 @@ class World {
     /// Sends a packet to the node. Set while the node's end exists.
     std::function<void(std::string_view)> to_node;
     std::function<void()> end;  ///< Closes this end. Set whenever `to_node` is.
+    /// Optional. Runs inside the node's send(), so that a test can act in the middle of a handler.
+    std::function<void()> during_send{};
   };
   /// The other ends of all net::Packets, by the descriptor that the node was given.
   std::map<int, PacketPeer> lines;

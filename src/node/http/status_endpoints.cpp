@@ -24,6 +24,11 @@ std::expected<std::optional<std::uint64_t>, Result> hold_in(const net::Request& 
                                      "\": expected a whole number of milliseconds.")};
 }
 
+/// A duck reports no hold, even if it granted one and then stalled until its lease expired.
+std::optional<std::uint64_t> hold_to_report(wire::Mode mode, std::optional<std::uint64_t> granted) {
+  return granted && mode != wire::Mode::goose ? 0 : granted;
+}
+
 /// Why `confirm` with this value is invalid for the request. None: it is valid.
 std::optional<std::string> why_no_confirm(const net::Request& request, std::string_view value) {
   if (!name_in(request).empty())
@@ -127,7 +132,7 @@ void StatusEndpoints::status_of_name(const std::string& name,
                                      std::optional<std::uint64_t> held_for_ms,
                                      net::Responder responder) {
   answer_about(name, std::move(responder), [this, held_for_ms](wire::NameStatus status) {
-    status.held_for_ms = held_for_ms;
+    status.held_for_ms = hold_to_report(status.mode, held_for_ms);
     return status.mode == wire::Mode::goose ? answer_as_holder(status)
                                             : net::Response{.body = wire::to_json(status)};
   });
@@ -176,7 +181,7 @@ net::Response StatusEndpoints::uncached_status(std::optional<std::uint64_t> held
                                                bool has_figures) {
   const Instant now = net::Loop::now();  // read once, or the claim could expire between its uses
   wire::Status status = status_of(facts_, now);
-  status.held_for_ms = held_for_ms;
+  status.held_for_ms = hold_to_report(status.mode, held_for_ms);
   if (has_figures && status.promise_ms) status.figures = figures_of(facts_);
   net::Response answer{.body = wire::to_json(status)};
   answer.valid_until = claim_ends(engine_, now);

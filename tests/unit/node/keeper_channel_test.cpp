@@ -106,6 +106,18 @@ TEST_F(NodeWithKeeper, gives_no_hold_if_the_keeper_cannot_be_told) {
   EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":0)"));
 }
 
+TEST_F(NodeWithKeeper, reports_no_hold_if_its_lease_expires_before_it_responds) {
+  cluster.start("b", {"a"});
+  cluster.start("c", {"a"});
+  cluster.run_for(10s);
+  ASSERT_EQ(cluster.status("a").voters, 3U);  // a lone voter's lease never expires
+  // The node stalls while it tells the keeper: its clock jumps by the time elapsed so far.
+  cluster.world().lines.at(keeper).during_send = [this] { cluster.world().here().fast = 1000; };
+  const auto answer = cluster.ask("a", "POST", "/hold", R"({"ms":100})");
+  EXPECT_THAT(answer.body, StartsWith(R"({"mode":"duck")"));
+  EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":0)"));
+}
+
 // Voters believe this proof even while the node is alive. So only the keeper may ever see it.
 TEST_F(NodeWithKeeper, gives_the_keeper_the_proof_of_its_death) {
   cluster.start("b", {"a"});
