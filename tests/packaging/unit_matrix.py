@@ -284,7 +284,8 @@ class Batch(machines.MachinesTest):
         self.check_observer()
         self.survey = Survey(self.machines["c"])
         self.trials = [Trial(self, it) for it in self.rows]
-        self.play(Trial.start, Trial.manual_start)
+        self.play(Trial.start)  # Its daemon-reloads must not use up the JobTimeoutSec= of a start.
+        self.play(Trial.manual_start)
         with takeover_faults.cut_off(self.machines["a"]):
             self.play(Trial.partition)
         self.play(Trial.rejoin)  # Its daemon-reload must not hit the stop of another row.
