@@ -8,7 +8,6 @@
 #include <atomic>
 #include <chrono>
 #include <map>
-#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -18,6 +17,7 @@
 #include "membership/profile.hpp"
 #include "net/address.hpp"
 #include "os/open_files.hpp"
+#include "os/thread.hpp"
 #include "trust/tls.hpp"
 #include "wire/address.hpp"
 #include "wire/duration.hpp"
@@ -373,21 +373,18 @@ void ask_in_parallel(const std::vector<std::string>& addresses,
                      const std::function<void(std::size_t)>& ask_one) {
   os::allow_open_files(files_max);
   std::atomic<std::size_t> next{0};
-  const auto work = [&] {
+  const auto work = [&](const std::stop_token&) {
     for (std::size_t i = next++; i < addresses.size(); i = next++) ask_one(i);
   };
   const bool have_names = std::ranges::any_of(addresses, membership::has_name);
   const auto most = std::min(addresses.size(), have_names ? named_nodes_max : parallel_nodes_max);
   std::vector<std::jthread> threads;
-  bool is_limited = false;  // If thread creation fails, the existing threads query all nodes.
-  while (!is_limited && threads.size() + 1 < most) {
-    try {
-      threads.emplace_back(work);
-    } catch (const std::system_error&) {
-      is_limited = true;
-    }
+  while (threads.size() + 1 < most) {
+    auto thread = os::make_thread(work);
+    if (!thread) break;  // The existing threads query all nodes.
+    threads.push_back(*std::move(thread));
   }
-  work();
+  work({});
 }
 
 }  // namespace duckduckgoose::cli

@@ -4,11 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <chrono>
-#include <future>
 #include <memory>
 #include <string>
-#include <system_error>
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/ignored_settings.hpp"
@@ -17,6 +16,7 @@
 #include "os/process/standard_input.hpp"
 #include "os/run_directory.hpp"
 #include "os/text_file.hpp"
+#include "os/thread.hpp"
 #include "store/fresh.hpp"
 #include "wire/duration.hpp"
 #include "wire/input.hpp"
@@ -63,17 +63,32 @@ bool uses_external_store(const Values& values) {
   });
 }
 
-/// Asks in a thread, because systemd might be slow while the runner has to renew its lease.
-std::optional<bool> is_systemd_stopping(std::future<bool>& response) {
-  const auto ask = [] { return systemctl("is-system-running 2>/dev/null").output == "stopping\n"; };
-  try {
-    if (!response.valid()) response = std::async(std::launch::async, ask);
-  } catch (const std::system_error&) {
-    return ask();
+/// Asks whether systemd is stopping. It asks in a thread, because systemd might be slow while the
+/// runner has to renew its lease.
+class ShutdownQuery {
+ public:
+  /// None: the response is still pending. The call after a response asks again.
+  std::optional<bool> poll() {
+    if (!thread_.joinable()) {
+      auto thread = os::make_thread([this](const std::stop_token&) {
+        is_stopping_ = ask();
+        has_response_ = true;
+      });
+      if (!thread) return ask();
+      thread_ = *std::move(thread);
+    }
+    if (!has_response_.exchange(false)) return std::nullopt;
+    thread_.join();
+    return is_stopping_;
   }
-  if (response.wait_for(Duration{0}) != std::future_status::ready) return std::nullopt;
-  return response.get();
-}
+
+ private:
+  static bool ask() { return systemctl("is-system-running 2>/dev/null").output == "stopping\n"; }
+
+  bool is_stopping_ = false;
+  std::atomic<bool> has_response_ = false;
+  std::jthread thread_;
+};
 
 }  // namespace
 
@@ -99,10 +114,7 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
       .service = service->value_or(""),
       .expects_node = !uses_external_store(values),
       .rewind_input = [input = std::make_shared<os::StandardInput>()] { return input->rewind(); },
-      .is_shutting_down =
-          [response = std::make_shared<std::future<bool>>()] {
-            return is_systemd_stopping(*response);
-          }};
+      .is_shutting_down = [query = std::make_shared<ShutdownQuery>()] { return query->poll(); }};
   if (*service && os::RunDirectory{**service}.has(os::RunDirectory::groups))
     schedule.service_lag += unit_poll_interval;
   return schedule;

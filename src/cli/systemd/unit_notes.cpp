@@ -9,7 +9,6 @@
 #include <iterator>
 #include <map>
 #include <set>
-#include <system_error>
 #include <tuple>
 #include <utility>
 
@@ -20,6 +19,7 @@
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
 #include "os/runner_unit.hpp"
+#include "os/thread.hpp"
 #include "raft/text.hpp"
 
 namespace duckduckgoose::cli {
@@ -233,10 +233,11 @@ std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
 
 UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
     : name_{std::move(name)}, units_{std::move(units)}, safety_net_{name_} {
-  try {
-    thread_ = std::jthread{[this](const std::stop_token& stop) { watch(stop); }};
-  } catch (const std::system_error& error) {
-    on_dependencies_.push_back("cannot check " + joined(names_of(units_)) + ": " + error.what());
+  if (auto thread = os::make_thread([this](const std::stop_token& stop) { watch(stop); })) {
+    thread_ = *std::move(thread);
+  } else {
+    on_dependencies_.push_back("cannot check " + joined(names_of(units_)) + ": " +
+                               thread.error().message());
   }
 }
 

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <system_error>
 
 #include "os/clock.hpp"
+#include "os/thread.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -25,9 +25,9 @@ WatchdogThread::WatchdogThread(const Containment& containment)
       alarm_{timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)},
       chooser_{descriptor_of(containment.living_chooser())} {
   if (!alarm_.is_open()) return;
-  try {
-    thread_ = std::jthread{[this](const std::stop_token& stop) { watch(stop); }};
-  } catch (const std::system_error&) {  // the thread limit has been reached
+  if (auto thread = make_thread([this](const std::stop_token& stop) { watch(stop); })) {
+    thread_ = *std::move(thread);
+  } else {
     alarm_.close();
   }
 }
