@@ -35,7 +35,7 @@ constexpr std::array<ReleaseWords, 11> release_words{{
     {ReleaseReason::dead, "died", "proof_of_death"},
 }};
 
-static_assert(release_words.size() == json::words_of<ReleaseReason>);
+static_assert(release_words.size() == json::words_of<ReleaseReason>.size());
 
 const ReleaseWords& words_of(std::optional<ReleaseReason> reason) {
   return *std::ranges::find(release_words, reason.value_or(ReleaseReason::handover),

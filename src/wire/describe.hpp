@@ -1,11 +1,11 @@
 #pragma once
 
+#include <array>
 #include <boost/describe.hpp>
 #include <boost/mp11/algorithm.hpp>
 #include <concepts>
 #include <cstddef>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -58,27 +58,47 @@ constexpr std::size_t arity() {
 template <class T>
 inline constexpr bool fully_described = arity<T>() == boost::mp11::mp_size<MembersOf<T>>::value;
 
-/// The number of enumerators that BOOST_DESCRIBE_ENUM lists for E.
-template <DescribedEnum E>
-inline constexpr std::size_t words_of =
-    boost::mp11::mp_size<boost::describe::describe_enumerators<E>>::value;
-
 /// An enumerator's JSON string: its name, minus any trailing '_' that avoids a C++ keyword.
 [[nodiscard]] constexpr std::string_view word_in(std::string_view name) {
   return name.ends_with('_') ? name.substr(0, name.size() - 1) : name;
 }
 
+/// An enumerator and its JSON string.
+struct Word {
+  std::string_view text;
+  int value = 0;
+};
+
+template <template <class...> class List, class... Enumerator>
+constexpr auto table_of(List<Enumerator...> /*enumerators*/) {
+  return std::array{Word{word_in(Enumerator::name), static_cast<int>(Enumerator::value)}...};
+}
+
+/// The enumerators that BOOST_DESCRIBE_ENUM lists for E.
+template <DescribedEnum E>
+inline constexpr auto words_of = table_of(boost::describe::describe_enumerators<E>{});
+
 /// The JSON key of a member, if it differs from the member's name. Empty: the key is the name.
 template <auto Member>
 inline constexpr std::string_view other_key{};
 
-/// The JSON key of a member. The key of a Duration member ends with its unit, "_us".
-template <class T, auto Member>
-[[nodiscard]] std::string key_of(std::string_view name) {
-  std::string key{other_key<Member>.empty() ? name : other_key<Member>};
-  if constexpr (std::same_as<T, Duration>) key += "_us";
-  return key;
-}
+/// A JSON key, which consists of `name` followed by `unit`. Keys are constants that never need
+/// escaping.
+struct Key {
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  constexpr Key(const char* text) : name{text} {}
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  constexpr Key(std::string_view text, std::string_view suffix = {}) : name{text}, unit{suffix} {}
+
+  std::string_view name;
+  std::string_view unit;
+};
+
+/// The JSON key of a described member of type T. The key of a Duration ends with its unit, "_us".
+template <class T, class Member>
+inline constexpr Key key_of{
+    other_key<Member::pointer>.empty() ? Member::name : other_key<Member::pointer>,
+    std::same_as<T, Duration> ? "_us" : ""};
 
 /// Converts T to and from a helper struct, for types whose JSON is shaped differently from the C++
 /// struct. Each specialisation provides `Text`, a struct in the shape of the JSON, and the

@@ -98,7 +98,7 @@ namespace {
 template <class T>
 bool read_names(json::Reader& reader, const boost::json::object& object, AboutNames& to) {
   std::optional<T> names;
-  if (!reader.read_member(object, std::string{names_key}, names)) return false;
+  if (!reader.read_member(object, names_key, names)) return false;
   if (names) to.renewal = std::move(*names);
   return true;
 }
@@ -107,12 +107,12 @@ bool read_names(json::Reader& reader, const boost::json::object& object, const B
                 AboutNames& to) {
   if (std::holds_alternative<Heartbeat>(body)) {
     std::optional<bool> cautious;
-    if (!reader.read_member(object, std::string{cautious_key}, cautious)) return false;
+    if (!reader.read_member(object, cautious_key, cautious)) return false;
     to.cautious = cautious.value_or(false);
     return read_names<names::RenewResponse>(reader, object, to);
   }
   if (std::holds_alternative<VoteReply>(body))
-    return reader.read_member(object, std::string{grants_left_key}, to.grants_left);
+    return reader.read_member(object, grants_left_key, to.grants_left);
   if (!std::holds_alternative<HeartbeatReply>(body)) return true;
   return read_names<names::RenewRequest>(reader, object, to);
 }

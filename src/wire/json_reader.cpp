@@ -61,7 +61,18 @@ std::string key_twice_in(std::string_view json) {
   return twice.value_or("");
 }
 
+std::string text_of(const Key& key) { return std::string{key.name}.append(key.unit); }
+
 }  // namespace
+
+const boost::json::value* find_member(const boost::json::object& object, const Key& key) {
+  return key.unit.empty() ? object.if_contains(key.name) : object.if_contains(text_of(key));
+}
+
+const Word* find_word(std::span<const Word> words, std::string_view text) {
+  const auto found = std::ranges::find(words, text, &Word::text);
+  return found == words.end() ? nullptr : &*found;
+}
 
 std::expected<boost::json::value, WireError> parse(std::string_view text, std::size_t bytes_max) {
   if (text.size() > bytes_max) {
@@ -89,10 +100,10 @@ std::expected<boost::json::value, WireError> parse(std::string_view text, std::s
 bool Reader::fail(std::string rule) {
   std::string place;
   for (const Step& step : path_) {
-    if (step.key.empty()) {
+    if (step.key.name.empty()) {
       place += "[" + std::to_string(step.index) + "]";
     } else {
-      place += (place.empty() ? "" : ".") + step.key;
+      place += (place.empty() ? "" : ".") + text_of(step.key);
     }
   }
   reason_ = place.empty() ? std::move(rule) : place + ": " + rule;

@@ -30,17 +30,19 @@ namespace duckduckgoose::wire::json {
 [[nodiscard]] std::expected<boost::json::value, WireError> parse(std::string_view text,
                                                                  std::size_t bytes_max);
 
+/// The value of `key` in `object`. Null: the key is missing.
+[[nodiscard]] const boost::json::value* find_member(const boost::json::object& object,
+                                                    const Key& key);
+
+/// The enumerator with the JSON string `text`. Null: there is none.
+[[nodiscard]] const Word* find_word(std::span<const Word> words, std::string_view text);
+
 /// Sets `to` to the enumerator with the name `word`. False: there is none.
 template <DescribedEnum E>
 [[nodiscard]] bool word_value(std::string_view word, E& to) {
-  bool found = false;
-  boost::mp11::mp_for_each<boost::describe::describe_enumerators<E>>([&](auto d) {
-    if (word_in(d.name) == word) {
-      to = d.value;
-      found = true;
-    }
-  });
-  return found;
+  const Word* const found = find_word(words_of<E>, word);
+  if (found != nullptr) to = static_cast<E>(found->value);
+  return found != nullptr;
 }
 
 /// Reads a tree into structs. Unknown keys are ignored, a missing optional member is left empty,
@@ -57,7 +59,7 @@ class Reader {
   [[nodiscard]] bool read(const boost::json::value& from, T& to);
 
   template <class T>
-  [[nodiscard]] bool read_member(const boost::json::object& from, std::string key, T& to);
+  [[nodiscard]] bool read_member(const boost::json::object& from, const Key& key, T& to);
 
   /// Records `rule` as the error, prefixed with the current path. Returns false.
   bool fail(std::string rule);
@@ -66,7 +68,7 @@ class Reader {
  private:
   /// One element of a JSON path: an object key or, if `key` is empty, an array index.
   struct Step {
-    std::string key;
+    Key key{""};
     std::size_t index = 0;
   };
 
@@ -133,9 +135,9 @@ bool Reader::read(const boost::json::value& from, T& to) {
 }
 
 template <class T>
-bool Reader::read_member(const boost::json::object& from, std::string key, T& to) {
-  const boost::json::value* found = from.if_contains(key);
-  path_.push_back({.key = std::move(key)});
+bool Reader::read_member(const boost::json::object& from, const Key& key, T& to) {
+  const boost::json::value* found = find_member(from, key);
+  path_.push_back({.key = key});
   bool good = true;
   if (found != nullptr) {
     good = read(*found, to);
@@ -217,10 +219,10 @@ bool Reader::read_as(const boost::json::value& from, T& to) {
   bool good = true;
   boost::mp11::mp_for_each<MembersOf<T>>([&](auto d) {
     using Member = std::remove_cvref_t<decltype(to.*d.pointer)>;
-    const std::string key = key_of<Member, decltype(d)::pointer>(d.name);
+    const Key& key = key_of<Member, decltype(d)>;
     if constexpr (mostly_usual<decltype(d)::pointer>) {
       // `to` is freshly constructed, so an omitted member keeps its default.
-      const auto* const found = from.get_object().if_contains(key);
+      const auto* const found = find_member(from.get_object(), key);
       if (found == nullptr || found->is_null()) return;
     }
     if constexpr (is_range<decltype(d)::pointer>) {

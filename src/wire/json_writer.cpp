@@ -42,4 +42,17 @@ void write_text(std::string& out, std::string_view text) {
   }
 }
 
+void write_key(std::string& out, const Key& key) {
+  out += out.back() == '{' ? "\"" : ",\"";
+  out += key.name;
+  out += key.unit;
+  out += "\":";
+}
+
+std::string_view word(std::span<const Word> words, int value) {
+  const auto found = std::ranges::find(words, value, &Word::value);
+  ensure(found != words.end());
+  return found->text;
+}
+
 }  // namespace duckduckgoose::wire::json

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <ranges>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,8 @@ void write_integer(std::string& out, std::uint64_t number);
 /// Writes a JSON string. Bytes that are not UTF-8 become U+FFFD, because a WebSocket peer closes
 /// the connection on invalid UTF-8.
 void write_text(std::string& out, std::string_view text);
+/// Appends `"key":`, preceded by a comma unless it is the first key of its object.
+void write_key(std::string& out, const Key& key);
 
 inline void write(std::string& out, bool truth) { out += truth ? "true" : "false"; }
 inline void write(std::string& out, const std::string& text) { write_text(out, text); }
@@ -51,14 +54,11 @@ inline void write(std::string& out, Duration duration) {
   write_integer(out, static_cast<std::uint64_t>(duration.count()));
 }
 
+[[nodiscard]] std::string_view word(std::span<const Word> words, int value);
+
 template <DescribedEnum E>
 [[nodiscard]] std::string_view word(E value) {
-  std::string_view found;
-  boost::mp11::mp_for_each<boost::describe::describe_enumerators<E>>([&](auto d) {
-    if (d.value == value) found = word_in(d.name);
-  });
-  ensure(!found.empty());
-  return found;
+  return word(words_of<E>, static_cast<int>(value));
 }
 
 template <DescribedEnum E>
@@ -88,23 +88,19 @@ void write(std::string& out, const T& value) {
   write(out, Mirror<T>::text_of(value));
 }
 
-/// Appends `"key":value`, preceded by a comma unless it is the first member of its object.
 template <class T>
-void write_member(std::string& out, std::string_view key, const T& value) {
-  if (out.back() != '{') out += ',';
-  write_text(out, key);
-  out += ':';
+void write_member(std::string& out, const Key& key, const T& value) {
+  write_key(out, key);
   write(out, value);
 }
 
 template <class T>
-void write_member(std::string& out, std::string_view key, const std::optional<T>& value) {
+void write_member(std::string& out, const Key& key, const std::optional<T>& value) {
   if (value) {
     write_member(out, key, *value);
   } else if (null_if_none<T>) {
-    if (out.back() != '{') out += ',';
-    write_text(out, key);
-    out += ":null";
+    write_key(out, key);
+    out += "null";
   }
 }
 
@@ -118,7 +114,7 @@ void write_members(std::string& out, const T& object) {
     if constexpr (mostly_usual<decltype(d)::pointer>) {
       if (object.*d.pointer == T{}.*d.pointer) return;
     }
-    const std::string key = key_of<Member, decltype(d)::pointer>(d.name);
+    const Key& key = key_of<Member, decltype(d)>;
     if constexpr (is_range<decltype(d)::pointer>) {
       write_member(out, key, std::array{(object.*d.pointer).min, (object.*d.pointer).max});
     } else {
