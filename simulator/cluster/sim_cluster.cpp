@@ -232,16 +232,6 @@ bool SimCluster::agree() {
   return true;
 }
 
-bool SimCluster::run_until(const std::function<bool()>& holds, Duration limit) {
-  constexpr Duration step = std::chrono::milliseconds{50};
-  const Instant end = world.now() + limit;
-  while (!holds()) {
-    if (world.now() >= end) return false;
-    run_for(step);
-  }
-  return true;
-}
-
 void SimCluster::tell(std::string_view what) {
   for (const char it : what) {
     digest_ = (digest_ ^ static_cast<unsigned char>(it)) * 0x100000001b3U;  // FNV-1a

@@ -121,7 +121,14 @@ class SimCluster {
 
   void run_for(Duration time) { world.run_until(world.now() + time); }
   /// Advances time until `holds` returns true. False: `limit` elapsed first.
-  [[nodiscard]] bool run_until(const std::function<bool()>& holds, Duration limit);
+  [[nodiscard]] bool run_until(const auto& holds, Duration limit) {
+    const Instant end = world.now() + limit;
+    while (!holds()) {
+      if (world.now() >= end) return false;
+      run_for(std::chrono::milliseconds{50});
+    }
+    return true;
+  }
 
   /// Called with every log line of every node and keeper.
   std::function<void(std::size_t place, std::string_view line)> on_line;

@@ -30,7 +30,7 @@ class OneMachine : public ::testing::Test {
   OneMachine() { world.add_machine("10.0.0.1"); }
 
   /// Lets time pass until `holds` is true. False if that has not happened within 50 s.
-  bool until(const std::function<bool()>& holds) {
+  bool until(const auto& holds) {
     const Instant end = world.now() + std::chrono::seconds{50};
     while (!holds()) {
       if (world.now() >= end || !world.run_once()) return false;

@@ -67,7 +67,7 @@ class TestCluster {
   [[nodiscard]] bool agree() { return nodes_.agree(); }
 
   /// Lets the nodes run until `holds` is true. False if that has not happened within `limit`.
-  [[nodiscard]] bool until(const std::function<bool()>& holds, Duration limit = 100s) {
+  [[nodiscard]] bool until(const auto& holds, Duration limit = 100s) {
     return nodes_.run_until(holds, limit);
   }
   /// Lets the nodes run for this time, to show that something does not happen.

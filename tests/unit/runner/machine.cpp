@@ -73,15 +73,6 @@ void Machine::give(std::uint64_t token) {
   call();
 }
 
-Duration Machine::until(const std::function<bool()>& holds) {
-  const Instant began = world.now();
-  while (!holds()) {
-    if (world.now() > began + 100s) throw std::runtime_error{"it never happens:\n" + log};
-    run_for(1ms);
-  }
-  return world.now() - began;
-}
-
 void Machine::hear(net::LocalConnection& line, std::string_view text) {
   const auto it = wire::decode_runner_message(text);
   ASSERT_TRUE(it) << text;

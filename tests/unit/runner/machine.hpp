@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,7 +46,14 @@ class Machine {
 
   void run_for(Duration time) { world.run_until(world.now() + time); }
   /// Lets time pass until `holds` is true, and returns that time. It may take 100 s.
-  Duration until(const std::function<bool()>& holds);
+  Duration until(const auto& holds) {
+    const Instant began = world.now();
+    while (!holds()) {
+      if (world.now() > began + 100s) throw std::runtime_error{"it never happens:\n" + log};
+      run_for(1ms);
+    }
+    return world.now() - began;
+  }
   /// The same, until the runner has said this: "runs 7".
   Duration until_said(const std::string& words) {
     return until([&] { return !said.empty() && said.back() == words; });
