@@ -16,11 +16,13 @@ from statistics import median
 
 from cluster import KILL, TERM, Kind
 from costs import IDLE_S, Idle
-from measures import ms, stripped_mb
+from flock import Flock
+from measures import ms, requests_a_second, stripped_mb
 from ddg import PROGRAM, ROOT, DdgCluster, secret
 from table import figure, quantile
 
 COMPARED = ROOT / "build" / "compared"
+OBSERVERS = 1000
 
 
 class NoProgram(Exception):
@@ -108,13 +110,18 @@ def with_and_without_secret(other: Path, measure: Callable[[str], Iterator[Compa
             yield from measure(", with a secret")
 
 
+def in_turn(other: Path, number: int) -> tuple[Path, Path]:
+    """The order of the two programs in round `number`."""
+    return (PROGRAM, other) if number % 2 else (other, PROGRAM)
+
+
 def failover(kind: Kind, other: Path, rounds: int) -> Iterator[Comparison]:
     def measured(how: str) -> Iterator[Comparison]:
         taken: dict[Path, list[float]] = {PROGRAM: [], other: []}
         for number in range(rounds):
             with contextlib.ExitStack() as undo:
                 clusters = {it: undo.enter_context(DdgCluster(3, program=it)) for it in taken}
-                for program in (PROGRAM, other) if number % 2 else (other, PROGRAM):
+                for program in in_turn(other, number):
                     taken[program].append(clusters[program].fail(kind))
                     clusters[program].close()  # its survivors would disturb the other cluster
         yield Comparison(f"{kind.title}{how}", "ms", 2, ms(taken[PROGRAM]), ms(taken[other]))
@@ -144,6 +151,36 @@ def idle(other: Path, rounds: int) -> Iterator[Comparison]:
     yield from with_and_without_secret(other, measured)
 
 
+def status(other: Path, rounds: int) -> Iterator[Comparison]:
+    if not shutil.which("wrk"):
+        print("leaving out GET /status, because wrk is not installed", file=sys.stderr)
+        return
+    rates: dict[Path, list[float]] = {PROGRAM: [], other: []}
+    for number in range(rounds):
+        for program in in_turn(other, number):
+            with DdgCluster(1, program=program) as cluster:
+                url = f"http://127.0.0.1:{cluster.members[0].port}/status"
+                rates[program].append(requests_a_second(url))
+    yield Comparison("GET /status per second, 16 connections", "/s", 0, rates[PROGRAM],
+                     rates[other])
+
+
+def observers(other: Path, rounds: int) -> Iterator[Comparison]:
+    """Only the voters differ. The observers always run this build's duckduckgoose-flock."""
+    joined: dict[Path, list[float]] = {PROGRAM: [], other: []}
+    told: dict[Path, list[float]] = {PROGRAM: [], other: []}
+    for number in range(max(1, rounds // 5)):
+        for program in in_turn(other, number):
+            with Flock(OBSERVERS, program=program) as flock:
+                joined[program].append(flock.hatch())
+                time.sleep(DdgCluster.RESTS_AFTER_S)
+                told[program] += [flock.lose_goose(KILL)[1] for _ in range(5)]
+    yield Comparison(f"until {OBSERVERS:,} observers have joined", "s", 2, joined[PROGRAM],
+                     joined[other])
+    yield Comparison(f"{KILL.title}, until {OBSERVERS:,} observers know the next goose", "ms", 1,
+                     told[PROGRAM], told[other])
+
+
 def size(other: Path, _: int) -> Iterator[Comparison]:
     yield Comparison("the program, stripped", "MB", 2, [stripped_mb(PROGRAM)], [stripped_mb(other)])
 
@@ -152,5 +189,7 @@ ALL: dict[str, Callable[[Path, int], Iterator[Comparison]]] = {
     "crash": lambda other, rounds: failover(KILL, other, rounds),
     "stop": lambda other, rounds: failover(TERM, other, rounds),
     "idle": idle,
+    "status": status,
+    "observers": observers,
     "size": size,
 }

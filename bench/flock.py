@@ -51,8 +51,8 @@ class Flock(DdgCluster):
 
     NEEDS = DdgCluster.NEEDS | {str(FLOCK): "the release build"}
 
-    def __init__(self, ducks, *arguments):
-        super().__init__(VOTERS, *arguments)
+    def __init__(self, ducks, *arguments, program=PROGRAM):
+        super().__init__(VOTERS, *arguments, program=program)
         self.ducks = ducks
         self.hosts = []
         self._news = threading.Condition()
@@ -61,8 +61,8 @@ class Flock(DdgCluster):
         super().start()
         wait_for(self.is_whole)
         # No duck may become a voter.
-        subprocess.run([PROGRAM, "set", "voters", str(VOTERS), "--node", self.address], check=True,
-                       stdout=subprocess.DEVNULL)
+        subprocess.run([self.program, "set", "voters", str(VOTERS), "--node", self.address],
+                       check=True, stdout=subprocess.DEVNULL)
 
     @property
     def address(self):
@@ -142,7 +142,8 @@ class Flock(DdgCluster):
         told = self.first_and_last(token, begin_ns)
         goose.process.wait(LIMIT_S)
         goose.end()
-        self.members[self.members.index(goose)] = Node(goose.port, self.folder, self.arguments)
+        self.members[self.members.index(goose)] = Node(goose.port, self.folder, self.arguments,
+                                                       self.program)
         wait_for(lambda: self.agreed(self.members) is not None and self.is_whole())
         self.await_whole(begin_ns)
         time.sleep(REST_S)
