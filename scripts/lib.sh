@@ -37,17 +37,42 @@ jobs_that_fit() {
 
 generator() { if command -v ninja >/dev/null; then echo Ninja; else echo 'Unix Makefiles'; fi; }
 
-# Reads the output of a build, and says each tenth of its way.
+# Prints each object that Ninja still has to compile, after its cost: pending_objects PRESET TARGET...
+# The cost is the size of its sources, plus an allowance for the headers.
+pending_objects() (
+  cd "build/$1" || exit
+  shift
+  # Under another name, the manifest is not regenerated first, which would end a dry run.
+  ninja -n -f <(echo 'include build.ninja') "$@" 2>/dev/null |
+    sed -n 's/^.* Building CXX object //p' | while read -r object; do
+    bytes=$(sed -n 's/^#include "\(.*\)"$/\1/p' "${object%.o}" 2>/dev/null |
+      xargs -r -d '\n' cat | wc -c) || true
+    echo "$((bytes + 20000)) $object"
+  done
+)
+
+# Reads the output of a build, and reports each tenth of it: show_progress PRESET TARGET...
+# Counting steps would mislead, because some take a hundred times as long as others.
 show_progress() {
-  local line percent shown=0
+  local line cost object began total=0 built=0 percent=0 shown=0 left
+  local -A costs
   while IFS= read -r line; do
-    if [[ $line =~ ^\[([0-9]+)/([0-9]+)\] ]]; then
-      percent=$((100 * BASH_REMATCH[1] / BASH_REMATCH[2]))
-    elif [[ $line =~ ^\[\ *([0-9]+)%\] ]]; then
-      percent=${BASH_REMATCH[1]}
+    if [[ $line == \[* && -z ${began-} ]]; then
+      began=$SECONDS
+      while read -r cost object; do
+        costs[$object]=$cost
+        total=$((total + cost))
+      done < <(pending_objects "$@")
     fi
-    if ((${percent:-0} / 10 > shown / 10 && percent < 100)); then
-      say "  $percent % built after $SECONDS s"
+    if [[ $line =~ ^\[\ *([0-9]+)%\] ]]; then # from Make
+      percent=${BASH_REMATCH[1]}
+    elif [[ $line == *' Building CXX object '* ]] && ((total > 0)); then
+      built=$((built + ${costs[${line##* }]-0}))
+      percent=$((100 * built / total))
+    fi
+    if ((percent / 10 > shown / 10 && percent < 100)); then
+      left=$(((SECONDS - began) * (100 - percent) / percent))
+      say "  $percent % built after $SECONDS s, about $((left / 10 * 10 + 10)) s left"
       shown=$percent
     fi
   done
@@ -122,7 +147,7 @@ build_programs() {
     forget_other_versions "$preset"
     is_configured "$preset" || configure "$preset" "${for_users[@]}" -DDDG_TESTS=OFF || exit
     cmake --build --preset "$preset" --parallel "$(jobs_that_fit)" --target "$@"
-  ) 2>&1 | tee "$log" | show_progress; then
+  ) 2>&1 | tee "$log" | show_progress "$preset" "$@"; then
     tail -n 40 "$log" >&2
     die "the build failed; all of its output lies in $log"
   fi
