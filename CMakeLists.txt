@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 
 # Without a word from the user this builds the program as it is released. CXXFLAGS and LDFLAGS count.
 set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, RelWithDebInfo, Debug or None")
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG" CACHE STRING "Flags of the C++ compiler for Release")
+set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG" CACHE STRING "Flags of the C++ compiler for Release")
 set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile several files as one, which takes half the time")
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16 CACHE STRING "So many files are compiled as one")
 set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON CACHE BOOL "The installed program finds its OpenSSL")
@@ -31,6 +31,7 @@ unset(BUILD_SHARED_LIBS)
 
 include(version)
 include(compile)
+include(compile_time)
 include(testing)
 include(folders)
 

@@ -34,8 +34,9 @@ find_package(OpenSSL 3.0 REQUIRED)
 # ones. tests/lint/tree.py says which folder may include which library.
 add_library(ddg_options INTERFACE)
 target_include_directories(ddg_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
-target_include_directories(ddg_options SYSTEM INTERFACE ${OPENSSL_INCLUDE_DIR})
-target_link_libraries(ddg_options INTERFACE Threads::Threads Boost::headers fmt::fmt-header-only)
+target_include_directories(ddg_options SYSTEM INTERFACE ${OPENSSL_INCLUDE_DIR}
+  $<TARGET_PROPERTY:fmt::fmt-header-only,INTERFACE_INCLUDE_DIRECTORIES>)
+target_link_libraries(ddg_options INTERFACE Threads::Threads Boost::headers)
 target_compile_options(ddg_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wcast-qual -Wformat=2
   $<$<BOOL:${DDG_WERROR}>:-Werror>
@@ -83,22 +84,3 @@ if(DDG_LLD)
 endif()
 
 link_libraries(ddg_options)
-
-# ddg_precompile(NAME [FROM OTHER]): parses these headers once for the target NAME. With FROM it
-# uses those of OTHER, which must have the same compiler options and an own call of this function.
-# Each file still includes all headers that it needs. The preset `tidy` compiles without this
-# function, to check that.
-#
-# No file needs <iomanip>. But newer standard libraries include it in <chrono>, and then a call of
-# our own quoted() may find std::quoted. With this header our older one has that error, too.
-set(ddg_common_headers
-  <algorithm> <array> <chrono> <cstdint> <expected> <functional> <iomanip> <map> <memory> <optional>
-  <ranges> <set> <span> <string> <string_view> <utility> <variant> <vector>)
-function(ddg_precompile name)
-  cmake_parse_arguments(arg "" "FROM" "" ${ARGN})
-  if(arg_FROM)
-    target_precompile_headers(${name} REUSE_FROM ${arg_FROM})
-  else()
-    target_precompile_headers(${name} PRIVATE ${ddg_common_headers})
-  endif()
-endfunction()

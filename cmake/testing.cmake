@@ -6,13 +6,15 @@ add_custom_target(quick_tests DEPENDS duckduckgoose duckduckgoose-sim duckduckgo
 function(ddg_use_googletest name)
   if(NOT TARGET ddg_googletest)
     add_library(ddg_googletest OBJECT ${ddg_test_main})
-    target_compile_options(ddg_googletest PUBLIC -O0)
+    # Without the second option, every std::move and std::forward becomes a function.
+    target_compile_options(ddg_googletest PUBLIC
+      -O0 $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-ffold-simple-inlines>)
     target_link_libraries(ddg_googletest PUBLIC GTest::gmock GTest::gtest)
     target_precompile_headers(ddg_googletest PRIVATE
       <gmock/gmock.h> <gtest/gtest.h> ${ddg_common_headers})
   endif()
   target_link_libraries(${name} PRIVATE ddg_googletest)
-  ddg_precompile(${name} FROM ddg_googletest)
+  target_precompile_headers(${name} REUSE_FROM ddg_googletest)
 endfunction()
 
 # ddg_add_tests(NAME SOURCES file... [LIBS target...])

@@ -17,18 +17,16 @@ file(GLOB sources CONFIGURE_DEPENDS cluster/*.cpp)
 add_library(ddg_cluster STATIC ${sources})
 target_link_libraries(ddg_cluster PUBLIC ddg_sim ddg_runner ddg_node ddg_keeper ddg_fake)
 
-# Explores every order of events for a supervisor and its keeper.
-file(GLOB sources CONFIGURE_DEPENDS explore/supervisor/*.cpp)
-add_library(ddg_supervisor_search STATIC ${sources})
-target_link_libraries(ddg_supervisor_search PUBLIC ddg_cluster)
-
-file(GLOB sources CONFIGURE_DEPENDS program/command_*.cpp)
+# The commands, and the search through every order of events for a supervisor and its keeper.
+file(GLOB sources CONFIGURE_DEPENDS explore/supervisor/*.cpp program/command_*.cpp)
 add_library(ddg_sim_commands STATIC ${sources})
-target_link_libraries(ddg_sim_commands PUBLIC ddg_supervisor_search)
+target_link_libraries(ddg_sim_commands PUBLIC ddg_cluster)
 add_executable(duckduckgoose-sim program/main.cpp)
 target_link_libraries(duckduckgoose-sim PRIVATE ddg_sim_commands)
 
-foreach(name fake_disk fake sim cluster supervisor_search sim_commands)
+foreach(name fake_disk fake sim cluster sim_commands)
   target_link_libraries(ddg_${name} PUBLIC ddg_simulator_headers)
-  ddg_precompile(ddg_${name} FROM ddg_raft)
+  ddg_compile_lean(ddg_${name})
 endforeach()
+ddg_compile_lean(duckduckgoose-sim)
+ddg_unity_units(ddg_sim 2)

@@ -17,15 +17,15 @@ foreach(program duckduckgoose duckduckgoose-static)
   endif()
 endforeach()
 
-ddg_precompile(ddg_raft)
-foreach(layer base membership names os processes store disk wire trust http net log elector
-    keeper_core keeper keeper_process supervise node)
-  ddg_precompile(ddg_${layer} FROM ddg_raft)
-endforeach()
+# ddg_http and ddg_net keep exceptions, because Asio's classes differ without them, and the tests
+# include Asio too.
+ddg_compile_lean(ddg_raft ddg_base ddg_membership ddg_names ddg_fmt ddg_store ddg_wire ddg_elector
+  ddg_keeper_core ddg_node)
+ddg_compile_lean(COLD ddg_os ddg_processes ddg_disk ddg_trust ddg_log ddg_keeper ddg_keeper_process
+  ddg_supervise ddg_elector_script ddg_kubernetes ddg_runner ddg_cli duckduckgoose)
 
-# These layers mostly wait for other processes, so they are optimised for size. That option needs
-# its own precompiled headers.
-foreach(layer elector_script kubernetes runner cli)
-  target_compile_options(ddg_${layer} PRIVATE $<$<CONFIG:Release>:-Os>)
-  ddg_precompile(ddg_${layer})
+foreach(layer os processes wire runner)
+  ddg_unity_units(ddg_${layer} 1)
 endforeach()
+ddg_unity_units(ddg_node 2)
+ddg_unity_units(ddg_cli 3)

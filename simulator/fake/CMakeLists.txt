@@ -11,5 +11,4 @@ add_library(ddg_fake STATIC
 target_link_libraries(ddg_fake
   PUBLIC ddg_fake_disk ddg_http ddg_os ddg_store ddg_trust ddg_wire ddg_raft)
 # The real classes have members that the fakes do not use.
-set_source_files_properties(addresses.cpp processes.cpp
-  PROPERTIES COMPILE_OPTIONS -Wno-unused-private-field)
+target_compile_options(ddg_fake PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-unused-private-field>)

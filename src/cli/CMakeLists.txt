@@ -6,6 +6,7 @@ target_link_libraries(ddg_cli
     ddg_os ddg_net ddg_wire
     ddg_disk ddg_store ddg_trust ddg_raft
   PRIVATE CLI11::CLI11)
+ddg_allow_exceptions(dispatch/parse.cpp)
 
 add_executable(duckduckgoose main.cpp)
 target_link_libraries(duckduckgoose PRIVATE ddg_cli)

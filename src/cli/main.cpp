@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <csignal>
 #include <cstdio>
 #include <string>
@@ -21,11 +19,6 @@ namespace exit_code = duckduckgoose::exit_code;
 using duckduckgoose::LogLevel;
 
 namespace {
-
-/// The linker keeps the first copy of each fmt function, and that must be this file's copy. The
-/// copies in ddg_cli are optimised for size and call ceil(3), which would make every node load libm
-/// and lock another 0.8 MB of memory.
-[[gnu::used]] std::string first_use_of_fmt(int number) { return fmt::format("{}", number); }
 
 /// A full disk might have truncated the output, such as a key that was redirected to a file.
 int success_if_printed() {

@@ -3,6 +3,9 @@ add_library(ddg_os STATIC
   open_files.cpp process/pid_namespace.cpp process/processes.cpp process/program.cpp text_file.cpp thread.cpp usage.cpp
   async_writer.cpp platform.cpp process/output_pipe.cpp process/side_packets.cpp run_directory.cpp)
 target_link_libraries(ddg_os PUBLIC ddg_raft)
+ddg_allow_exceptions(thread.cpp)
+
+add_library(ddg_fmt STATIC fmt_library.cpp)
 
 # Real processes and addresses. The simulator replaces these with fakes.
 add_library(ddg_processes STATIC

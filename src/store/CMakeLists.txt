@@ -1,6 +1,6 @@
 add_library(ddg_store STATIC ${CMAKE_CURRENT_BINARY_DIR}/version.cpp
   directory.cpp error.cpp files.cpp format.cpp fresh.cpp opening.cpp reading.cpp values.cpp)
-target_link_libraries(ddg_store PUBLIC ddg_raft)
+target_link_libraries(ddg_store PUBLIC ddg_fmt ddg_raft)
 # User-facing binaries use a different version.cpp; see src/CMakeLists.txt.
 set(version ${PROJECT_VERSION})
 configure_file(version.cpp.in version.cpp @ONLY)

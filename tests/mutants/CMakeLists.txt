@@ -37,7 +37,7 @@ add_library(ddg_mutated OBJECT ${units})
 target_include_directories(ddg_mutated BEFORE PUBLIC ${woven_dir})
 target_compile_options(ddg_mutated PUBLIC -Wno-error)
 target_link_libraries(ddg_mutated PUBLIC ddg_base)
-ddg_precompile(ddg_mutated FROM ddg_raft)
+ddg_compile_lean(ddg_mutated)
 
 # mutated/NAME: the program NAME, built from the copy.
 function(ddg_add_mutated name)
@@ -68,7 +68,7 @@ foreach(folder node runner store)
   target_link_libraries(ddg_mutated_${folder} PRIVATE ddg_${folder})
   target_compile_options(ddg_mutated_${folder} PRIVATE -Wno-error -Wno-dangling-else)
   set_target_properties(ddg_mutated_${folder} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
-  ddg_precompile(ddg_mutated_${folder} FROM ddg_raft)
+  ddg_compile_lean(ddg_mutated_${folder})
 endforeach()
 
 # The keeper is compiled into its tests.
