@@ -19,9 +19,9 @@ import sys
 import time
 import unittest
 import urllib.request
+import uuid
 
-from . import scratch, skips
-from .processes import child_named, exists
+from . import processes, scratch, skips
 
 PATH_POSITIONS = set()  # The positions in sys.argv that main() does not pass on to unittest.
 
@@ -151,7 +151,7 @@ class Node:
         """
         if not self.runs():
             return None
-        return child_named(self.process.pid, "ddg-node") or self.process.pid
+        return processes.child_named(self.process.pid, "ddg-node") or self.process.pid
 
     def kill(self):
         """Kills the node and its keeper at the same time, like a crash of their machine. Returns
@@ -167,7 +167,7 @@ class Node:
             os.kill(node, signal.SIGKILL)
         self.process.kill()
         self.process.wait()
-        until(f"the node {node} is gone", lambda: not exists(node))
+        until(f"the node {node} is gone", lambda: not processes.exists(node))
 
     def wait(self, seconds=LIMIT):
         """Waits until the node has ended. Returns its exit code."""
@@ -337,7 +337,28 @@ def parser(docstring):
     return made
 
 
+def fail_if_left_behind(mark):
+    """Exits with an error if a process with this mark stays alive, after naming and killing it.
+
+    The check at the end of scripts/test misses a `sleep 1000` if the other tests take that long.
+    """
+    with contextlib.suppress(AssertionError):
+        until("all processes have exited", lambda: not any(processes.marked(mark)))
+        return
+    for pid in processes.marked(mark):
+        entries = processes.words_of(f"/proc/{pid}/environ")
+        variables = dict(it.partition("=")[::2] for it in entries)
+        print(f"left behind by {variables.get('DDG_TEST', 'the setup of a class')}:",
+              *processes.words_of(f"/proc/{pid}/cmdline"), file=sys.stderr)
+        processes.kill(pid)
+    sys.exit(1)
+
+
 def main():
     # When ctest ends a test, the test must end its nodes.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    skips.main([it for at, it in enumerate(sys.argv) if at not in PATH_POSITIONS])
+    mark = os.environ["DDG_TEST_RUN"] = uuid.uuid4().hex
+    try:
+        skips.main([it for at, it in enumerate(sys.argv) if at not in PATH_POSITIONS])
+    finally:
+        fail_if_left_behind(mark)

@@ -67,6 +67,11 @@ def children(pid):
     return found
 
 
+def descendants(pid):
+    """The children of the process, their children, and so on."""
+    return [it for child in children(pid) for it in (child, *descendants(child))]
+
+
 def child_named(pid, name):
     """The child with that name. None: there is none."""
     for child in children(pid):

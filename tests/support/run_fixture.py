@@ -21,16 +21,17 @@ class BookTest(harness.ClusterTest):
 
 class RunTest(BookTest):
     def end_all(self):
-        """Kills the daemons too. They survive if the keeper and the node are killed at once and the
-        kernel does not kill them.
+        """Kills only the nodes and runners, so that each keeper kills what it has started and then
+        exits. If a keeper were killed too, the daemons would survive.
         """
-        for node in self.nodes:
-            # A keeper ends by itself when its node is dead.
-            if node.process and node.pid() not in (None, node.process.pid):
-                kill(node.pid())
-        for node in self.nodes:
-            if node.process:
-                node.wait()
+        def have_exited():
+            running = [node for node in self.nodes if node.runs()]
+            for node in running:
+                # A keeper that has just started has no child yet, so look again each time.
+                if (pid := node.pid()) not in (None, node.process.pid):
+                    kill(pid)
+            return not running
+        harness.until("all keepers have exited", have_exited)
 
     @staticmethod
     def code_of(node):

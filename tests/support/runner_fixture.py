@@ -24,7 +24,7 @@ class Runner(harness.Node):
         return processes.child_named(self.process.pid, "ddg-runner") if self.runs() else None
 
     def kill(self):
-        """Kills both processes at once, as when their machine crashes."""
+        """Kills both processes at once. The children of the command survive; see crash()."""
         if not self.runs():
             return
         child = self.pid()
@@ -35,6 +35,15 @@ class Runner(harness.Node):
             if pid is not None:
                 kill(pid)
         self.process.wait()
+
+    def crash(self):
+        """Kills both processes and everything that they have started, like a power failure."""
+        if not self.runs():
+            return
+        # A stopped keeper starts nothing, and still adopts the orphans.
+        self.signal(signal.SIGSTOP)
+        processes.kill_all(lambda: filter(alive, processes.descendants(self.process.pid)))
+        self.kill()
 
 
 class RunnersTest(RunTest):

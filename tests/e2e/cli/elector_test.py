@@ -6,7 +6,7 @@ import pathlib
 import signal
 import time
 
-from tests.support import fake_store, harness, processes
+from tests.support import fake_store, harness
 from tests.support.processes import alive, kill
 from tests.support.run_fixture import RunTest
 from tests.support.runner_fixture import Runner
@@ -65,11 +65,8 @@ class ElectorTest(RunTest):
         self.assertEqual(second.wait(), 128 + signal.SIGKILL)
 
     def test_moves_after_one_wait_when_the_machine_dies(self):
-        first, _, (command, daemon) = self.two(SHORT)
-        of_machine = [command, daemon, *processes.children(command)]
-        first.kill()
-        for pid in of_machine:
-            kill(pid)
+        first, _, _ = self.two(SHORT)
+        first.crash()
         self.started(2)
 
     def test_takes_its_own_record_back(self):

@@ -84,7 +84,7 @@ class ProbesTest(RunTest):
                 until_probe(runner, "/readyz", 503, "for up to 1 min")
                 self.assertEqual(probe(runner, "/healthz")[0], 200)
                 for it in runner, spare:
-                    it.kill()
+                    it.crash()
 
     def test_hook_that_fails_before_its_timeout_is_not_healthy(self):
         runner = self.runner("--on-goose", "false", "--start-timeout", "80s")

@@ -55,7 +55,7 @@ class ServiceChanges(ServiceTest):
         self.run_told(spare)
         self.until_machines("running", "waiting")
         self.b.kill()
-        runner.kill()
+        runner.crash()
         cause, = self.until_told(spare, "running")
         self.assertEqual(cause, f"{self.b.address} stopped responding")
 
