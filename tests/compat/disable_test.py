@@ -10,7 +10,7 @@ from tests.support.runner_fixture import RunnersTest
 
 class OlderNodes(ReleasesTest, RunnersTest):
     def test_an_older_voter_prevents_disable_even_while_it_is_down(self):
-        first, _, older = self.cluster_of(NOW, NOW, PREVIOUS)
+        first, _, older = self.cluster_of(NOW, NOW, PREVIOUS, promise=harness.PROMISE)
         self.run_at(first.port)
         self.started()
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
@@ -18,7 +18,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
 
     def test_an_older_voter_that_missed_a_disable_adds_no_fault_tolerance(self):
-        first, second, late = self.cluster_of(NOW, NOW, NOW)
+        first, second, late = self.cluster_of(NOW, NOW, NOW, promise=harness.PROMISE)
         self.run_at(first.port)
         self.started()
         late.kill()
@@ -32,7 +32,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
         harness.until("the older voter counts again", lambda: first.status()["tolerates"] == 1)
 
     def test_an_older_observer_prevents_disable_while_it_has_a_runner(self):
-        first = self.machine(NOW).start()
+        first = self.first_for_services()
         self.run_at(first.port)
         self.started()
         older = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
@@ -42,8 +42,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
 
     def test_an_older_node_neither_joins_nor_gets_the_list_while_a_service_is_disabled(self):
-        first, observer = self.machine(NOW), self.machine(PREVIOUS)
-        first.start()
+        first, observer = self.first_for_services(), self.machine(PREVIOUS)
         self.run_at(first.port)
         self.started()
         observer.start(DUCK_JOIN=first.address)

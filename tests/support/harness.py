@@ -36,7 +36,10 @@ PROGRAM = path_argument(1)
 # How many seconds a test waits for an event. Only a failing test waits that long. It is less than
 # the longest promise, LONG: so with LONG nothing can succeed by waiting for the end of a promise.
 LIMIT, LONG = 50, "60s"
-PROMISE = "4s"  # The default here. With 1 s a goose on a busy machine can lose its lease.
+# The two election timeouts of the tests. PROMISE is the default, and is long enough that no lease
+# is lost on a busy machine. SHORT_PROMISE is only for a test that waits for something to expire.
+PROMISE_S, SHORT_PROMISE_S = 4, 2
+PROMISE, SHORT_PROMISE = f"{PROMISE_S}s", f"{SHORT_PROMISE_S}s"
 # Below the ports that the kernel gives to outgoing connections. With many tests at once there are
 # always some of those. Above 10080, which Chromium refuses to connect to.
 PORTS = range(10081, 30000)
@@ -242,15 +245,35 @@ class ClusterTest(unittest.TestCase):
         return self.node().start(DUCK_JOIN=to.address, **variables)
 
     def cluster(self, count, **variables):
-        """Starts this many nodes, and waits until as many of them vote as possible."""
-        first = self.first(**variables)
+        """Starts this many nodes, and waits until as many of them vote as possible. Returns the
+        nodes, the current goose first.
+        """
+        return self.cluster_around(self.first(**variables), count, **variables)
+
+    def first_for_services(self):
+        """Like first(), but the node grants services sooner.
+
+        A new goose grants none for twice the election timeout that it was elected with. The node
+        therefore starts with the program's short default, and gets PROMISE immediately afterwards.
+        """
+        node = self.first(DUCK_PROMISE="")
+        until("the election timeout is set",
+              lambda: node.command("set", "promise", PROMISE)[0] == 0)
+        return node
+
+    def cluster_for_services(self):
+        """Like cluster(3), but the goose grants services sooner."""
+        return self.cluster_around(self.first_for_services(), 3)
+
+    def cluster_around(self, first, count, **variables):
+        """Adds nodes to a lone node until there are `count`. Returns all, the goose first."""
         nodes = [first] + [self.joined(first, **variables) for _ in range(count - 1)]
-        self.until_voters(nodes, min(count - (count + 1) % 2, 5))
-        return nodes
+        goose = self.until_voters(nodes, min(count - (count + 1) % 2, 5))
+        return sorted(nodes, key=lambda node: node is not goose)
 
     def until_voters(self, nodes, count):
         """Waits until the goose has this many voters and links to all nodes, and all nodes know the
-        goose and the number of voters.
+        goose and the number of voters. Returns the goose.
         """
         def settled():
             statuses = [node.status() for node in nodes]
@@ -262,8 +285,9 @@ class ClusterTest(unittest.TestCase):
             counts = geese[0].get("voters"), geese[0].get("voters_connected")
             return counts == (count, count) and all(
                 status["goose"] and status["goose"]["id"] == geese[0]["id"]
-                and status.get("voters") == count for status in statuses)
-        until(f"{count} voters among {[node.address for node in nodes]}", settled)
+                and status.get("voters") == count for status in statuses
+            ) and nodes[statuses.index(geese[0])]
+        return until(f"{count} voters among {[node.address for node in nodes]}", settled)
 
     def goose_of(self, nodes):
         """Waits for a goose among the nodes, and returns it."""

@@ -19,8 +19,6 @@ RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends gossip also to nodes that can
 AFTER_NEXT = {"NEXT_PROTOCOL": "3-4"}
 PREVIOUS = {"NEXT_PROTOCOL": "1-1"}  # Announces the protocol of the release before this one.
 EARLIER = {}  # The other program is one that was released before.
-# A keeper kills a goose after a quarter of it, so it must be long on a busy machine.
-PROMISE_MS = 2000
 HOLD_MS_MAX = 300  # A handover waits for it.
 
 
@@ -65,12 +63,12 @@ class ReleasesTest(harness.ClusterTest):
         node.release = release
         return node
 
-    def cluster_of(self, *releases):
+    def cluster_of(self, *releases, promise=harness.SHORT_PROMISE):
         """One node of each release, all voters. The first founds the cluster, the others join
-        through it.
+        through it. Most tests wait for the election timeout after each restart, so it is short.
         """
         first, *others = nodes = [self.machine(release) for release in releases]
-        first.start(DUCK_PROMISE=f"{PROMISE_MS}ms")
+        first.start(DUCK_PROMISE=promise)
         harness.until(f"{first.address} is the goose", first.is_goose)
         for node in others:
             node.start(DUCK_JOIN=first.address)

@@ -73,12 +73,17 @@ class RunnersTest(RunTest):
 
 
 class ServiceTest(RunnersTest):
-    """A test of one service in a cluster of the three nodes a, b and c. The goose is a."""
+    """A test of one service in a cluster of the three nodes a, b and c. The first goose is a, but a
+    test that needs the goose asks goose().
+    """
 
     def setUp(self):
         super().setUp()
-        self.a, self.b, self.c = self.cluster(3, DUCK_PROMISE="2s")
+        self.a, self.b, self.c = self.cluster_for_services()
         self.switch = pathlib.Path(self.folder, "switch")
+
+    def goose(self):
+        return self.goose_of([self.a, self.b, self.c])
 
     def entry(self):
         """The service in the answer of GET /names, from a node that has no runner."""

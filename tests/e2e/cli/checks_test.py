@@ -154,9 +154,10 @@ class Checks(ServiceTest):
         self.assert_says(runner, "HTTP status 503")
         harness.until("the history has the cause", lambda: "unhealthy" == json.loads(self.c.command(
             "history", "--name", self.name, "--json")[1])["tenures"][0]["cause_code"])
+        goose = self.goose()
         harness.until("the move is counted", lambda: (
-            f'name="{self.name}",cause="unhealthy"}} 1' in self.text_at(self.a, "/metrics")))
-        self.assertNotIn(f'name="{self.name}",cause="ended"', self.text_at(self.a, "/metrics"))
+            f'name="{self.name}",cause="unhealthy"}} 1' in self.text_at(goose, "/metrics")))
+        self.assertNotIn(f'name="{self.name}",cause="ended"', self.text_at(goose, "/metrics"))
 
     def test_only_the_status_counts_if_the_body_outlasts_the_timeout(self) -> None:
         server = Server(self)

@@ -31,7 +31,7 @@ class SlowRunner(fake_runner.FakeRunner):
 class Cordon(fake_runner.FakeRunnersTest):
     def setUp(self):
         super().setUp()
-        self.nodes = self.cluster(3, DUCK_PROMISE="2s")
+        self.nodes = self.cluster_for_services()
 
     def wait_for(self, name, node, kind=fake_runner.FakeRunner):
         """Starts a runner, and returns it when the goose knows it."""
@@ -89,7 +89,7 @@ class Cordon(fake_runner.FakeRunnersTest):
 
     def test_empties_machines_that_are_never_the_goose(self):
         for setting in "DUCK_OBSERVER", "DUCK_WITNESS":
-            node = self.joined(self.nodes[0], DUCK_PROMISE="2s", **{setting: "yes"})
+            node = self.joined(self.nodes[0], **{setting: "yes"})
             harness.until("it knows the goose", lambda it=node: (it.status() or {}).get("goose"))
             name = setting.lower()
             self.wait_for(name, node)
@@ -113,7 +113,7 @@ class DecliningRunner(fake_runner.FakeRunner):
 
 class OlderRunner(fake_runner.FakeRunnersTest):
     def test_that_does_not_take_the_service_makes_cordon_fail(self):
-        first, second, _ = self.cluster(3, DUCK_PROMISE="2s")
+        first, second, _ = self.cluster_for_services()
         self.runners += [fake_runner.FakeRunner(self.book, first, "mail"),
                          DecliningRunner(self.book, second, "mail")]
         harness.until("both are connected", lambda: self.book.holder("mail") and
@@ -165,7 +165,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
         self.hand_over_to(self.c, self.c)
         self.b.kill()
         self.assert_cordon_fails(f"{self.b.address} is unreachable")
-        self.b.start(DUCK_PROMISE="2s")
+        self.b.start()
         self.until_voters([self.a, self.b, self.c], 3)
         code, out, err = self.a.command("cordon")
         self.assertEqual((code, err), (0, ""))

@@ -170,7 +170,7 @@ class Death(RunTest):
         """The goose is cut off from all others. CMD has to end, and another node runs it only after
         that.
         """
-        first, *rest = self.cluster_of_three(DUCK_PROMISE="2s")
+        first, *rest = self.cluster_of_three(DUCK_PROMISE=harness.SHORT_PROMISE)
         command, daemon = self.started()
         for node in rest:
             os.kill(node.pid(), signal.SIGSTOP)
@@ -184,7 +184,7 @@ class Death(RunTest):
 
     def test_of_the_lease_while_the_keeper_is_stopped(self):
         """The keeper is stopped for too short a time to count as silent."""
-        first, *rest = self.cluster_of_three(DUCK_PROMISE="2s")
+        first, *rest = self.cluster_of_three(DUCK_PROMISE=harness.SHORT_PROMISE)
         command, daemon = self.started()
         for node in rest:
             os.kill(node.pid(), signal.SIGSTOP)

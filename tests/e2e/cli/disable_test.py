@@ -49,7 +49,7 @@ class Disable(DisableTest):
         self.assertRegex(self.succeeds(self.b, "status"), rf"{self.name} +- +disabled .*restoring")
         survey = json.loads(self.until_findings())
         self.assertIn("name_disabled", [it["code"] for it in survey["notes"]])
-        with urllib.request.urlopen(f"http://{self.a.address}/metrics") as answer:
+        with urllib.request.urlopen(f"http://{self.goose().address}/metrics") as answer:
             self.assertIn(f'name_disabled{{name="{self.name}"}} 1', answer.read().decode())
         self.assert_refused(self.a.command("handover", "--name", self.name), 1, "is disabled")
         self.assert_refused(harness.call("only", "--name", self.name, "--node", self.b.address,
@@ -79,8 +79,8 @@ class Disable(DisableTest):
         self.succeeds(self.a, "disable", self.name, "--because", REASON)
         self.a.kill()
         self.b.kill()
-        self.c.start(DUCK_PROMISE="2s")
-        self.b.start(DUCK_PROMISE="2s")
+        self.c.start()
+        self.b.start()
         self.until_stopped()
         self.until_machines("waiting", "waiting")
         self.assertEqual(self.entry()["disabled"]["because"], REASON)
@@ -90,7 +90,7 @@ class Disable(DisableTest):
         self.succeeds(self.b, "enable", self.name)
         self.started(2)
         self.b.kill()
-        self.a.start(DUCK_PROMISE="2s")
+        self.a.start()
         self.succeeds(self.a, "wait", "--name", self.name, "--running")
         self.assertNotIn("disabled", self.entry())
 

@@ -110,7 +110,7 @@ class Events(EventsTest):
 
 class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
     def test_tell_on_each_machine_where_the_name_is(self):
-        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        nodes = self.cluster_for_services()
         all_events = [self.events(node, "/names/mail/events") for node in nodes]
         for events in all_events:
             name, state = next(events)
@@ -134,7 +134,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
             self.assertIsNone(self.until_event(events, "no_goose")["goose"])
 
     def test_go_on_without_a_goose_of_the_cluster(self):
-        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         goose = self.until_one_goose(nodes)
         asked, holder = (node for node in nodes if node is not goose)
         self.runners.append(fake_runner.FakeRunner(self.book, holder, "mail"))
@@ -145,7 +145,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
             node.kill()
         self.assertIn("voters", self.until_event(events, "no_goose")["cause"])
         for node in goose, holder:
-            node.start(DUCK_PROMISE="2s")
+            node.start(DUCK_PROMISE=harness.SHORT_PROMISE)
         self.assertEqual(self.until_event(events, "goose")["goose"]["address"], holder.address)
 
     def test_have_a_limited_number_of_readers(self):

@@ -17,7 +17,7 @@ class FailedHook(RunnersTest):
 
     def service_on_first(self, *options):
         """Returns the node that has the service, and the one that waits for it."""
-        first, second, _ = self.cluster(3, DUCK_PROMISE="2s")
+        first, second, _ = self.cluster_for_services()
         self.run_at(first.port, *self.hook_words, *options)
         harness.until("the first has it", lambda: f"is on {first.address}" in
                       second.command("status", "--name", self.name)[1])
@@ -46,7 +46,7 @@ class FailedHook(RunnersTest):
         self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
 
     def test_of_the_goose_fails_handover(self):
-        first, *rest = self.cluster_of_three(*self.hook_words, DUCK_PROMISE="2s")
+        first, *rest = self.cluster_of_three(*self.hook_words)
         self.started()
         self.assert_told(rest[0].command("handover"), "the on-duck hook", first)
         self.assertIn(self.until_one_goose([first, *rest]), rest)

@@ -81,7 +81,7 @@ class Founding(harness.ClusterTest):
 
     def test_waits_for_nodes_with_other_settings(self):
         for variables, why in (({"DUCK_EXPECT": ""}, "started without --expect 3"),
-                               ({"DUCK_PROMISE": "2s"}, "different --promise")):
+                               ({"DUCK_PROMISE": harness.SHORT_PROMISE}, "different --promise")):
             with self.subTest(told=variables):
                 first, second, odd = self.slots(3)
                 self.start(first, second)
@@ -171,7 +171,7 @@ class Founding(harness.ClusterTest):
 
     def test_after_each_node_has_lost_its_disk_one_by_one(self):
         nodes = self.slots(3)
-        self.start(*nodes, DUCK_PROMISE="1s")
+        self.start(*nodes, DUCK_PROMISE=harness.SHORT_PROMISE)
         self.until_voters(nodes, 3)
         ids, last = self.cluster_ids(nodes), self.until_one_goose(nodes)
         token = last.status()["token"]
@@ -179,12 +179,12 @@ class Founding(harness.ClusterTest):
         self.end_all()
         for node in others:
             shutil.rmtree(node.data)
-        self.start(*nodes, DUCK_PROMISE="1s")
+        self.start(*nodes, DUCK_PROMISE=harness.SHORT_PROMISE)
         harness.until("the others have joined again", lambda: all(
                (it.status() or {}).get("cluster_id") in ids for it in others))
         last.kill()
         shutil.rmtree(last.data)
-        self.start(last, DUCK_PROMISE="1s")
+        self.start(last, DUCK_PROMISE=harness.SHORT_PROMISE)
         self.until_voters(nodes, 3)
         self.assertNotEqual(self.cluster_ids(nodes), ids)
         self.assertGreater(self.until_one_goose(nodes).status()["token"], token)

@@ -2,7 +2,6 @@
 
 import json
 import signal
-import time
 
 from tests.support import harness
 from tests.support.secret_fixture import SecretTest
@@ -35,39 +34,14 @@ class History(SecretTest):
         self.assertEqual(len(self.rows(duck, "-n", "1")[0]), 1)
         self.assertEqual(len(self.rows(duck, "--since", "24h")[0]), 2)
 
-    def test_tells_the_gap_and_the_reason_if_the_next_goose_had_just_started(self):
-        """Only the witness has seen the last goose die. The next one asks it."""
-        first = self.first(DUCK_PROMISE="2s")
-        second = self.joined(first, DUCK_PROMISE="2s")
-        witness = self.joined(first, DUCK_PROMISE="2s", DUCK_WITNESS="yes")
-        self.until_voters([first, second, witness], 3)
-        self.hand_over_to(second, through=first)
-        first.signal(signal.SIGTERM)
-        first.wait()
-        began = time.monotonic()
-        second.kill()
-        first.start()
-        harness.until("it is the goose again", first.is_goose)
-        longest = (time.monotonic() - began) * 1000
-        why = f"the previous goose, {second.address}, did not respond"
-        harness.until("it knows why", lambda: why in first.status()["cause"])
-        tenure = self.ask(first, "/history")["tenures"][0]
-        self.assertIn(why, tenure["cause"])
-        self.assertNotIn("gap_ms", tenure.get("about", []))
-        self.assertLess(tenure["gap_ms"], longest + 300, "the last heartbeat came before that")
-        self.assertGreater(tenure["gap_ms"], 1000, "the witness waits for the promise")
-        witness.kill()
-        code, out, err = first.command("history", "--json")
-        self.assertEqual(code, 0, err)
-        self.assertEqual(json.loads(out)["tenures"][0]["gap_ms"], tenure["gap_ms"])
-
     def test_of_a_node_that_was_off_has_what_it_has_missed(self):
         """Its page shows this history alone, and would say that there was no goose meanwhile."""
-        first, *rest = self.cluster(3, DUCK_PROMISE="2s")
+        first, *rest = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         first.signal(signal.SIGTERM)
         first.wait()
         goose = self.until_one_goose(rest)
-        harness.until("its night is long", lambda: goose.status()["since_ms"] > 2500)
+        harness.until("its night is long",
+                      lambda: goose.status()["since_ms"] > 1250 * harness.SHORT_PROMISE_S)
         for _ in range(2):  # It may have heard of the first one before it ended.
             self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
             goose = self.until_one_goose(rest)

@@ -20,7 +20,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
             (it for it in [self.book.holder(name)] if it and it != but), None))
 
     def test_a_name_is_on_one_machine_and_moves_when_its_command_ends(self):
-        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        nodes = self.cluster_for_services()
         self.wait_for("mail", *nodes)
         first = self.holder()
         self.assertEqual(first.hello["cluster"], "default")
@@ -32,7 +32,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         self.assert_says(second.node, "mail is on this machine now")
 
     def test_names_stay_when_the_goose_hands_over_or_its_node_crashes(self):
-        nodes = self.cluster(3, DUCK_PROMISE="3s")
+        nodes = self.cluster_for_services()
         names = ["mail", "report", "web"]
         for name in names:
             self.wait_for(name, *nodes)
@@ -43,14 +43,14 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         self.assertEqual([self.holder(name).token for name in names], tokens)
         os.kill(heir.pid(), signal.SIGKILL)  # its keeper tells the others
         heir.wait()
-        heir.start(DUCK_PROMISE="3s")
+        heir.start()
         self.until_one_goose(nodes)
         harness.until("the new goose has led for two promises",
-                      lambda: self.goose_of(nodes).status()["since_ms"] > 6500)
+                      lambda: self.goose_of(nodes).status()["since_ms"] > 2125 * harness.PROMISE_S)
         self.assertEqual([self.holder(name).token for name in names], tokens)
 
     def test_the_names_of_a_dead_machine_go_to_others(self):
-        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         self.wait_for("mail", *nodes)
         for _ in range(2):
             dead = self.holder()
@@ -60,12 +60,12 @@ class HoldersTest(fake_runner.FakeRunnersTest):
             self.assertNotEqual(found.node, dead.node)
             self.assert_says(found.node,
                              "without a handover: no other machine is known to be running it")
-            dead.node.start(DUCK_PROMISE="2s")
+            dead.node.start(DUCK_PROMISE=harness.SHORT_PROMISE)
             self.until_voters(nodes, 3)
             self.wait_for("mail", dead.node)
 
     def test_a_cordoned_machine_gives_its_names_away(self):
-        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        nodes = self.cluster_for_services()
         self.wait_for("mail", *nodes)
         first = self.holder()
         code, _, err = first.node.command("cordon", first.node.address)
@@ -75,18 +75,17 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         third = self.holder(but=second)
         self.assertNotIn(third.node, (first.node, second.node))
 
-    def test_the_promise_gets_shorter_in_steps_and_names_stay(self):
-        nodes = self.cluster(3, DUCK_PROMISE="4s")
+    def test_set_promise_explains_the_limit_and_the_steps(self):
+        """PromiseOfNames in tests/unit/node/ follows the steps to their end."""
+        nodes = self.cluster_for_services()
         self.wait_for("mail", *nodes)
-        first = self.holder()
+        self.holder()
         code, _, err = nodes[0].command("set", "promise", "6s")
         self.assertEqual(code, harness.USAGE, err)
         self.assertIn("at most 5s", err)
         code, out, err = nodes[0].command("set", "promise", "1s")
         self.assertEqual(code, harness.TRY_AGAIN, out + err)  # The grants get shorter first.
         self.assertIn("It will be reduced to 1s as soon as", err)
-        harness.until("the promise is 1 s", lambda: nodes[1].status()["promise_ms"] == 1000)
-        self.assertEqual(self.holder().token, first.token)
 
 
 class StrangersTest(secret_fixture.SecretTest):

@@ -267,11 +267,11 @@ class OnDuck(RunTest):
             with self.subTest(level):
                 self.need(level)
                 node = self.node().start("--contain", level, *self.hooks(
-                    "sleep 0.1; " + self.DOWN), DUCK_PROMISE="1s")
+                    "sleep 0.1; " + self.DOWN), DUCK_PROMISE=harness.SHORT_PROMISE)
                 self.until_line("up")
                 with self.stopped(node):
                     self.book.write_text("")
-                    time.sleep(1.6)  # the lease ends in this time
+                    time.sleep(harness.SHORT_PROMISE_S + 0.3)  # the lease ends in this time
                 self.until_line("down")
                 node.signal(signal.SIGTERM)
                 self.assertEqual(node.wait(), 0)

@@ -88,7 +88,7 @@ class ElectionTimeout(JobTest):
         self.hand_over_to(self.a, self.b)
         self.assertEqual(self.call(self.a)[0], 0)
         self.assertRegex(self.c.command("set", "promise", "6s")[2], f"warning: .* {self.name}\n")
-        self.assertEqual(self.c.command("set", "promise", "3s")[::2], (0, ""))
+        self.assertEqual(self.c.command("set", "promise", harness.PROMISE)[::2], (0, ""))
         self.a.kill()  # Otherwise it would report the job's last lease to the next goose.
         harness.until("the timeout is set", lambda: self.c.command("set", "promise", "6s")[0] == 0)
         code, out, err = self.c.command("set", "promise", "7s", "--json")

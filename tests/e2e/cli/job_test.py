@@ -25,7 +25,7 @@ class JobTest(RunnersTest):
         cls.owner.folder = cls.enterClassContext(scratch.folder())
         cls.owner.nodes = []
         cls.addClassCleanup(cls.owner.end_all)
-        cls.machines = cls.owner.cluster(3, DUCK_PROMISE="3s")
+        cls.machines = cls.owner.cluster_for_services()
 
     def setUp(self) -> None:
         super().setUp()
@@ -185,7 +185,7 @@ class Interruptions(JobTest):
         first = self.invoke(self.a, "sleep 1000 & echo $! >pid; wait")
         child = self.noted_pid()
         self.addCleanup(self.until_voters, self.machines, 3)
-        self.addCleanup(self.a.start, DUCK_PROMISE="3s")
+        self.addCleanup(self.a.start)
         self.a.kill()  # The packaged node cannot see the job's processes either.
         first.signal(signal.SIGSTOP)
         for it in processes.children(first.process.pid) + [first.process.pid]:
@@ -227,7 +227,7 @@ class Interruptions(JobTest):
         self.hand_over_to(self.b, self.a)
         self.a.signal(signal.SIGTERM)
         self.a.wait()
-        self.a.start(DUCK_PROMISE="3s")
+        self.a.start()
         self.until_voters(self.machines, 3)
         self.finish()
         self.assertEqual((first.wait(), first.words(), second.wait()), (0, "", ELSEWHERE))

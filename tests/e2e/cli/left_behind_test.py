@@ -21,7 +21,7 @@ class LeftBehindTest(RunnersTest):
     def begin(self, **variables):
         """Starts a cluster, and a runner on its first machine. Returns both, and all processes of
         the command."""
-        nodes = self.cluster(3, DUCK_PROMISE="2s", **variables)
+        nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE, **variables)
         runner = self.run_at(nodes[0].port)
         return nodes, runner, self.started()
 
@@ -49,7 +49,8 @@ class LeftBehindTest(RunnersTest):
         self.assert_says(nodes[0], "its leftover processes have now been stopped")
         runner.signal(signal.SIGCONT)
         self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
-        self.assertLess(took, 4, "without a goose another machine may have the name by then")
+        self.assertLess(took, 2 * harness.SHORT_PROMISE_S,
+                        "without a goose another machine may have the name by then")
 
     def test_keeps_the_name_if_the_node_may_not_kill_it(self):
         program = pathlib.Path("/run/ddg")  # the other user can read it there
@@ -59,7 +60,8 @@ class LeftBehindTest(RunnersTest):
         as_other = ("setpriv", f"--reuid={OTHER_USER}", "--clear-groups")
         node = self.node()
         node.wrapper = as_other
-        node.start_as([program], DUCK_PORT=node.port, DUCK_DATA=node.data, DUCK_PROMISE="1s")
+        node.start_as([program], DUCK_PORT=node.port, DUCK_DATA=node.data,
+                      DUCK_PROMISE=harness.SHORT_PROMISE)
         harness.until("it is the goose", node.is_goose)
         runner = self.run_at(node.port, DUCK_DATA=node.data)
         _, daemon = self.started()
@@ -87,7 +89,7 @@ class CommandTest(RunnersTest):
 
     def setUp(self):
         super().setUp()
-        self.machine = self.first(DUCK_PROMISE="1s")
+        self.machine = self.first_for_services()
         self.file = pathlib.Path("/etc/duckduckgoose/names.d", self.name)
         self.addCleanup(self.file.unlink)
 

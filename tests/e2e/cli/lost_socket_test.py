@@ -17,7 +17,7 @@ FOLDER = pathlib.Path("/run/duckduckgoose")
 class LostSocketTest(RunnersTest):
     def setUp(self):
         super().setUp()
-        self.machine = self.first(DUCK_PROMISE="1s")
+        self.machine = self.first_for_services()
         self.path = FOLDER / f"{self.machine.port}.sock"
 
     def assert_found(self, name):

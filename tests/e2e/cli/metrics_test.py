@@ -205,7 +205,7 @@ class Figures(harness.ClusterTest):
                                old["record_write_seconds_count"])
 
     def test_count_a_lost_lease(self):
-        goose, *ducks = self.cluster(3, DUCK_PROMISE="1s")
+        goose, *ducks = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         harness.until("it has renewed its lease", lambda: goose.status().get("lease_slack_ms"))
         self.assertRegex(goose.command("status")[1], r"lease .* \(lowest in the last hour: .+\)")
         for duck in ducks:

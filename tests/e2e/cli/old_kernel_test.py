@@ -33,7 +33,7 @@ class OldKernel(RunnersTest):
         return self.run_at(node.port, "--contain", "sweep", *options)
 
     def test_a_runner_kills_the_service_when_its_keeper_dies(self):
-        node = self.first(DUCK_PROMISE="1s")
+        node = self.first_for_services()
         runner = self.run_swept(node)
         processes = self.started()
         runner.process.kill()
@@ -41,7 +41,7 @@ class OldKernel(RunnersTest):
         self.assert_says(runner, "killed all of the workload's processes")
 
     def test_the_node_kills_what_a_dead_runner_has_left(self):
-        runner = self.run_swept(self.first(DUCK_PROMISE="1s"))
+        runner = self.run_swept(self.first_for_services())
         processes = self.started()
         runner.kill()
         self.until_dead(*processes)
@@ -74,14 +74,14 @@ class OldKernel(RunnersTest):
         """The interval is so long that only the check's exit can wake the process that runs it."""
         check = self.hook("sleep 0.1; [ -e /dev/fd/9 ]; echo test $? >>$BOOK")
         self.wrapper = ("sh", "-c", 'exec "$@" 9</dev/null', "sh", *self.wrapper)
-        node = self.first(DUCK_PROMISE="1s")
+        node = self.first_for_services()
         with mock.patch.object(harness.Node, "wrapper", self.wrapper):
             self.run_swept(node, "--ready", check, "--health-interval", "10m")
         self.started()
         self.assertEqual(self.until_line("test"), "test 1")
 
     def test_the_node_and_the_runner_warn_and_the_machine_has_one_note(self):
-        node = self.first(DUCK_PROMISE="1s")
+        node = self.first_for_services()
         runner = self.run_swept(node)
         self.started()
         self.assert_says(node, WARNING, times=1)

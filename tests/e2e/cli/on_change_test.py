@@ -33,7 +33,8 @@ class OnChange(RunTest):
         self.assertEqual(len(self.lines()), 6, "a restart is no change")
 
     def test_runs_when_there_is_no_goose_for_long(self):
-        nodes = self.cluster(3, DUCK_PROMISE="1s", DUCK_ON_CHANGE=self.hook(self.TELL))
+        nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE,
+                             DUCK_ON_CHANGE=self.hook(self.TELL))
         goose = self.until_one_goose(nodes)
         id = goose.status()["id"]
         for node in nodes:

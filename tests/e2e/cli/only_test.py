@@ -183,11 +183,11 @@ class Only(OnlyTest):
         self.assertEqual(self.book.read_text(), "")
 
     def test_renews_its_hold_beyond_one_lease(self):
-        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        nodes = self.cluster(3)
         goose = self.goose_of(nodes)
         began = time.monotonic()
-        self.assertEqual(self.only(goose, cmd=["sleep", "5"])[0], 0)
-        self.assertGreaterEqual(time.monotonic() - began, 5)
+        self.assertEqual(self.only(goose, cmd=["sleep", str(harness.PROMISE_S + 2)])[0], 0)
+        self.assertGreaterEqual(time.monotonic() - began, harness.PROMISE_S + 2)
 
     def test_delays_a_handover(self):
         nodes = self.cluster(3)
@@ -205,7 +205,7 @@ class Only(OnlyTest):
         harness.until("another one is the goose", lambda: not goose.is_goose())
 
     def test_that_a_cordon_stops_does_not_blame_the_lease(self):
-        goose = self.goose_of(self.cluster(3, DUCK_PROMISE="2s"))
+        goose = self.goose_of(self.cluster(3))
         process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; exec sleep 1000"))
         self.assertEqual(goose.command("cordon")[0], 0)
         self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)

@@ -59,10 +59,10 @@ class Ready(ServiceTest):
         self.b.kill()
         runner = self.run_ready(self.b)
         self.assert_says(runner, "waiting for the local node")
-        self.b.start(DUCK_PROMISE="2s")
+        self.b.start()
         self.until_machines("aside")
         harness.until("the goose would have given the service",
-                      lambda: self.a.status()["since_ms"] > 5000)
+                      lambda: self.goose().status()["since_ms"] > 5000)
         self.assertEqual((self.entry()["waiting"], self.lines()), ([], []))
 
     def test_a_repaired_machine_does_not_stand_aside_for_its_minute(self):

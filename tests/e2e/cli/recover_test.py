@@ -71,7 +71,7 @@ class Recover(harness.ClusterTest):
         """The new nodes have the addresses of the lost voters, so all three answer in one cluster.
         The new ones leave it ten promises after the recovery.
         """
-        left, *others = self.lost(DUCK_PROMISE="1s")
+        left, *others = self.lost(DUCK_PROMISE=harness.SHORT_PROMISE)
         left.start()
         for node in others:
             node.start(DUCK_JOIN=left.address)

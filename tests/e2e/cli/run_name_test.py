@@ -21,7 +21,7 @@ NO_OTHER = """
 class RunNameTest(RunnersTest):
     def setUp(self):
         super().setUp()
-        self.machines = self.cluster(3, DUCK_PROMISE="2s")
+        self.machines = self.cluster_for_services()
         self.runners = [self.start_runner(node) for node in self.machines]
 
     def tearDown(self):
@@ -74,14 +74,14 @@ class RunNameTest(RunnersTest):
         node = next(it for it in self.machines if it.port == runner.port)
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0)
-        node.start(DUCK_PROMISE="2s")
+        node.start()
         self.until_one_goose(self.machines)
         os.kill(node.pid(), signal.SIGKILL)
         node.wait()
-        node.start(DUCK_PROMISE="2s")
+        node.start()
         self.until_voters(self.machines, 3)
-        goose = self.goose_of(self.machines)
-        harness.until("all grants of before are over", lambda: goose.status()["since_ms"] > 4500)
+        harness.until("all grants of before are over", lambda: (
+            self.goose_of(self.machines).status()["since_ms"] > 2125 * harness.PROMISE_S))
         self.assertTrue(all(map(alive, pids)), runner.words())
         self.assertEqual(len(self.tokens()), 1)
 

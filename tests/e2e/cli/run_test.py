@@ -106,7 +106,7 @@ class Command(RunTest):
                for line in goose.words().splitlines()))
 
     def test_is_missed_if_only_a_duck_has_it(self):
-        goose = self.first(DUCK_PROMISE="1s")
+        goose = self.first(DUCK_PROMISE=harness.SHORT_PROMISE)
         self.run_one(DUCK_JOIN=goose.address, DUCK_OBSERVER="yes")
         self.assert_says(goose, "the workload is not running: this node is the goose but was "
                                 "started without a command")

@@ -48,7 +48,7 @@ class ServiceChanges(ServiceTest):
         self.assertIn("an operator moved", self.until_told(self.b, "running")[0])
 
     def test_reports_a_crash_of_the_active_machine_to_a_spare_that_does_not_vote(self):
-        spare = self.joined(self.a, DUCK_PROMISE="2s")
+        spare = self.joined(self.a)
         self.until_voters([self.a, self.b, self.c, spare], 3)
         runner = self.run_told(self.b)
         self.until_told(self.b, "running")

@@ -9,7 +9,7 @@ from tests.support import fake_runner, harness
 class SharedNamesTest(fake_runner.FakeRunnersTest):
     def setUp(self):
         super().setUp()
-        self.nodes = self.cluster(3, DUCK_PROMISE="2s")
+        self.nodes = self.cluster_for_services()
         self.goose = self.until_one_goose(self.nodes)
 
     def wait_for(self, name, *nodes):

@@ -13,8 +13,8 @@ PRELOAD = harness.preloading(harness.path_argument(2))
 
 class SlowSweep(RunTest):
     def test_has_killed_all_before_another_node_is_the_goose(self):
-        nodes = self.cluster_of_three("--contain", "sweep", DUCK_PROMISE="2s", **PRELOAD,
-                                      SLOW_SWEEP=4000)
+        nodes = self.cluster_of_three("--contain", "sweep", **PRELOAD,
+                                      SLOW_SWEEP=1250 * harness.PROMISE_S)
         old = self.goose_of(nodes)
         command, daemon = self.started()
         token = old.status()["token"]

@@ -37,7 +37,7 @@ class Stop(harness.ClusterTest):
 
     def test_of_all_nodes_one_after_the_other_leaves_the_cluster_a_goose(self):
         """After `wait` the restarted voter can vote, so the next one may be stopped."""
-        nodes = self.cluster(3, DUCK_PROMISE="2s")
+        nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         for node in nodes:
             node.signal(signal.SIGTERM)
             self.assertEqual(node.wait(), 0)
@@ -230,13 +230,14 @@ class Frozen(harness.ClusterTest):
         self.assertIs(self.until_one_goose(nodes), new)
 
     def test_duck_does_not_depose_the_goose_when_it_wakes(self):
-        nodes = self.cluster(3, DUCK_NO_KEEPER="yes", DUCK_PROMISE="2s")
+        nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
         goose = self.until_one_goose(nodes)
         term = goose.status()["term"]
         duck = next(node for node in nodes if node is not goose)
         duck.signal(signal.SIGSTOP)
         harness.until("the goose has not heard it for two promises", lambda: any(
-               member["address"] == duck.address and member.get("heard_ms", 0) > 4000
+               member["address"] == duck.address
+               and member.get("heard_ms", 0) > 2000 * harness.PROMISE_S
                for member in goose.status()["members"]))
         duck.signal(signal.SIGCONT)
         self.until_voters(nodes, 3)

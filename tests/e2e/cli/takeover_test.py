@@ -47,7 +47,7 @@ class Delay(TakeoverTest):
         self.until_line("term")
         self.until_status(f"{self.b.address} has not confirmed that the service has stopped; "
                           "another machine can take over in ")
-        self.b.start(DUCK_PROMISE="2s")
+        self.b.start()
         self.until_status(f"waiting for the service to finish stopping on {self.b.address}")
         self.assertEqual(harness.code_of(self.b, "GET", f"/names/{self.name}/goose"), 503)
         self.assertTrue(alive(command))
@@ -91,7 +91,7 @@ class FailingHook(TakeoverTest):
         self.until_blocked()
         self.hand_over_to(self.c, self.a)
         harness.until("the wait of the new goose and the delay are over",
-                      lambda: self.c.status()["since_ms"] > 6500)
+                      lambda: self.c.status()["since_ms"] > 2000 * harness.PROMISE_S + 1500)
         self.until_blocked()
         self.assertEqual(self.starts(), 1)
         self.broken.unlink()
@@ -154,7 +154,7 @@ class Warm(TakeoverTest):
         self.holder.wait()
         self.until_works(2)
         self.b.kill()  # The next start of this node knows nothing about that stop.
-        self.b.start(DUCK_PROMISE="2s")
+        self.b.start()
         self.restart("false")
         self.run_at(self.a.port, "--takeover-delay", "300s", *self.options("true"))
         self.until_machines("running", "waiting", "aside")

@@ -329,7 +329,7 @@ class WithRunner(WithScript):
     @classmethod
     def setUpClass(cls) -> None:
         folder = cls.enterClassContext(scratch.folder())
-        cls.goose = harness.Node(folder, harness.free_port()).start(DUCK_PROMISE="3s")
+        cls.goose = harness.Node(folder, harness.free_port()).start()
         cls.addClassCleanup(cls.goose.kill)
 
     def tearDown(self) -> None:
@@ -430,7 +430,7 @@ class Runs(WithRunner):
         self.until_job("start --no-block web.service")
 
     def test_kills_the_unit_when_its_node_is_gone(self) -> None:
-        node = self.first(DUCK_PROMISE="2s")
+        node = self.first(DUCK_PROMISE=harness.SHORT_PROMISE)
         self.runs(node)
         self.on("stop", ":")
         self.on("show", "[ ! -e hangs ] || exit 1")

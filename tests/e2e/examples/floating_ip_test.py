@@ -33,7 +33,7 @@ class FloatingIp(RunnersTest):
         for name in "route", "lookups", "requests":
             (self.api / name).touch()
         (self.api / "duckduckgoose").symlink_to(harness.PROGRAM)
-        self.a, self.b, self.c = self.cluster(3, DUCK_PROMISE="3s")
+        self.a, self.b, self.c = self.cluster_for_services()
         for here, node in ("a", self.a), ("b", self.b), ("c", self.c):
             who = [here] if here == "c" else ["--id-from", WHO]
             self.run_at(node.port, cmd=[SCRIPT, *who, WHERE, ROUTE], API=self.api, HERE=here,

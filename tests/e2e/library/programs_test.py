@@ -25,7 +25,7 @@ class Programs(WorkersTest):
         subprocess.run(["gcc", "-m32", "-fwrapv", "-idirafter", "/usr/include/x86_64-linux-gnu",
                         f"-I{ROOT / 'library'}", SOURCES / "thirty_two.c",
                         ROOT / "library/duckduckgoose.c", "-o", program], check=True)
-        node = self.first(DUCK_PROMISE="2s")
+        node = self.first(DUCK_PROMISE=harness.SHORT_PROMISE)
         worker = self.worker(node, "sh", "-c", '"$0"; echo ended $?', program, wrapper=wrapper)
         self.assertEqual(worker.until_line("begin"), "begin 1")
         node.kill()
@@ -39,7 +39,7 @@ class Capitals(WorkersTest):
         return worker
 
     def test_are_taken_by_the_commands(self):
-        a, b, c = self.cluster(3)
+        a, b, c = self.cluster_for_services()
         self.start(a, "sendMail").until_line("begin")
         second = self.start(b, "sendMail")
         harness.until("b waits", lambda: self.ask(c, "/names")["names"][0]["waiting"])
@@ -58,7 +58,7 @@ class Capitals(WorkersTest):
         second.until_line("begin")
 
     def test_are_taken_by_run_only_for_a_warm_command(self):
-        node = self.first()
+        node = self.first_for_services()
         run = harness.PROGRAM, "run", "--name", f"sendMail{node.port}"
         self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{run[-1]}", ignore_errors=True)
         self.assertEqual(self.worker(node, *run, "--", "true").wait(), harness.USAGE)
@@ -69,7 +69,7 @@ class Capitals(WorkersTest):
         runner.wait()
 
     def test_that_are_wrong_get_the_right_spelling(self):
-        node = self.first()
+        node = self.first_for_services()
         for name in "sendMail", "report":
             self.start(node, name).until_line("begin")
         for command in "status", "wait", "history", "handover":

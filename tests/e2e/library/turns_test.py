@@ -19,7 +19,7 @@ def token_of(worker):
 class Turns(WorkersTest):
     def setUp(self):
         super().setUp()
-        self.machines = self.cluster(3)
+        self.machines = self.cluster_for_services()
 
     def start(self, node, *words, stop_time=60, **options):
         worker = self.worker(node, sys.executable, "-B", SOURCES / "worker.py", "mail",

@@ -22,7 +22,7 @@ class Warm(RunnersTest):
         self.program = pathlib.Path(self.folder, "worker")
         subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
                         "c", ROOT / "library/duckduckgoose.c", "-o", self.program], check=True)
-        self.machines = self.cluster(3)
+        self.machines = self.cluster_for_services()
         self.runners = [self.start_runner(it.port) for it in self.machines]
         self.until_all_wait()
 
