@@ -166,7 +166,8 @@ class Interruptions(JobTest):
         self.addCleanup(self.until_voters, self.machines, 3)
         try:
             self.finish()
-            harness.until("the command is gone", lambda: not processes.exists(self.noted_pid()))
+            # If the keeper learns of both at once, the SIGTERM might have caused the exit.
+            harness.until("the command is reaped", lambda: not processes.stat(self.noted_pid()))
             first.signal(signal.SIGTERM)
         finally:
             os.kill(goose, signal.SIGCONT)
