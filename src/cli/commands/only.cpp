@@ -397,7 +397,9 @@ Expected<int> run_only(const ParsedCommand& call) {
   if (has_left_others && !run.was_late(hold)) {
     print_error(os::leftovers_warning(call.program.front()));
   }
-  if (end == End::survived_signal) {
+  // If this process was late, the watchdog has killed the program that survived the signal.
+  const bool was_killed_first = end == End::by_itself && run.stop_signal() && run.was_late(hold);
+  if (end == End::survived_signal || was_killed_first) {
     const int number = *run.stop_signal();
     return refuse(exit_code::signalled + number,
                   "killed {}: it received signal {} but did not exit before this machine's "

@@ -166,6 +166,17 @@ class Only(OnlyTest):
             self.assertNotIn("could not be renewed", words)
             self.book.write_text("")
 
+    def test_exits_with_the_signal_even_if_its_watchdog_kills_the_command(self):
+        process, command = self.begin(self.first(), self.script(
+            "trap 'echo term >>$BOOK' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
+        process.send_signal(signal.SIGTERM)
+        harness.until("the command has the signal", lambda: "term" in self.book.read_text())
+        process.send_signal(signal.SIGSTOP)
+        harness.until("the command is dead", lambda: not processes.exists(command))
+        process.send_signal(signal.SIGCONT)
+        self.assertEqual(process.wait(harness.LIMIT), 128 + signal.SIGTERM)
+        self.assertNotIn("could not be renewed", process.stderr.read())
+
     def test_exits_with_75_on_a_goose_that_hands_over(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         goose = self.goose_of(nodes)
