@@ -10,7 +10,10 @@ if(NOT DDG_SANITIZE)
   ddg_add_process_test(faults.rounds rounds.py LONG LABEL slow ARGS ${program} --rounds 100)
   ddg_add_process_test(faults.sizes sizes.py LABEL slow ARGS ${program})
   ddg_add_process_test(faults.hosts hosts.py LABEL slow ARGS ${program})
-  ddg_add_process_test(faults.addresses addresses.py LABEL slow ARGS ${program})
+  ddg_add_process_test(faults.addresses addresses.py LABEL slow
+    ARGS ${program} Settings OtherPrograms Refusals)
+  # A handover has only 100 ms before the old goose resets the connections.
+  ddg_add_process_test(faults.connections addresses.py TIMED LABEL slow ARGS ${program} Addresses)
   ddg_add_process_test(faults.guard guard.py LABEL slow ARGS ${program})
   ddg_add_process_test(faults.address_rounds address_rounds.py LABEL slow
     ARGS ${program} --rounds 16 --late 10)

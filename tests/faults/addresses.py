@@ -65,7 +65,7 @@ class Addresses(AddressTest):
         self.addCleanup(self.watch.end)
         for host in self.nodes:
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
-                       DUCK_PROMISE="1s", DUCK_VIP=f"{SHARED[0]}@net0,{SHARED[1]}/64@net0")
+                       DUCK_VIP=f"{SHARED[0]}@net0,{SHARED[1]}/64@net0")
         self.until_voters(self.nodes, 3)
 
     def until_held_by_goose(self, other_than=None):
