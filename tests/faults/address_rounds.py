@@ -86,7 +86,8 @@ class VipCluster(Cluster):
     def play(self, fault: str, chance: random.Random) -> tuple[float, list[str]]:
         """Returns for how many seconds no host answered, and when two did."""
         begin = time.monotonic()
-        victim = self.holder() if chance.random() < 0.9 else chance.choice(self.hosts)
+        holder = harness.until("a host answers", self.holder, faults.PATIENCE_S)
+        victim = holder if chance.random() < 0.9 else chance.choice(self.hosts)
         if fault == "both_killed_at_once" and victim.number not in self.earlier:
             # Right after a flush, this fault is a known limit: see docs/safety.md.
             harness.until("the goose has its firewall rules",

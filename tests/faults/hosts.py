@@ -45,7 +45,7 @@ class HostsTest(harness.ClusterTest):
     def first_alone(self, **variables):
         """Starts the first host alone. It founds a cluster and is the goose."""
         first = self.nodes[0]
-        env = harness.environment(DUCK_DATA=first.data)
+        env = harness.environment(DUCK_DATA=first.data, DUCK_PROMISE=harness.PROMISE)
         code, _, err = harness.call("init", "--listen", "0.0.0.0", "--secret-file", first.secret,
                                     "--advertise", variables.get("DUCK_ADVERTISE", first.address),
                                     env=env)

@@ -101,7 +101,10 @@ class Sizes(harness.ClusterTest):
             gone = goose if size % 2 else next(it for it in self.living if it is not goose)
             left = [it for it in self.living if it is not gone]
             code, out, err = left[0].command("remove", gone.address, "--confirm", "default")
-            self.assertEqual(code, 0, out + err)
+            # On a busy machine the command can stop waiting before the removal has finished.
+            self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
+            harness.until(f"{gone.address} is removed",
+                          lambda it=gone: (it.status() or {}).get("role") == "removed")
             self.living = left
             self.settle()
             gone.kill()

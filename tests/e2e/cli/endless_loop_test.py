@@ -1,5 +1,6 @@
 """A goose that loops for ever is killed like one that is stopped. With real processes."""
 
+import contextlib
 import os
 import signal
 
@@ -15,6 +16,10 @@ class EndlessLoop(RunTest):
         nodes = self.cluster_of_three(**PRELOAD)
         old = self.goose_of(nodes)
         command, daemon = self.started()
+        # The keeper counts only the loop's CPU time, so the loop must get enough of it before the
+        # lease expires.
+        with contextlib.suppress(PermissionError):
+            os.setpriority(os.PRIO_PROCESS, old.pid(), -10)
         os.kill(old.pid(), signal.SIGUSR2)
         rest = [node for node in nodes if node is not old]
         status = self.until_one_goose(rest).status()

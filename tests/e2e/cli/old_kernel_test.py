@@ -41,10 +41,12 @@ class OldKernel(RunnersTest):
         self.assert_says(runner, "killed all of the workload's processes")
 
     def test_the_node_kills_what_a_dead_runner_has_left(self):
-        runner = self.run_swept(self.first_for_services())
+        node = self.first_for_services()
+        runner = self.run_swept(node)
         processes = self.started()
         runner.kill()
         self.until_dead(*processes)
+        self.assert_says(node, "its leftover processes have now been stopped")
 
     def test_a_restarted_node_kills_what_its_previous_run_has_left(self):
         node = self.run_one("--contain", "sweep")

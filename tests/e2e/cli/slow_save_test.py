@@ -1,5 +1,6 @@
 """Slow saves with real processes. A goose whose save ends before its lease stays the goose."""
 
+import itertools
 import pathlib
 import subprocess
 
@@ -52,12 +53,17 @@ class SlowSave(harness.ClusterTest):
 class SlowDisk(harness.ClusterTest):
     def test_is_found_by_the_command_that_asks_all_nodes(self):
         slowness = pathlib.Path(self.folder, "slowness")
-        slowness.write_text("600")  # twice a save, which is more than a tenth of the promise
+        slowness.write_text("0")  # The goose would not make a slow node a voter.
         goose = self.first()
         slow = self.joined(goose, **PRELOAD, SLOW_SAVE=slowness)
         self.until_voters([goose, slow, self.joined(goose)], 3)
-        harness.until("it is found", lambda: (
-               f"{slow.address} has a slow disk" in goose.command("status", "--all")[1]))
+        slowness.write_text("300")  # twice a save, which is more than a tenth of the promise
+        values = itertools.count(100)
+
+        def is_found():
+            goose.command("set", "replace-after", f"{next(values)}s")  # All nodes save it.
+            return f"{slow.address} has a slow disk" in goose.command("status", "--all")[1]
+        harness.until("it is found", is_found)
 
 
 class SlowSaveOfRun(RunTest):

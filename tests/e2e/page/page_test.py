@@ -27,7 +27,8 @@ class Page(PageTest):
                          f"ago) after the node on {goose.address} died.",
                          f"{goose.address} is unreachable. This cluster cannot survive another",
                          without=["reports:"])
-        self.assertEqual(self.browser.errors(), [])
+        # While there is no goose, the node responds with 503 to requests that it would forward.
+        self.assertEqual([it for it in self.browser.errors() if "status of 503" not in it], [])
 
     def test_says_what_a_new_cluster_waits_for(self):
         node, second, third = (self.node() for _ in range(3))
