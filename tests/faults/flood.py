@@ -36,6 +36,7 @@ def flood(ports, beginnings, opened, is_full):
     """Opens many connections, sends one of `beginnings` on each, and then nothing more. If a node
     ends a connection, a new one takes its place at once. `opened` counts the connections.
     """
+    os.nice(5)  # The nodes need this machine too, but at 10 this would starve on a busy one.
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     connections, ended = {}, select.epoll()
@@ -47,8 +48,6 @@ def flood(ports, beginnings, opened, is_full):
             opened.value += 1
             connection.send(beginning)
         if len(connections) >= min(HELD_OPEN, files - 100):
-            # The nodes need this machine too. Any earlier, this would starve on a busy machine.
-            os.setpriority(os.PRIO_PROCESS, 0, max(10, os.nice(0)))
             is_full.set()
             for number, _ in ended.poll():
                 connections.pop(number).close()
@@ -64,7 +63,7 @@ class Flood(harness.ClusterTest):
         self.addCleanup(attacker.join)
         self.addCleanup(attacker.kill)
         before = 0
-        while not is_full.wait(harness.LIMIT):  # On a busy machine it can take minutes.
+        while not is_full.wait(harness.LIMIT):  # On two busy cores it takes minutes.
             self.assertGreater(opened.value, before, "the attacker opens no connections")
             before = opened.value
 
