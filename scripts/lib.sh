@@ -37,8 +37,8 @@ jobs_that_fit() {
 
 generator() { if command -v ninja >/dev/null; then echo Ninja; else echo 'Unix Makefiles'; fi; }
 
-# Prints each object that Ninja still has to compile, after its cost: pending_objects PRESET TARGET...
-# The cost is the size of its sources, plus an allowance for the headers.
+# Prints the cost and name of each object that Ninja still has to compile. The cost is the size of
+# the sources, plus an allowance for the headers: pending_objects PRESET TARGET...
 pending_objects() (
   cd "build/$1" || exit
   shift

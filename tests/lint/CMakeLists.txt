@@ -7,6 +7,7 @@ ddg_add_python_test(lint.python python.py TIMEOUT 600 ARGS ${PROJECT_SOURCE_DIR}
 ddg_add_python_test(lint.python_test python_test.py TIMEOUT 600)
 ddg_add_python_test(lint.cached_compiler cached_compiler_test.py TIMEOUT 600
   ARGS ${PROJECT_SOURCE_DIR})
+ddg_add_python_test(lint.progress progress_test.py TIMEOUT 600 ARGS ${PROJECT_SOURCE_DIR})
 add_test(NAME lint.format COMMAND sh -c
   "find src simulator library tests bench examples -regex '.*[.][ch]\\(pp\\)?' -print0 | \
    xargs -0 '${DDG_CLANG_FORMAT}' --dry-run --Werror"
