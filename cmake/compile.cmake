@@ -37,6 +37,10 @@ target_include_directories(ddg_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(ddg_options SYSTEM INTERFACE ${OPENSSL_INCLUDE_DIR}
   $<TARGET_PROPERTY:fmt::fmt-header-only,INTERFACE_INCLUDE_DIRECTORIES>)
 target_link_libraries(ddg_options INTERFACE Threads::Threads Boost::headers)
+# src/os/fmt_library.cpp relies on fmt's internals, and has been checked with versions 9 to 12.
+if(fmt_VERSION VERSION_GREATER_EQUAL 13)
+  target_link_libraries(ddg_options INTERFACE fmt::fmt-header-only)
+endif()
 target_compile_options(ddg_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wcast-qual -Wformat=2
   $<$<BOOL:${DDG_WERROR}>:-Werror>

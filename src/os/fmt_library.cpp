@@ -1,5 +1,6 @@
 // Compiles fmt into the binary, once. Its shared library would cost each node a megabyte, and in
 // header-only mode every unit would compile it again.
+#ifndef FMT_HEADER_ONLY
 #include <fmt/format-inl.h>
 
 // fmt's headers declare these templates extern.
@@ -12,3 +13,4 @@ template void vformat_to<char>(buffer<char>&, string_view, vformat_args<>::type,
 #endif
 
 }  // namespace fmt::detail
+#endif

@@ -65,6 +65,7 @@ NOT_IN_VALUES = {"atomic", "condition_variable", "ctime", "filesystem", "fstream
 # include.
 KEPT_IN = {"boost/asio": "net", "boost/beast": "net", "boost/system": "net",
            "boost/json": "wire", "boost/describe": "wire", "boost/mp11": "wire",
+           "boost/throw_exception.hpp": "wire",
            "boost/crc.hpp": "store", "boost/locale": "store",
            "CLI/": "cli", "openssl/": "trust"}
 
@@ -383,6 +384,8 @@ def no_macros(tree):
 @rule
 def no_private_interface(tree):
     for path, lines in tree.cpp(*HOMES):
+        if path == pathlib.Path("src/os/fmt_library.cpp"):  # only for known versions of fmt
+            continue
         for number, line in enumerate(lines, 1):
             if re.search(r"\bdetail::|namespace detail|#include <.*(detail/|-inl\.h)", line):
                 yield path, number, "a private interface of a library, which changes at any time"
