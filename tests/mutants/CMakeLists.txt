@@ -43,6 +43,8 @@ ddg_compile_lean(ddg_mutated)
 function(ddg_add_mutated name)
   add_executable(mutated_${name} ${ARGN})
   target_link_libraries(mutated_${name} PRIVATE ddg_mutated)
+  # The linker might also load an object without mutants, if only for a template instantiation.
+  target_link_options(mutated_${name} PRIVATE -Wl,-z,muldefs)
   # Before src/, where the same headers lie without mutants.
   target_include_directories(mutated_${name} BEFORE PRIVATE ${woven_dir})
   set_target_properties(mutated_${name} PROPERTIES
@@ -93,7 +95,6 @@ endforeach()
 # Whole nodes in the simulator.
 ddg_add_mutated(duckduckgoose-sim ${PROJECT_SOURCE_DIR}/simulator/program/main.cpp ${elector_units}
   ${keeper_units})
-target_link_options(mutated_duckduckgoose-sim PRIVATE -Wl,-z,muldefs)
 get_target_property(tests cluster_tests SOURCES)
 list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/simulator/)
 ddg_add_mutated(cluster_tests ${tests})
@@ -135,7 +136,6 @@ target_link_libraries(mutated_os_tests PRIVATE ddg_processes)
 function(ddg_add_partly_mutated name folder)
   ddg_add_mutated(${name} ${ARGN})
   target_link_libraries(mutated_${name} PRIVATE ddg_${folder})
-  target_link_options(mutated_${name} PRIVATE -Wl,-z,muldefs)
 endfunction()
 set(commands ${cli_units})
 list(FILTER commands INCLUDE REGEX "/(handover|only|spread)\\.cpp$")
