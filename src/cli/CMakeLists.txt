@@ -1,5 +1,5 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER sources EXCLUDE REGEX "/(main|static_nss).cpp")
+list(FILTER sources EXCLUDE REGEX "/(arc4random|main|static_nss).cpp")
 add_library(ddg_cli STATIC ${sources})
 target_link_libraries(ddg_cli
   PUBLIC ddg_kubernetes ddg_elector_script ddg_runner ddg_keeper_process ddg_node ddg_processes ddg_keeper_core
@@ -20,6 +20,7 @@ include(CheckLinkerFlag)
 check_linker_flag(CXX "-static-libstdc++;-static-libgcc" DDG_HAS_STATIC_LIBSTDCXX)
 if(DDG_HAS_STATIC_LIBSTDCXX)
   target_link_options(duckduckgoose PRIVATE -static-libstdc++ -static-libgcc)
+  target_sources(duckduckgoose PRIVATE arc4random.cpp)
 endif()
 
 # A static binary for systems whose shared libraries are different or missing.
