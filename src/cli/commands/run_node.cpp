@@ -1,5 +1,6 @@
 #include <unistd.h>
 
+#include <cerrno>
 #include <csignal>
 #include <functional>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "cli/config/name_file.hpp"
 #include "cli/config/node_files.hpp"
 #include "cli/config/node_settings.hpp"
+#include "cli/systemd/systemd.hpp"
 #include "cli/systemd/unit_record.hpp"
 #include "log/log.hpp"
 #include "node/context/preflight.hpp"
@@ -80,6 +82,25 @@ Expected<node::Settings> settings_without_job(const ParsedCommand& call) {
   return settings;
 }
 
+/// An old systemd ignores LoadCredential=, so the unit's dynamic user cannot read the secret. The
+/// error about the file's permissions would hide that cause.
+Expected<void> check_systemd_has_credentials(const Values& values) {
+  constexpr int version_min = 247;
+  const Environment& environment = values.environment();
+  if (!environment.has("INVOCATION_ID") || environment.has("CREDENTIALS_DIRECTORY") ||
+      values.find(Opt::secret_file) || access(default_secret_file, R_OK) == 0 || errno != EACCES) {
+    return {};
+  }
+  // The output begins like "systemd 239 (239-78.el8)".
+  const std::string output = systemctl("--version 2>/dev/null").output;
+  const auto version = number_in(output.substr(output.find(' ') + 1));
+  if (version == 0 || version >= version_min) return {};
+  return refuse(exit_code::configuration,
+                "cannot read the secret file {}: systemd {} does not support LoadCredential=; "
+                "upgrade to systemd {} or later",
+                default_secret_file, version, version_min);
+}
+
 /// Checks whether the node would start with its state file, or as a new node if it has none.
 Expected<void> check_membership(const node::Settings& settings) {
   store::SystemFiles files;
@@ -114,6 +135,11 @@ Expected<int> run_node(const ParsedCommand& call) {
   const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
   if (has_elector || call.values.has_flag(Opt::name)) return run_name(call);
   auto settings = settings_without_job(call);
+  // Before version 240, systemd does not set STATE_DIRECTORY either, so the settings can fail too.
+  if (!settings || settings->secret_file) {
+    const auto can = check_systemd_has_credentials(call.values);
+    if (!can) return std::unexpected(can.error());
+  }
   if (!settings) return std::unexpected(settings.error());
   const bool has_no_keeper = *call.values.is_on(Opt::no_keeper);
   const auto work = read_work(call, local_machine());
