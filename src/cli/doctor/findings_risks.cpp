@@ -4,6 +4,7 @@
 
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
+#include "os/platform.hpp"
 #include "wire/duration.hpp"
 
 /// The rules for risks that have not caused harm yet.
@@ -120,7 +121,8 @@ void find_old_versions(const Evidence& it, Findings& found) {
         "other_version", member->address,
         "runs version " + member->status->version + ", but " + newest->address + " runs " +
             newest->status->version,
-        port_by_hand(it, member->address)
+        // The static binary comes from the RPM, the archive or an image, so apt would be wrong.
+        port_by_hand(it, member->address) || os::is_static_binary()
             ? Remedy{}
             : Remedy{"apt install ./duckduckgoose_*.deb && systemctl restart duckduckgoose", true});
   }
