@@ -158,6 +158,8 @@ class Upgrade(machines.NamesTest):
     # The services of systemd with a node, what their geese run, and how to ask them.
     clusters = {"duckduckgoose": (None, "--node localhost:4001")}
     names = "mail", "web"
+    install_command = "apt install --yes --allow-downgrades ./duckduckgoose_*.deb"
+    version_command = "dpkg-query --show --showformat='${Version}' duckduckgoose"
 
     def setUp(self):
         self.beats = Beats()
@@ -194,7 +196,7 @@ class Upgrade(machines.NamesTest):
         """Installs the package of this folder on all machines."""
         before = self.beats.all_starts()
         shutil.copy(next(folder.glob(self.package_files)), self.package)
-        for output in self.on_each("apt install --yes --allow-downgrades ./duckduckgoose_*.deb"):
+        for output in self.on_each(self.install_command):
             self.assertIn("systemctl restart duckduckgoose && duckduckgoose wait", output)
         self.assertEqual(self.beats.all_starts(), before, "the package restarts nothing")
 
@@ -221,7 +223,7 @@ class Upgrade(machines.NamesTest):
         self.install(folder)
         self.restart_nodes()
         self.restart_runners()
-        version = self.machines["a"].run("dpkg-query --show duckduckgoose").split()[1]
+        version = self.machines["a"].run(self.version_command)
         for output in self.on_each("duckduckgoose members --json"):
             self.assertEqual({it["version"] for it in json.loads(output)["members"]}, {version})
         self.assertEqual([*self.settings()], settings)

@@ -1,0 +1,146 @@
+"""Installs the RPM on three machines with systemd and firewalld, as docs/install.md says. Then
+downgrades, upgrades, reinstalls and removes it while services are running.
+
+usage: rpm_test.py FOLDER-OF-THE-PACKAGES; needs rpmbuild and what upgrade_test.py needs
+
+The machines run Debian, whose RPM database is empty, so a package without files stands in for their
+shell and systemd. With DEBIAN_SUITE=bullseye, they have systemd 247, the oldest supported version.
+"""
+
+import subprocess
+
+from tests.lint.readme import readme
+from tests.packaging import machines, upgrade_test
+from tests.released import building
+from tests.support import ROOT, harness, pages, skips
+
+INSTALL, OPEN_PORT, REMOVE = readme.blocks_of(pages.section("install.md", "RPM package"))
+SYSTEMD_SPEC = """
+Name: systemd
+Version: %{number}
+Release: 1
+Summary: Stand-in
+License: none
+BuildArch: noarch
+Provides: /bin/sh
+%description
+%files
+"""
+NEEDRESTART = "/etc/needrestart/conf.d/duckduckgoose.conf"
+# Imitates a systemd that ignores credentials. Before version 240, it sets no STATE_DIRECTORY.
+OLD_SYSTEMD = """
+sed -e /Credential=/d -e '/^ExecStart=/i UnsetEnvironment=%s' \\
+  /usr/lib/systemd/system/duckduckgoose.service >/etc/systemd/system/duckduckgoose.service
+printf '#!/bin/sh\\necho "systemd %d (%d-1)"\\n' >/usr/local/bin/systemctl
+chmod +x /usr/local/bin/systemctl
+/bin/systemctl daemon-reload
+! /bin/systemctl restart duckduckgoose
+rm /usr/local/bin/systemctl /etc/systemd/system/duckduckgoose.service
+"""
+
+
+class Rpm(upgrade_test.Upgrade):
+    package_files = "*.rpm"
+    programs = "firewalld", "netbase", "rpm"  # firewalld needs the /etc/protocols of netbase.
+    install_heading = machines.NamesTest.install_heading
+    last_heading = machines.NamesTest.last_heading
+    version_command = "rpm --query --queryformat '%{VERSION}' duckduckgoose 2>/dev/null"
+
+    def type(self, blocks):
+        """Replaces the step that installs the Debian package."""
+        for block in blocks:
+            if block.text.startswith("apt install"):
+                self.install_for_the_first_time()
+            else:
+                super().type([block])
+
+    def pretend_systemd(self, version):
+        (self.shared / "systemd.spec").write_text(SYSTEMD_SPEC)
+        subprocess.run(["rpmbuild", "-bb", "--quiet", f"--define=number {version}",
+                        f"--define=_topdir {self.shared}", self.shared / "systemd.spec"],
+                       check=True)
+        self.on_each(f"rpm --upgrade /shared/RPMS/noarch/systemd-{version}-1.noarch.rpm")
+
+    def install_for_the_first_time(self):
+        self.pretend_systemd(246)
+        code, output = self.machines["a"].call(INSTALL.text)
+        self.assertNotEqual(code, 0)
+        self.assertIn("systemd < 247 conflicts with duckduckgoose", output)
+
+        self.pretend_systemd(247)
+        for output in self.on_each(INSTALL.text):
+            self.assertNotIn("still running", output)
+        self.assertEqual(self.on_each("systemctl is-active duckduckgoose || true"),
+                         ["inactive\n"] * 3)
+        self.on_each("systemctl start firewalld")
+        super().type([OPEN_PORT])
+
+    def restart_nodes(self):
+        """Begins with one duck, so that the nodes' versions differ."""
+        duck = next(it for it in self.machines.values()
+                    if it.call("duckduckgoose status --quiet")[0] != 0)
+        duck.run("systemctl restart duckduckgoose && duckduckgoose wait")
+        if self.install_command == INSTALL.text:  # Only today's binary knows about the RPM.
+            duck.until_printed(["... runs version ..."], "duckduckgoose status --all")
+            self.assertNotIn("apt install", duck.call("duckduckgoose status --all")[1])
+        duck.until_printed(["... 3 of 3 voters, ..."], "duckduckgoose status")
+        super().restart_nodes()
+
+    def test_is_replaced_and_removed_like_the_debian_package(self):
+        self.machines["a"].run(f"duckduckgoose set promise {upgrade_test.PROMISE_S}s")
+        self.until_all_run(2)
+        self.on_each(f"echo '# edited' >>{NEEDRESTART}; chmod 751 /etc/duckduckgoose/names.d; "
+                     "chgrp worker /etc/duckduckgoose/names.d")
+
+        earlier = self.shared / "earlier"
+        earlier.mkdir()
+        subprocess.run([ROOT / "packaging/rpm/build.sh", self.earlier_packages, earlier],
+                       check=True)
+        self.install_command = INSTALL.text.replace("--upgrade", "--upgrade --oldpackage")
+        self.replace(earlier)
+        self.install_command = INSTALL.text
+        self.replace(machines.PACKAGES)
+        self.install_command = INSTALL.text.replace("--upgrade", "--reinstall")
+        self.install(machines.PACKAGES)
+        self.assertEqual(self.on_each(
+            f"systemctl is-active duckduckgoose duckduckgoose@mail; tail -n 1 {NEEDRESTART}; "
+            "stat --format='%a %G' /etc/duckduckgoose/names.d"),
+            ["active\nactive\n# edited\n751 worker\n"] * 3)
+
+        self.check_removal_keeps_the_data()
+        self.assert_none_ran_twice()
+        self.check_error_names_an_old_systemd()
+
+        self.on_each(REMOVE.text)
+        self.assertEqual(self.on_each("pgrep --count 'duck|ddg|mailer|nginx' || true"), ["0\n"] * 3)
+        self.assertEqual(self.on_each("find /etc /run /usr /var -name '*duckduckgoose*'"),
+                         [f"{NEEDRESTART}.rpmsave\n"] * 3)
+
+    def check_removal_keeps_the_data(self):
+        (name, _, _), _, _ = self.beats.starts("nginx")[-1]
+        machine, settings = self.machines[name], [*self.settings()]
+        machine.run("rpm --erase duckduckgoose")
+        self.assertEqual(machine.call("pgrep --list-name 'duck|ddg|mailer|nginx'"), (1, ""))
+        self.assertNotIn("10.0.0.7", machine.run("ip address"))
+        harness.until("nginx moves", lambda: self.beats.starts("nginx")[-1][0][0] != name)
+
+        machine.run(INSTALL.text)
+        machine.reboot()
+        machine.until_printed(["... 3 of 3 voters, ...", "web ... 3"], "duckduckgoose status")
+        self.assertEqual([*self.settings()], settings)
+
+    def check_error_names_an_old_systemd(self):
+        too_old = "systemd {} does not support LoadCredential=; upgrade to systemd 247 or later"
+        for machine, version, unset, cause in zip(
+                self.machines.values(), (239, 246, 247), ("STATE_DIRECTORY HOME", "", ""),
+                (too_old.format(239), too_old.format(246), "Permission denied")):
+            machine.run(OLD_SYSTEMD % (unset, version, version))
+            machine.until_printed(
+                [f"...cannot read the secret file /etc/duckduckgoose/secret: {cause}...",
+                 "...status=78/CONFIG"], "journalctl --unit=duckduckgoose --output=cat")
+
+
+if __name__ == "__main__":
+    skips.need_namespaces()
+    Rpm.earlier_packages = building.packaged(building.NEWEST) / "package"
+    machines.main(Rpm)
