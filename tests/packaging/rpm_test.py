@@ -15,6 +15,7 @@ from tests.released import building
 from tests.support import ROOT, harness, pages, skips
 
 INSTALL, OPEN_PORT, REMOVE = readme.blocks_of(pages.section("install.md", "RPM package"))
+CREATE_USER, = readme.blocks_of(pages.section("install.md", "Older systemd versions"))
 SYSTEMD_SPEC = """
 Name: systemd
 Version: %{number}
@@ -26,6 +27,7 @@ Provides: /bin/sh
 %description
 %files
 """
+PROCESSES = "ps -e -o comm= | sed -En '/duck|ddg|mailer|nginx|renderer/p'"
 NEEDRESTART = "/etc/needrestart/conf.d/duckduckgoose.conf"
 # Imitates a systemd that ignores credentials. Before version 240, it sets no STATE_DIRECTORY.
 OLD_SYSTEMD = """
@@ -74,6 +76,8 @@ class Rpm(upgrade_test.Upgrade):
                          ["inactive\n"] * 3)
         self.on_each("systemctl start firewalld")
         super().type([OPEN_PORT])
+        if int(self.machines["a"].run("systemctl --version").split()[1]) < 252:
+            super().type([CREATE_USER])
 
     def restart_nodes(self):
         """Begins with one duck, so that the nodes' versions differ."""
@@ -111,16 +115,17 @@ class Rpm(upgrade_test.Upgrade):
         self.assert_none_ran_twice()
         self.check_error_names_an_old_systemd()
 
-        self.on_each(REMOVE.text)
-        self.assertEqual(self.on_each("pgrep --count 'duck|ddg|mailer|nginx' || true"), ["0\n"] * 3)
+        self.on_each(f"{REMOVE.text}\nrm -f /etc/tmpfiles.d/duckduckgoose.conf")
+        self.assertEqual(self.on_each(PROCESSES), [""] * 3)
         self.assertEqual(self.on_each("find /etc /run /usr /var -name '*duckduckgoose*'"),
                          [f"{NEEDRESTART}.rpmsave\n"] * 3)
 
     def check_removal_keeps_the_data(self):
         (name, _, _), _, _ = self.beats.starts("nginx")[-1]
         machine, settings = self.machines[name], [*self.settings()]
+        self.assertIn("nginx", machine.run(PROCESSES))
         machine.run("rpm --erase duckduckgoose")
-        self.assertEqual(machine.call("pgrep --list-name 'duck|ddg|mailer|nginx'"), (1, ""))
+        self.assertEqual(machine.run(PROCESSES), "")
         self.assertNotIn("10.0.0.7", machine.run("ip address"))
         harness.until("nginx moves", lambda: self.beats.starts("nginx")[-1][0][0] != name)
 
