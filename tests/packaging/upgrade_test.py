@@ -227,7 +227,7 @@ class Upgrade(machines.NamesTest):
         for output in self.on_each("duckduckgoose members --json"):
             self.assertEqual({it["version"] for it in json.loads(output)["members"]}, {version})
         self.assertEqual([*self.settings()], settings)
-        self.assertEqual(self.on_each("systemctl --failed --quiet"), [""] * 3)
+        self.assertEqual(self.on_each("systemctl --failed --no-legend"), [""] * 3)
 
     def assert_none_ran_twice(self):
         for service in self.beats.heard:
