@@ -1,0 +1,12 @@
+---
+# docs/ansible.md describes these variables, and also duckduckgoose_package and
+# duckduckgoose_address.
+duckduckgoose_group: duckduckgoose
+duckduckgoose_witness: false
+duckduckgoose_settings: {}
+duckduckgoose_host_settings: {}
+duckduckgoose_services: {}
+duckduckgoose_jobs: {}
+duckduckgoose_upgrade_runners: false
+duckduckgoose_allow_downgrade: false
+duckduckgoose_timeout: 60

@@ -1,0 +1,46 @@
+#!/usr/bin/python3
+"""Reports what a machine already has. Changes nothing, and does not return the shared secret."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.duckduckgoose import BINARY, SECRET, SERVICE_FILES, Node, service_of
+
+
+def services(module: AnsibleModule) -> list[str]:
+    """Includes running runners, because they keep their service if its file is deleted."""
+    _, output, _ = module.run_command(
+        ["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating",
+         "duckduckgoose@*.service"], check_rc=True)
+    runners = {service_of(line.split()[0]).rpartition(".")[0] for line in output.splitlines()}
+    return sorted(runners | {it.name for it in SERVICE_FILES.glob("[!.]*")})
+
+
+def has_cluster(node: Node) -> bool:
+    """A corrupt state file counts as a cluster."""
+    if not pathlib.Path("/var/lib/duckduckgoose/record").exists():
+        return False
+    record = node.record()
+    return not record or bool(record["config"]["members"])
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
+    if os.geteuid() != 0:
+        module.fail_json(msg="the role must run as root; set `become: true` in the play")
+    node = Node(module)
+    module.exit_json(machine={
+        "is_installed": BINARY.exists(),
+        "secret_hash": module.sha256(str(SECRET)),
+        "has_cluster": has_cluster(node),
+        "port": node.port(),
+        "services": services(module),
+        "has_cron": any(map(module.get_bin_path, ("cron", "crond"))),
+    })
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,34 @@
+---
+# The free strategy would restart all machines at once. It rejects this module, even if skipped.
+- name: Require the linear strategy
+  ansible.builtin.pause:
+  when: false
+
+- name: Continue without unreachable hosts
+  ansible.builtin.ping:
+
+- name: Set up DuckDuckGoose
+  any_errors_fatal: true
+  block:
+    - name: Inspect all hosts of the cluster, even with --limit
+      duckduckgoose_machine:
+      delegate_to: "{{ item }}"
+      loop: "{{ _ddg_hosts }}"
+      run_once: true  # noqa: run-once[task]
+      ignore_unreachable: true
+      register: _ddg_survey
+
+    - name: Check the inventory and the hosts
+      ansible.builtin.assert:
+        that: not _ddg_problems
+        fail_msg: "{{ _ddg_problems }}"
+        quiet: true
+      vars:
+        _ddg_problems: "{{ lookup('template', 'problems.j2').splitlines() | map('trim') | select | list }}"
+
+    - name: Install the package
+      ansible.builtin.import_tasks: package.yml
+
+    - name: Configure the hosts
+      ansible.builtin.include_tasks: configure.yml
+      when: _ddg_machine.is_installed or not ansible_check_mode

@@ -1,0 +1,32 @@
+---
+# The file is written only now, so that a bad setting never reaches the next machine.
+- name: Restart one unit
+  any_errors_fatal: true
+  when: inventory_hostname == turn.host
+  vars:
+    _ddg_turn: "{{ turn.unit.name }} on {{ turn.host }}"
+  block:
+    - name: Require a cluster that survives the restart of {{ _ddg_turn }}
+      duckduckgoose_wait:
+        units: ["{{ turn.unit.name }}"]
+        until: restartable
+        timeout: "{{ duckduckgoose_timeout }}"
+
+    - name: Write the file of {{ _ddg_turn }}
+      ansible.builtin.copy:
+        content: "{{ _ddg_files[turn.unit.name] }}"
+        dest: "{{ turn.unit.path }}"
+        mode: "{{ turn.unit.mode }}"
+        validate: duckduckgoose validate --strict {{ turn.unit.validate_option }} %s
+
+    - name: Restart {{ _ddg_turn }}
+      ansible.builtin.systemd:
+        name: "{{ turn.unit.name }}.service"
+        state: restarted
+
+    - name: Wait for {{ _ddg_turn }}
+      duckduckgoose_wait:
+        units: ["{{ turn.unit.name }}"]
+        until: "{{ 'running' if turn.unit.is_leader else 'joined' }}"
+        timeout: "{{ duckduckgoose_timeout }}"
+      when: not ansible_check_mode

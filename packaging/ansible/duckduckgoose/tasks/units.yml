@@ -1,0 +1,76 @@
+---
+# Brings either the nodes or the runners up to date. _ddg_files maps the name of each systemd unit
+# to the text of its configuration file. The role uses no handlers, because an interrupted play
+# would forget them.
+- name: Apply the configuration
+  any_errors_fatal: true
+  vars:
+    _ddg_down: "{{ _ddg_plan.units | selectattr('action', '==', 'start') | list }}"
+    _ddg_workloads: "{{ _ddg_down | map(attribute='workloads') | flatten }}"
+  block:
+    - name: Find out what to start or restart
+      duckduckgoose_plan:
+        files: "{{ _ddg_files }}"
+        upgrade_runners: "{{ duckduckgoose_upgrade_runners }}"
+        assume_upgrade: "{{ ansible_check_mode and _ddg_upgrade is changed }}"
+      register: _ddg_plan
+
+    - name: Disable the systemd units that new runners will supervise
+      ansible.builtin.command: systemctl disable {{ item }}  # noqa: command-instead-of-module
+      loop: "{{ _ddg_workloads }}"
+      changed_when: true
+
+    - name: Write the files of new or stopped units
+      ansible.builtin.copy:
+        content: "{{ _ddg_files[unit.name] }}"
+        dest: "{{ unit.path }}"
+        mode: "{{ unit.mode }}"
+        validate: duckduckgoose validate --strict {{ unit.validate_option }} %s
+      loop: "{{ _ddg_down }}"
+      loop_control: &unit
+        loop_var: unit
+        label: "{{ unit.name }}"
+
+    - name: Stop the systemd units that new runners will supervise
+      ansible.builtin.command: systemctl stop {{ item }}  # noqa: command-instead-of-module
+      loop: "{{ _ddg_workloads }}"
+      changed_when: true
+
+    # A node that sees no goose might still be running with an old file.
+    - name: Start new or stopped units
+      ansible.builtin.systemd:
+        name: "{{ unit.name }}.service"
+        state: restarted
+        enabled: true
+      throttle: 1
+      loop: "{{ _ddg_down }}"
+      loop_control: *unit
+
+    - name: Enable units that were started by hand
+      ansible.builtin.systemd:
+        name: "{{ unit.name }}.service"
+        enabled: true
+      loop: "{{ _ddg_plan.units | rejectattr('is_enabled') | rejectattr('action', '==', 'start') | list }}"
+      loop_control: *unit
+
+    - name: Wait until the units that need no restart have joined
+      duckduckgoose_wait:
+        units: "{{ _ddg_plan.units | rejectattr('action', '==', 'restart') | map(attribute='name') | list }}"
+        until: joined
+        timeout: "{{ duckduckgoose_timeout }}"
+      when: not ansible_check_mode
+
+    # Every host goes through the same list, and acts only in its own turn.
+    - name: Restart one unit at a time, with the goose or the active machine last
+      ansible.builtin.include_tasks: restart.yml
+      loop: "{{ lookup('template', 'turns.j2', convert_data=false) | from_json }}"
+      loop_control:
+        loop_var: turn
+        label: "{{ turn.unit.name }} on {{ turn.host }}"
+
+    - name: Wait until the cluster has a goose and the services are running
+      duckduckgoose_wait:
+        units: "{{ _ddg_files | list }}"
+        until: running
+        timeout: "{{ duckduckgoose_timeout }}"
+      when: not ansible_check_mode
