@@ -35,6 +35,7 @@ interpreter_python = auto_silent
 timeout = 30
 [ssh_connection]
 pipelining = true
+control_path_dir = sockets
 ssh_args = -F ssh_config -o ControlMaster=auto -o ControlPersist=20s -o ServerAliveInterval=5
 """
 

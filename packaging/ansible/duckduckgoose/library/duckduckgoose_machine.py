@@ -4,10 +4,9 @@
 from __future__ import annotations
 
 import os
-import pathlib
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.duckduckgoose import BINARY, SECRET, SERVICE_FILES, Node, service_of
+from ansible.module_utils.duckduckgoose import BINARY, DATA, SECRET, SERVICE_FILES, Node, service_of
 
 
 def services(module: AnsibleModule) -> list[str]:
@@ -21,7 +20,7 @@ def services(module: AnsibleModule) -> list[str]:
 
 def has_cluster(node: Node) -> bool:
     """A corrupt state file counts as a cluster."""
-    if not pathlib.Path("/var/lib/duckduckgoose/record").exists():
+    if not (DATA / "record").exists():
         return False
     record = node.record()
     return not record or bool(record["config"]["members"])
@@ -32,11 +31,12 @@ def main() -> None:
     if os.geteuid() != 0:
         module.fail_json(msg="the role must run as root; set `become: true` in the play")
     node = Node(module)
+    endpoint = node.endpoint()
     module.exit_json(machine={
         "is_installed": BINARY.exists(),
         "secret_hash": module.sha256(str(SECRET)),
         "has_cluster": has_cluster(node),
-        "port": node.port(),
+        "port": endpoint and endpoint[1],
         "services": services(module),
         "has_cron": any(map(module.get_bin_path, ("cron", "crond"))),
     })

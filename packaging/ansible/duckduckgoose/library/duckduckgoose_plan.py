@@ -15,7 +15,10 @@ import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.duckduckgoose import NODE_FILE, SECRET, SERVICE_FILES, Node, service_of
+from ansible.module_utils.duckduckgoose import (
+    NODE_FILE, POLL_INTERVAL_S, SECRET, SERVICE_FILES, Node, service_of)
+
+ELECTION_LIMIT_S = 10
 
 
 def has_changed_since_start(path: pathlib.Path, properties: dict[str, str]) -> bool:
@@ -25,6 +28,16 @@ def has_changed_since_start(path: pathlib.Path, properties: dict[str, str]) -> b
 
 def runs_old_binary(properties: dict[str, str]) -> bool:
     return os.readlink(f"/proc/{properties['MainPID']}/exe").endswith(" (deleted)")
+
+
+def sees_goose(node: Node) -> bool:
+    """Waits for an election that is in progress."""
+    deadline = time.monotonic() + ELECTION_LIMIT_S
+    while not node.status().get("goose"):
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(POLL_INTERVAL_S)
+    return True
 
 
 def workloads(text: str) -> list[str]:
@@ -38,7 +51,6 @@ def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
     path = SERVICE_FILES / service if service else NODE_FILE
     properties = node.properties(unit)
     is_running = properties.get("ActiveState") == "active"
-    status = node.status(service) if is_running else {}
 
     is_outdated = not is_running or not path.exists() or path.read_bytes() != text.encode()
     is_outdated = is_outdated or has_changed_since_start(path, properties)
@@ -48,11 +60,11 @@ def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
         is_outdated = is_outdated or module.params["assume_upgrade"] or runs_old_binary(properties)
     # A node without a goose does not have to wait for its turn. Otherwise, the role could never
     # correct the setting that keeps the node out of the cluster.
-    is_serving = is_running and bool(service or status.get("goose"))
+    is_serving = is_running and (bool(service) or sees_goose(node))
     return {
         "name": unit,
         "action": "none" if not is_outdated else "restart" if is_serving else "start",
-        "is_leader": status.get("mode") == "goose",
+        "is_leader": node.is_leader(service),
         "is_enabled": properties.get("UnitFileState") == "enabled",
         "path": str(path),
         "mode": f"{path.stat().st_mode & 0o777:04o}" if path.exists() else "0644",

@@ -6,43 +6,52 @@ from __future__ import annotations
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.duckduckgoose import BINARY, Node, service_of
+from ansible.module_utils.duckduckgoose import BINARY, POLL_INTERVAL_S, Node, service_of
 
-POLL_INTERVAL_S = 0.5
 # A command that exits right after its start is also `running` for a moment.
 STABLE_POLLS = 4
 
 
 def why_not_joined(node: Node, service: str) -> str | None:
-    status = node.status(service)
+    status = node.status()
     if not status:
-        return "it is not responding"
-    if service:
-        # A failing service is not the fault of its runner, and must not block the fix.
-        is_missing = status.get("state", "stopped") in ("failed", "stopped")
-        return status.get("why", "the node does not see it") if is_missing else None
-    is_member = status.get("goose") and status["role"] not in ("joining", "restarting", "removed")
-    return None if is_member else f"it has not joined the cluster: {status.get('cause')}"
+        return "the node is not responding"
+    if not status["goose"] or status["role"] in ("joining", "restarting", "removed"):
+        return f"the node has not joined the cluster: {status['cause']}"
+    if not service:
+        return None
+    # `failing` is accepted, because a broken service must not block the change that fixes it.
+    states = {it["id"]: it["state"] for it in node.service(service).get("machines", [])}
+    is_missing = states.get(status["id"], "stopped") in ("failed", "stopped")
+    return "the runner has not connected to the node" if is_missing else None
 
 
 def why_not_running(node: Node, service: str) -> str | None:
     if not service:
         return why_not_joined(node, service)
-    if "disabled" in node.status(service):
+    entry = node.service(service)
+    if "disabled" in entry or entry.get("state") == "running":
         return None
-    return None if node.is_running(service) else "the service is not running on any machine"
+    return "the service is not running on any machine"
 
 
 def why_not_restartable(node: Node, service: str) -> str | None:
     status = node.status()
-    if not status.get("goose") or status.get("tolerates", 0) < 1:
+    if not status.get("goose") or status["tolerates"] < 1:
         return "it was not restarted, because the cluster cannot survive a failure"
-    if service or status["mode"] != "goose":
+    if not node.is_leader(service):
         return None
-    eligible = {it["id"] for it in node.record()["config"]["members"] if it["may_lead"]}
-    if any(it["connected"] and it["id"] in eligible - {status["id"]} for it in status["members"]):
-        return None
-    return "it was not restarted, because no other node can become the goose"
+    if service:
+        # A spare that has just restarted might need a long time to warm up.
+        entry = node.service(service)
+        needs_spare = (entry.get("state") == "running" and len(entry["machines"]) > 1
+                       and not entry.get("spare_optional"))
+        has_successor = not needs_spare or bool(entry["waiting"])
+    else:
+        eligible = {it["id"] for it in node.record()["config"]["members"] if it["may_lead"]}
+        has_successor = any(it["connected"] and it["id"] in eligible - {status["id"]}
+                            for it in status["members"])
+    return None if has_successor else "it was not restarted, because no machine can take over"
 
 
 CONDITIONS = {"joined": why_not_joined, "running": why_not_running,

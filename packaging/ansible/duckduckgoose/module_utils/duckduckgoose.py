@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import http.client
 import json
 import pathlib
 from typing import Any
@@ -9,9 +10,13 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 BINARY = pathlib.Path("/usr/bin/duckduckgoose")
+DATA = pathlib.Path("/var/lib/duckduckgoose")
 NODE_FILE = pathlib.Path("/etc/default/duckduckgoose")
 SECRET = pathlib.Path("/etc/duckduckgoose/secret")
 SERVICE_FILES = pathlib.Path("/etc/duckduckgoose/names.d")
+DEFAULT_PORT = 4001
+REQUEST_LIMIT_S = 10
+POLL_INTERVAL_S = 0.5
 
 
 def service_of(unit: str) -> str:
@@ -30,36 +35,49 @@ class Node:
             environ_update={"TZ": "UTC"})
         return dict(line.split("=", 1) for line in output.splitlines())
 
-    def port(self) -> str | None:
-        """The port that the running node was started with. None: it is not running."""
+    def endpoint(self) -> tuple[str, int] | None:
+        """Where the node listens, whatever its file says by now. None: it is not running."""
         process = self.properties("duckduckgoose").get("MainPID", "0")
         try:
-            variables = pathlib.Path(f"/proc/{process}/environ").read_bytes().split(b"\0")
+            text = pathlib.Path(f"/proc/{process}/environ").read_text(errors="replace")
         except OSError:
             return None
-        ports = [it.partition(b"=")[2] for it in variables if it.startswith(b"DUCK_PORT=")]
-        return ports[0].decode() if ports and ports[0] else "4001"
+        variables = dict(it.split("=", 1) for it in text.split("\0") if "=" in it)
+        host = variables.get("DUCK_LISTEN", "").strip("[]")
+        return ("localhost" if host in ("", "::", "0.0.0.0") else host,
+                int(variables.get("DUCK_PORT") or DEFAULT_PORT))
 
-    def status(self, service: str = "") -> dict[str, Any]:
-        """The status of the node or of a service. Empty: the node did not respond."""
-        port = self.port()
-        words = ["--name", service] if service else []
-        return self._json("status", f"localhost:{port}", *words) if port else {}
+    def status(self) -> dict[str, Any]:
+        """GET /status. Empty: the node did not respond."""
+        return self._get("/status")
 
-    def is_running(self, service: str) -> bool:
-        """True if any machine has started the service, and its health check has passed."""
-        return bool(self._json("wait", f"localhost:{self.port()}", "--name", service, "--running",
-                               "--timeout", "500ms").get("goose"))
+    def service(self, name: str) -> dict[str, Any]:
+        """The service's entry in GET /names. Empty: there is none, or there is no goose."""
+        return next((it for it in self._get("/names").get("names", []) if it["name"] == name), {})
+
+    def is_leader(self, service: str) -> bool:
+        """True on the service's active machine or, without a service, on the goose."""
+        path = f"/names/{service}/status" if service else "/status"
+        return self._get(path).get("mode") == "goose"
 
     def record(self) -> dict[str, Any]:
         """The state file. Empty: it is missing or unreadable."""
-        return self._json("record", "--data", "/var/lib/duckduckgoose")
-
-    def _json(self, *words: str) -> dict[str, Any]:
         if not BINARY.exists():
             return {}
-        _, output, _ = self._module.run_command([str(BINARY), *words, "--json"])
-        try:
-            return json.loads(output)
-        except ValueError:
+        code, output, _ = self._module.run_command(
+            [str(BINARY), "record", "--json", "--data", str(DATA)])
+        return json.loads(output) if code == 0 else {}
+
+    def _get(self, path: str) -> dict[str, Any]:
+        endpoint = self.endpoint()
+        if not endpoint:
             return {}
+        connection = http.client.HTTPConnection(*endpoint, timeout=REQUEST_LIMIT_S)
+        try:
+            connection.request("GET", path)
+            response = connection.getresponse()
+            return json.load(response) if response.status == 200 else {}
+        except (OSError, http.client.HTTPException):
+            return {}
+        finally:
+            connection.close()

@@ -44,7 +44,7 @@
 - name: Configure the services
   ansible.builtin.include_tasks: units.yml
   vars:
-    _ddg_files: "{{ lookup('template', 'services.j2', convert_data=false) | from_json }}"
+    _ddg_files: "{{ lookup('template', 'services.j2') | from_yaml }}"
 
 - name: Write the cron jobs
   ansible.builtin.template:

@@ -16,7 +16,7 @@
   changed_when: _ddg_upgrade.rc != 0 or (ansible_check_mode and _ddg_copy is changed)
   failed_when: false
 
-- name: Install the package, which restarts nothing
+- name: Install the package, which restarts nothing  # noqa: no-handler
   ansible.builtin.command: "{{ _ddg_commands[_ddg_format].install }} {{ _ddg_package }}"
   environment:
     DEBIAN_FRONTEND: noninteractive

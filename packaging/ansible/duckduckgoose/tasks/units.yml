@@ -63,7 +63,7 @@
     # Every host goes through the same list, and acts only in its own turn.
     - name: Restart one unit at a time, with the goose or the active machine last
       ansible.builtin.include_tasks: restart.yml
-      loop: "{{ lookup('template', 'turns.j2', convert_data=false) | from_json }}"
+      loop: "{{ lookup('template', 'turns.j2') | from_yaml }}"
       loop_control:
         loop_var: turn
         label: "{{ turn.unit.name }} on {{ turn.host }}"

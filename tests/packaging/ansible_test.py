@@ -1,0 +1,241 @@
+"""Runs the Ansible role with the inventory and the playbook of docs/ansible.md on three machines.
+
+usage: ansible_test.py FOLDER-OF-THE-PACKAGE [CLASS]; needs what machines.py needs, ansible-core,
+ansible-lint and an SSH client
+
+Both services report to this test 50 times a second, so it sees every start and every overlap
+without asking the cluster.
+"""
+
+import base64
+import json
+import shutil
+import subprocess
+import unittest
+
+from tests.packaging import ansible_hosts, machines, upgrade_test
+from tests.released import building
+from tests.support import harness, pages, skips
+
+NODE, MAIL = "duckduckgoose", "duckduckgoose@mail"
+SECRET = "/etc/duckduckgoose/secret"
+QUICKLY = "--extra-vars", "duckduckgoose_timeout=10"
+YAML_LINES_LIMIT = 350
+
+
+class Source(unittest.TestCase):
+    def test_passes_ansible_lint(self):
+        done = subprocess.run(
+            ["ansible-lint", "--offline", "--strict", "--profile=production", ansible_hosts.ROLE],
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_is_short(self):
+        lines = sum(it.read_text().count("\n") for it in ansible_hosts.ROLE.rglob("*.yml"))
+        self.assertIn(lines, range(1, YAML_LINES_LIMIT))
+
+
+class RoleTest(ansible_hosts.AnsibleTest):
+    def assert_healthy(self):
+        self.machines["a"].until_printed(["3 of 3 voters, survives 1 failure; ...",
+                                          "nothing is wrong"], "duckduckgoose status --all")
+
+    def assert_no_secret_in(self, output):
+        secret = self.machines["a"].run(f"cat {SECRET}")
+        self.assertNotIn(secret.strip(), output)
+        self.assertNotIn(base64.b64encode(secret.encode()).decode(), output)
+
+    def files(self):
+        return self.on_each(f"tail -n 99 /etc/default/{NODE} /etc/{NODE}/names.d/* || true")
+
+    def play_is_refused(self, reason, *words):
+        before = self.files(), self.invocations()
+        output = self.play_fails(reason, *words)
+        self.assertEqual((self.files(), self.invocations()), before)
+        return output
+
+
+class NewCluster(RoleTest):
+    def test_is_set_up_once_and_then_left_alone(self):
+        self.refuses_bad_input()
+        self.machines["b"].run("systemctl start nginx")  # It must stop before a starts it.
+        self.variables["duckduckgoose_jobs"]["stamp"] = {
+            "schedule": "* * * * *", "every": "1 minute", "service": "mail", "user": "admin",
+            "command": "echo \"$USER's\" $(date +%H:%M) >>/tmp/stamps"}
+        self.assert_no_secret_in(self.play("-vvv", "--diff"))
+        self.assert_healthy()
+        self.assertEqual(self.on_each("systemctl is-enabled nginx || true"),
+                         ["disabled\n", "disabled\n", "enabled\n"])
+        self.assertEqual(self.on_each(f"stat --format=%a {SECRET}"), ["600\n"] * 3)
+        self.assertIn("c:4001  duck, witness", self.machines["a"].run(f"{NODE} status --all"))
+        starts = self.starts()
+        self.play_changes_nothing()
+        self.play_changes_nothing("--check")
+        self.assertEqual(self.starts(), starts)
+        self.assert_no_overlap()
+
+        stamps = harness.until("cron runs the job", lambda: "".join(
+            self.on_each("cat /tmp/stamps 2>/dev/null || true")).splitlines(), 120)
+        self.assertRegex(stamps[0], r"^admin's \d\d:\d\d$")
+        self.assertEqual(len(set(stamps)), len(stamps), "one machine runs the job each minute")
+
+    def refuses_bad_input(self):
+        bad = {"duckduckgoose_services": {"Web": {"HOLD": True}}, "duckduckgoose_jobs": {
+            "late": {"schedule": "0 24 * * *", "every": "1d", "command": "true"},
+            "unitless": {"schedule": "@daily", "every": 1, "command": "true"}}}
+        output = self.play_fails("cannot create a cluster without b, c", "--limit", "a",
+                                 "--extra-vars", json.dumps(bad))
+        for reason in "invalid service name", "from 0 to 23 instead of 24", "invalid period":
+            self.assertIn(reason, output)
+        for key, value, reason in ("serial", 1, "remove `serial`"), ("strategy", "free", "free"):
+            self.playbook[0][key] = value
+            self.play_fails(reason)
+            del self.playbook[0][key]
+        self.assertEqual(self.on_each("find /etc /usr/bin -name 'duckduckgoose*'"), [""] * 3)
+
+
+class ChangedService(RoleTest):
+    def test_moves_once_and_never_runs_twice(self):
+        self.play()
+        starts, before = self.starts(), self.invocations(MAIL)
+        active = starts["mailer"][-1][0]
+        spare = "b" if active == "a" else "a"
+
+        self.services["mail"]["DUCK_HELTH"] = "true"
+        self.play_is_refused("did you mean DUCK_HEALTH")
+        del self.services["mail"]["DUCK_HELTH"]
+
+        self.services["mail"]["DUCK_READY"] = "test -e /run/ready"
+        files = self.files()
+        self.assertIn("+DUCK_READY=test -e /run/ready", self.play("--check", "--diff"))
+        self.assertEqual((self.files(), self.invocations(MAIL)), (files, before))
+        self.play_fails("no machine can take over", *QUICKLY)
+        self.assertEqual(self.starts(), starts)
+        self.on_each("touch /run/ready")
+        # This is what a play leaves if it is interrupted between the change and the restart.
+        path = "etc/duckduckgoose/names.d/mail"
+        shutil.copyfile(*(self.machines[it].disk / path for it in (spare, active)))
+        self.play()
+        self.assertEqual(self.restarted(MAIL, before), [spare, active])
+        after = self.starts()
+        self.assertEqual([it[0] for it in after["mailer"][len(starts["mailer"]):]], [spare])
+        self.assertEqual(after["nginx"], starts["nginx"])
+
+        self.services["post"] = self.services.pop("mail")
+        self.remove_mail_from(active)
+        self.play_is_refused(f"{spare} has a service file", "--limit", active)
+        self.remove_mail_from(spare)
+        self.play()
+        self.assert_healthy()
+        self.assert_no_overlap()
+
+    def remove_mail_from(self, name):
+        block, = machines.readme.blocks_of(
+            pages.section("ansible.md", "Remove or rename a service"))
+        self.machines[name].run(block.text)
+
+
+class Upgrade(RoleTest):
+    """Starts from the newest release, which has been set up by hand."""
+
+    def test_restarts_the_goose_last_and_interrupts_nothing(self):
+        self.set_up_by_hand()
+        self.upgrade_nodes()
+        version = self.machines["a"].run(f"dpkg-query --show {NODE}").split()[1]
+        members = json.loads(self.machines["a"].run(f"{NODE} members --json"))["members"]
+        self.assertEqual({it["version"] for it in members}, {version})
+
+        # Now only the package changes, and an interrupted play has already installed it on a.
+        self.machines["a"].run(
+            f"dpkg-deb --raw-extract {NODE}_*.deb /tmp/next; "
+            "sed --in-place '/^Version:/s/$/.1/' /tmp/next/DEBIAN/control; "
+            "dpkg-deb -Znone --build /tmp/next next.deb; dpkg --install next.deb")
+        self.play_is_refused("--allow-downgrades")
+        self.variables["duckduckgoose_package"] = "next.deb"
+        self.upgrade_nodes()
+
+        starts = self.starts()
+        self.play("--extra-vars", "duckduckgoose_upgrade_runners=true")
+        for service, after in self.starts().items():
+            self.assertEqual(len(after), len(starts[service]) + 1, f"{service} moves once")
+        self.assert_healthy()
+        self.assert_no_overlap()
+
+    def set_up_by_hand(self):
+        shutil.copy(next(building.packaged(building.NEWEST).glob("package/*.deb")), self.package)
+        self.set_up_with_a_witness()
+        shutil.copy(next(self.packages.glob(self.package_files)), self.package)
+        self.machines["a"].run(f"{NODE} set promise {upgrade_test.PROMISE_S}s")
+        for name, settings in self.services.items():
+            self.services[name] = "".join(f"{key}={it}\n" for key, it in settings.items())
+            for host in "ab":
+                self.machines[host].run(
+                    f"systemctl disable nginx; printf '{self.services[name]}' "
+                    f">/etc/{NODE}/names.d/{name}; systemctl enable --now {NODE}@{name}")
+
+    def upgrade_nodes(self):
+        # The first host of the inventory would otherwise be the first to restart.
+        if self.goose() != "a":
+            harness.until("a is the goose", lambda: self.machines["a"].call(
+                f"{NODE} handover --to a")[0] == 0)
+        starts, before = self.starts(), self.invocations(NODE)
+        self.play()
+        self.assertEqual(self.restarted(NODE, before), ["b", "c", "a"])
+        self.assertEqual(self.starts(), starts, "no service was interrupted")
+
+
+class Faults(RoleTest):
+    def test_stop_the_play_without_harm_and_the_next_play_repairs_them(self):
+        self.hosts["b"] = {"duckduckgoose_address": machines.IPS["b"],
+                           "duckduckgoose_host_settings": {"DUCK_LISTEN": machines.IPS["b"]}}
+        self.play()
+        starts = self.starts()
+        self.stops_at_the_first_node_that_does_not_rejoin()
+        self.restarts_nothing_while_a_member_is_down()
+        self.assertEqual(self.starts(), starts, "no service was interrupted")
+        self.replaced_machine_joins_the_cluster()
+        self.assert_no_overlap()
+
+    def stops_at_the_first_node_that_does_not_rejoin(self):
+        before, files = self.invocations(NODE), self.files()
+        self.on_each(f"{NODE} secret /etc/wrong; chmod 644 /etc/wrong")
+        settings = self.variables["duckduckgoose_settings"]
+        settings["DUCK_SECRET_FILE"] = "/etc/wrong"
+        self.play_fails("has not joined the cluster", *QUICKLY)
+        self.assertEqual(len(self.restarted(NODE, before)), 1)
+        self.assertEqual(sum(old != new for old, new in zip(files, self.files())), 1)
+        del settings["DUCK_SECRET_FILE"]
+        self.play()
+        self.assertEqual(len(self.restarted(NODE, before)), 1)
+        self.assert_healthy()
+
+    def restarts_nothing_while_a_member_is_down(self):
+        witness = self.machines.pop("c")
+        witness.cut_power()
+        self.services["new"] = {"HOLD": True}
+        self.play_is_refused("cannot add the service")
+        del self.services["new"]
+        self.variables["duckduckgoose_settings"]["DUCK_PRIORITY"] = 150
+        self.play_is_refused("cannot survive a failure", *QUICKLY)
+        del self.variables["duckduckgoose_settings"]["DUCK_PRIORITY"]
+        self.machines["c"] = witness
+        self.boot("c")
+        self.assert_healthy()
+
+    def replaced_machine_joins_the_cluster(self):
+        """a would generate the secret of a new cluster."""
+        identity = f"cat {SECRET}; {NODE} status --json | jq .cluster_id"
+        before = self.on_each(identity)
+        self.reinstall("a")
+        self.machines["a"].run(f"mkdir /etc/{NODE}; echo other >{SECRET}")
+        self.play_is_refused("different shared secrets", "--limit", "a")
+        self.machines["a"].run(f"rm {SECRET}")
+        self.assert_no_secret_in(self.play("--limit", "a", "-vvv", "--diff"))
+        self.assertEqual(self.on_each(identity), before)
+        self.assert_healthy()
+
+
+if __name__ == "__main__":
+    skips.need_namespaces()
+    building.packaged(building.NEWEST)  # In the namespaces of the test, git reaches no server.
+    machines.main(RoleTest)
