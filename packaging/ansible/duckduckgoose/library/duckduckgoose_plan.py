@@ -42,7 +42,7 @@ def sees_goose(node: Node) -> bool:
 
 def workloads(text: str) -> list[str]:
     """The systemd units in the UNIT= of a service file."""
-    lines = re.findall(r"(?m)^\s*UNIT\s*=([^#\n]*)", text)
+    lines = re.findall(r"(?im)^\s*UNIT\s*=([^#\n]*)", text)
     return re.findall(r"[^\s,\"']+", lines[-1]) if lines else []
 
 

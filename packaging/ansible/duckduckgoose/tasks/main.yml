@@ -7,17 +7,18 @@
 - name: Continue without unreachable hosts
   ansible.builtin.ping:
 
+# With run_once or any_errors_fatal, an unreachable host would end the play even though it is ignored.
+- name: Inspect all hosts of the cluster, even with --limit
+  duckduckgoose_machine:
+  delegate_to: "{{ item }}"
+  loop: "{{ _ddg_hosts if inventory_hostname == ansible_play_hosts[0] else [] }}"
+  any_errors_fatal: false
+  ignore_unreachable: true
+  register: _ddg_survey
+
 - name: Set up DuckDuckGoose
   any_errors_fatal: true
   block:
-    - name: Inspect all hosts of the cluster, even with --limit
-      duckduckgoose_machine:
-      delegate_to: "{{ item }}"
-      loop: "{{ _ddg_hosts }}"
-      run_once: true  # noqa: run-once[task]
-      ignore_unreachable: true
-      register: _ddg_survey
-
     - name: Check the inventory and the hosts
       ansible.builtin.assert:
         that: not _ddg_problems

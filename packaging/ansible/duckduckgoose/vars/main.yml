@@ -5,7 +5,8 @@ _ddg_services: "{{ {} if duckduckgoose_witness | bool else duckduckgoose_service
 _ddg_jobs: "{{ {} if duckduckgoose_witness | bool else duckduckgoose_jobs or {} }}"
 
 # What main.yml has found on the hosts that it could reach, whether or not they are in the play.
-_ddg_machines: "{{ _ddg_survey.results | selectattr('machine', 'defined') | items2dict('item', 'machine') }}"
+_ddg_results: "{{ hostvars[ansible_play_hosts[0]]._ddg_survey.results | default([]) }}"
+_ddg_machines: "{{ _ddg_results | selectattr('machine', 'defined') | items2dict('item', 'machine') }}"
 _ddg_machine: "{{ _ddg_machines[inventory_hostname] }}"
 _ddg_unreachable: "{{ _ddg_hosts | difference(_ddg_machines | list) | sort }}"
 _ddg_with_secret: "{{ _ddg_machines | dict2items | selectattr('value.secret_hash') | map(attribute='key') | list }}"
