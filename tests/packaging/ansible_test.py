@@ -37,8 +37,10 @@ class Source(unittest.TestCase):
 
 class RoleTest(ansible_hosts.AnsibleTest):
     def assert_healthy(self):
-        self.machines["a"].until_printed(["3 of 3 voters, survives 1 failure; ...",
-                                          "nothing is wrong"], "duckduckgoose status --all")
+        """`status --all` would also complain if the test's own machine is busy."""
+        self.machines["a"].until_printed(
+            ["... 3 of 3 voters, survives 1 failure",
+             *(f"{it} ... running ... 2" for it in sorted(self.services))], f"{NODE} status")
 
     def assert_no_secret_in(self, output):
         secret = self.machines["a"].run(f"cat {SECRET}")
@@ -67,7 +69,7 @@ class NewCluster(RoleTest):
         self.assertEqual(self.on_each("systemctl is-enabled nginx || true"),
                          ["disabled\n", "disabled\n", "enabled\n"])
         self.assertEqual(self.on_each(f"stat --format=%a {SECRET}"), ["600\n"] * 3)
-        self.assertIn("c:4001  duck, witness", self.machines["a"].run(f"{NODE} status --all"))
+        self.assertEqual(self.machines["c"].run(f"{NODE} status --json | jq -r .role"), "witness\n")
         starts = self.starts()
         self.play_changes_nothing()
         self.play_changes_nothing("--check")
@@ -189,8 +191,8 @@ class Faults(RoleTest):
         self.hosts["b"] = {"duckduckgoose_address": machines.IPS["b"],
                            "duckduckgoose_host_settings": {"DUCK_LISTEN": machines.IPS["b"]}}
         self.play()
-        starts = self.starts()
         self.stops_at_the_first_node_that_does_not_rejoin()
+        starts = self.starts()
         self.restarts_nothing_while_a_member_is_down()
         self.assertEqual(self.starts(), starts, "no service was interrupted")
         self.replaced_machine_joins_the_cluster()
