@@ -213,6 +213,7 @@ class Faults(RoleTest):
 
     def restarts_nothing_while_a_member_is_down(self):
         witness = self.machines.pop("c")
+        witness.run("systemctl disable nginx")  # The role does not touch a witness's units.
         witness.cut_power()
         self.services["new"] = {"HOLD": True}
         self.play_is_refused("cannot add the service")
