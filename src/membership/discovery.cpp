@@ -145,6 +145,32 @@ bool Discovery::add_seeker(const std::string& target) {
   return true;
 }
 
+/// A fresh node that dials this one is ignored. Its hello might be older than the current round,
+/// so two such hellos would not prove that all founders were fresh at the same time.
+bool Discovery::on_inbound(TargetAnswer answer) {
+  const bool is_target = std::ranges::find(ask_.targets, answer.target) != ask_.targets.end();
+  const bool is_member = answer.cluster.name == ask_.cluster && answer.cluster.id != ClusterId{};
+  if (!is_target || !is_member) return false;
+  std::erase_if(inbound_, [&](const TargetAnswer& it) { return it.target == answer.target; });
+  inbound_.push_back(std::move(answer));
+  return true;
+}
+
+void Discovery::fill_in_silent_targets() {
+  for (Heard& it : heard_) {
+    const auto inbound = std::ranges::find(inbound_, target_of(it), &TargetAnswer::target);
+    if (std::holds_alternative<TargetSilent>(it) && inbound != inbound_.end()) it = *inbound;
+  }
+}
+
+/// A cluster lists a fresh node only at the slot where a founder reached it. The node might be
+/// unable to reach itself there, if its provider translates its public address. It might also reach
+/// itself at another node's slot, if two private networks use the same range.
+void Discovery::adopt_slot_in(const Configuration& config) {
+  const Member* const listed = config.find(me_.id);
+  if (listed != nullptr && is_slot(listed->address)) own_slot_ = listed->address;
+}
+
 bool Discovery::is_of_other_cluster(const Heard& heard) const {
   const auto* const answer = std::get_if<TargetAnswer>(&heard);
   const bool is_seeker = std::ranges::find(seekers_, target_of(heard)) != seekers_.end();
@@ -216,7 +242,11 @@ std::variant<std::vector<Founder>, std::string> Discovery::roster() const {
     for (const Founder& it : founders) {
       if (it.node.id != me_.id) seen.push_back(it.slot);
     }
-    return "missing: " + joined(missing) + (seen.empty() ? "" : "; found: " + joined(seen));
+    const bool lacks_only_itself = !own_slot_ && missing.size() == 1;
+    return "missing: " + joined(missing) + (seen.empty() ? "" : "; found: " + joined(seen)) +
+           (lacks_only_itself ? "; if the missing address is this node's own, set --advertise "
+                                "(DUCK_ADVERTISE) to it"
+                              : "");
   }
   std::ranges::sort(founders, {}, &Founder::slot);
   for (std::size_t i = 0; i < founders.size(); ++i) {
@@ -236,16 +266,20 @@ std::variant<std::vector<Founder>, std::string> Discovery::roster() const {
 }
 
 Choice Discovery::decide() {
+  fill_in_silent_targets();
+  std::vector<TargetAnswer> inbound = std::exchange(inbound_, {});
   std::vector<Heard> heard = heard_;
   std::erase_if(heard, [this](const Heard& it) { return is_of_other_cluster(it); });
   const Sorted sorted = sort(me_, ask_, heard);
   const auto before = std::exchange(seen_, std::nullopt);
   if (!sorted.of_our_name.empty()) {
+    for (const TargetAnswer* const it : sorted.of_our_name) adopt_slot_in(it->config);
     const std::vector<std::string> silent = silent_slots();
     const bool may_find_slot = needs_own_slot_ && !own_slot_ && !silent.empty();
     if (!may_find_slot || rounds_without_slot_++ >= rounds_without_slot_max) {
       return choose(ask_.cluster, sorted.of_our_name);
     }
+    inbound_ = std::move(inbound);  // a member sends its welcome only once per connection
     return AskAgain{
         "has not joined cluster " + ask_.cluster +
         " yet because it is checking which --join address is its own, and cannot reach " +

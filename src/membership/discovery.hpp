@@ -66,6 +66,10 @@ class Discovery {
   /// BootstrapConfig::slots. Otherwise this node could rejoin a cluster that it has left, just
   /// because the name matches.
   bool add_seeker(const std::string& target);
+  /// Records what a cluster member sent after dialling this node. If that member is behind NAT, it
+  /// never responds to a poll, so the next decide() uses `answer` in place of its silence. Returns
+  /// false if `answer` is ignored, because it is not from a target or not from a cluster member.
+  bool on_inbound(TargetAnswer answer);
 
   /// Makes the search also look for this node's own address among BootstrapConfig::slots. Any
   /// unresponsive slot might be its own, so as long as a slot is unresponsive, the node delays
@@ -82,8 +86,8 @@ class Discovery {
   /// Decides what to do after a complete round.
   [[nodiscard]] Choice decide();
 
-  /// This node's own address: the slot (BootstrapConfig::slots) at which it reached itself. None:
-  /// it has not reached itself yet.
+  /// This node's own address: the slot (BootstrapConfig::slots) at which it reached itself, or at
+  /// which a founder reached it. None: it is not known yet.
   [[nodiscard]] const std::optional<std::string>& own_slot() const { return own_slot_; }
 
   static constexpr std::size_t targets_max = 64;
@@ -96,6 +100,8 @@ class Discovery {
   [[nodiscard]] bool is_slot(const std::string& target) const;
   [[nodiscard]] bool is_of_other_cluster(const Heard& heard) const;
   [[nodiscard]] std::vector<std::string> silent_slots() const;
+  void fill_in_silent_targets();
+  void adopt_slot_in(const Configuration& config);
   [[nodiscard]] std::variant<std::vector<Founder>, std::string> roster() const;
 
   Record::Node me_;
@@ -104,6 +110,7 @@ class Discovery {
   bool needs_own_slot_ = false;
   std::size_t asked_ = 0;  ///< The number of targets in the current round.
   std::vector<Heard> heard_;
+  std::vector<TargetAnswer> inbound_;  ///< From on_inbound(), at most one per target.
   /// The targets that were added because they dialled this node (see add_seeker()).
   std::vector<std::string> seekers_;
   /// A target was added during this round and has not been polled yet.

@@ -38,6 +38,13 @@ TargetAnswer answer_of(const std::string& target, const wire::Hello& theirs) {
           .bootstrap = bootstrap_config_of(theirs)};
 }
 
+/// `welcome` must have an enrolment.
+void add_cluster(TargetAnswer& answer, const wire::Welcome& welcome) {
+  answer.cluster = {.name = welcome.cluster, .id = welcome.enrolment->cluster_id};
+  answer.config = welcome.enrolment->config;
+  answer.knows_leader = welcome.goose.has_value();
+}
+
 }  // namespace
 
 Joiner::Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery search,
@@ -72,6 +79,14 @@ void Joiner::met(NodeId who) {
 
 void Joiner::sought_by_member(const std::string& address) {
   if (search_.bootstrap() && !address.empty() && search_.add_seeker(address)) hurry();
+}
+
+void Joiner::welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_apart) {
+  const bool is_accepted = std::holds_alternative<AwaitWelcome>(greet(hello_, theirs, is_apart));
+  if (!is_accepted || !welcome.enrolment) return;
+  TargetAnswer answer = answer_of(wire::to_lower(theirs.address), theirs);
+  add_cluster(answer, welcome);
+  if (search_.on_inbound(std::move(answer))) met(theirs.incarnation.id);
 }
 
 void Joiner::hurry() {
@@ -114,9 +129,7 @@ void Joiner::ask(const std::string& target) {
     const auto* welcome = std::get_if<wire::Welcome>(&frame);
     if (welcome == nullptr) return;
     if (!welcome->enrolment) return link.fail("the peer is in a cluster but did not say which one");
-    answer->cluster = {.name = welcome->cluster, .id = welcome->enrolment->cluster_id};
-    answer->config = welcome->enrolment->config;
-    answer->knows_leader = welcome->goose.has_value();
+    add_cluster(*answer, *welcome);
     link.finish();
     on_answer(*answer);
   };

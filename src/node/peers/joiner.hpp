@@ -44,6 +44,9 @@ class Joiner {
   /// one of its voters. That proves the cluster exists, even if --join no longer lists any of its
   /// members, so this node must not bootstrap another one.
   void sought_by_member(const std::string& address);
+  /// Call when a node has dialled this one and sent `welcome`. This is the only way to learn about
+  /// a cluster whose members are behind NAT. `is_apart` is true if it is on another machine.
+  void welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_apart);
 
   /// The target that turned out to be this node itself. None: no such target is known.
   [[nodiscard]] const std::optional<std::string>& own_slot() const { return search_.own_slot(); }

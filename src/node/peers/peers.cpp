@@ -244,10 +244,13 @@ void Peers::on_frame(Connection& connection, wire::Frame frame) {
     if (joining == nullptr) return;
     log_.info("invited", invite->address + " invited this node to join its cluster");
     joining->invite(invite->address);
-  } else if (std::holds_alternative<wire::Welcome>(frame) ||
-             std::holds_alternative<wire::Unsupported>(frame)) {
-    // Nothing to do. Fresh nodes exchange welcomes, which matter only to a node that dialled to
-    // look for a cluster, and older versions report the frames that they do not understand.
+  } else if (const auto* welcome = std::get_if<wire::Welcome>(&frame)) {
+    Joiner* const joining = owner_.joining();
+    if (joining == nullptr) return;
+    const FrameLink& link = *connection.link;
+    joining->welcomed(*link.theirs(), *welcome, !is_loopback_address(link.remote()));
+  } else if (std::holds_alternative<wire::Unsupported>(frame)) {
+    // Nothing to do. Older versions report the frames that they do not understand.
   } else {
     ++counts_.refused_links;
     connection.link->close(Close::protocol_error,

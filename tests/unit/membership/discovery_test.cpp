@@ -337,6 +337,75 @@ TEST(Founding, knows_its_slot_by_its_own_answer_or_by_what_it_was_told) {
   EXPECT_EQ(word_of(decide(told, deaf)), "creating cluster pond with a:1, b:1, g:1");
 }
 
+/// a:1 is behind NAT, so it never responds to a poll.
+const std::vector<Heard> a_is_silent{TargetSilent{"a:1", "no response"}, founder("b:1", 2),
+                                     founder("g:1", 7)};
+
+TEST(Inbound, welcome_stands_in_for_a_silent_target) {
+  Discovery search = founding();
+  EXPECT_TRUE(search.on_inbound(member("a:1", 1)));
+  EXPECT_EQ(word_of(decide(search, a_is_silent)), "joining cluster pond through a:1");
+}
+
+TEST(Inbound, welcome_does_not_override_a_response) {
+  Discovery search = founding();
+  EXPECT_TRUE(search.on_inbound(member("a:1", 1)));
+  EXPECT_THAT(word_of(decide(search, all_three)), HasSubstr("has found all 3 nodes"));
+}
+
+TEST(Inbound, welcome_from_a_cluster_that_cannot_be_joined_is_used_once) {
+  Discovery search = founding();
+  EXPECT_TRUE(search.on_inbound(member("a:1", 1, {Term{0}, 1})));
+  EXPECT_THAT(word_of(decide(search, a_is_silent)), HasSubstr("has never had a goose"));
+  EXPECT_THAT(word_of(decide(search, a_is_silent)), HasSubstr("a:1 (no response)"));
+}
+
+TEST(Inbound, hello_never_counts_as_a_founder) {
+  Discovery search = founding();
+  for (int round = 0; round < 3; ++round) {
+    EXPECT_FALSE(search.on_inbound(founder("a:1", 1)));
+    EXPECT_THAT(word_of(decide(search, a_is_silent)), HasSubstr("missing: a:1 (no response)"));
+  }
+}
+
+TEST(Inbound, welcome_from_another_address_or_cluster_is_ignored) {
+  Discovery search = founding();
+  EXPECT_FALSE(search.on_inbound(member("d:1", 4)));
+  EXPECT_FALSE(search.on_inbound(in_cluster(member("a:1", 1), "lake", ClusterId{5})));
+}
+
+TEST(Inbound, welcome_is_kept_while_the_node_looks_for_its_slot) {
+  const std::vector<Heard> silent{TargetSilent{"a:1", "no response"},
+                                  TargetSilent{"b:1", "no response"},
+                                  TargetSilent{"g:1", "no response"}};
+  Discovery search = founding();
+  search.find_own_slot();
+  EXPECT_TRUE(search.on_inbound(member("a:1", 1)));
+  for (unsigned round = 0; round < Discovery::rounds_without_slot_max; ++round) {
+    EXPECT_THAT(word_of(decide(search, silent)), HasSubstr("which --join address is its own"));
+  }
+  EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through a:1");
+}
+
+// This node's own private address is the same as b's.
+TEST(Founding, takes_the_slot_at_which_a_founder_reached_it) {
+  TargetAnswer founded = member("a:1", 1, {Term{0}, 1});
+  founded.config.members.push_back({me.id, "g:1", true});
+  Discovery search = founding();
+  search.find_own_slot();
+  const Choice choice =
+      decide(search, {founded, founder("b:1", 7), TargetSilent{"g:1", "refused"}});
+  EXPECT_TRUE(std::holds_alternative<Join>(choice));
+  EXPECT_EQ(search.own_slot(), "g:1");
+}
+
+TEST(Founding, suggests_advertise_if_only_its_own_slot_can_be_missing) {
+  Discovery search = founding();
+  EXPECT_THAT(word_of(decide(
+                  search, {founder("a:1", 1), founder("b:1", 2), TargetSilent{"g:1", "refused"}})),
+              HasSubstr("if the missing address is this node's own, set --advertise"));
+}
+
 TEST(Founding, does_not_take_a_common_name_for_its_slot) {
   Discovery joining{me, {"pond", {"ducks:1"}, {}}, "g:1"};
   static_cast<void>(decide(joining, {founder("ducks:1", 7)}));
