@@ -54,8 +54,8 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
              observed_, work_,          metrics_, sequence_,
              joining_,  name_exchange_, jobs_,    [this] { return stopping_.is_under_way(); }},
       reporter_{facts_, observed_, metrics_, history_sync_, [this] { api_.forget_status(); }},
-      api_{facts_, engine_, forwarder_, name_finder_,
-           std::bind_front(&NodeInstance::on_death, this)},
+      api_{facts_,     engine_,      peers_,
+           forwarder_, name_finder_, std::bind_front(&NodeInstance::on_death, this)},
       connector_{facts_, engine_, peers_, address_book_, reporter_, [this] { resume_requests(); }},
       notices_{context.loop, engine_, peers_},
       rejoining_{context, engine_, address_book_},
@@ -300,6 +300,7 @@ void NodeInstance::called(NodeId who, const wire::Call& call) {
     if (!peer || peer->since != since) return;
     peers_.reply(who, {.id = id, .status = result.status, .body = json_of(std::move(result))});
   };
+  if (StatusRelay::is_relayed(call)) return api_.relay().answer(call, on_result);
   if (call.target == wire::job_table_target) {
     auto read = wire::parse_job_json<wire::JobTableCall>(call.body);
     if (!read) return on_result(invalid_request(read.error().reason));

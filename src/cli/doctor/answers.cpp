@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "net/address.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
 
@@ -23,6 +24,29 @@ std::vector<const NodeAnswer*> members_in(const Answers& answers) {
     if (is_member) members.push_back(&it);
   }
   return members;
+}
+
+std::optional<NodeAnswer> through_relay(const NodeAnswer& node, const Answers& answers) {
+  // A node that hangs or has another secret was reached, and its problem is not NAT.
+  if (node.silence == NoAnswer::stuck || node.silence == NoAnswer::other_secret) return {};
+  // A private address can lead to another member, if both networks use the same range.
+  const auto members = members_in(answers);
+  const bool is_other_member =
+      std::ranges::count(members, &node) > 0 && node.status->address != node.address;
+  if (node.status && !is_other_member) return {};
+  std::optional<NodeAnswer> relayed;
+  for (const NodeAnswer* const member : members) {
+    const auto& listed = member->status->members;
+    const auto linked = std::ranges::find_if(listed, [&](const wire::MemberStatus& it) {
+      return it.connected && it.address == node.address && it.id != member->id;
+    });
+    if (member == &node || linked == listed.end()) continue;
+    const Relay relay{member->address, dial_address_of(*member)};
+    relayed = NodeAnswer{.id = linked->id, .address = node.address, .relay = relay};
+    const auto place = wire::parse_address(relay.dial_address);
+    if (place && net::is_loopback(place->host)) break;
+  }
+  return relayed;
 }
 
 std::optional<KnownGoose> goose_in(const Answers& answers) {

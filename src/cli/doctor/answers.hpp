@@ -26,6 +26,12 @@ enum class NoAnswer : std::uint8_t {
   bad_response,  ///< The response is not from a node, or the node rejected the request.
 };
 
+/// A node that forwards requests to another node over its connection to that node.
+struct Relay {
+  std::string address{};       ///< See NodeAnswer::address.
+  std::string dial_address{};  ///< The address that this machine connects to.
+};
+
 /// One node, with its responses or the reason why there are none.
 struct NodeAnswer {
   NodeId id{};            ///< 0: neither the node nor a member list has reported its ID.
@@ -33,6 +39,8 @@ struct NodeAnswer {
   /// The address that this machine connects to, such as localhost:4001. It can differ from
   /// `address`, which might work only from other machines. Empty: `address` is used.
   std::string dial_address{};
+  /// Set if this machine cannot dial the node, and queries it through another one instead.
+  std::optional<Relay> relay{};
   /// None: the node responded, and `status` is set.
   std::optional<NoAnswer> silence{};
   /// If `silence` is set, the reason as a phrase that follows the node's address, such as "refused
@@ -110,5 +118,18 @@ enum class Depth : std::uint8_t { all, status };
 /// Queries all `nodes` in parallel and stores the responses in them. `limit` covers all requests to
 /// one node. With Depth::status, nodes that already failed to respond are skipped.
 void probe_all(const Values& values, Duration limit, Depth depth, std::vector<NodeAnswer>& nodes);
+
+/// Chooses a relay for `node`, preferably on this machine, and returns the entry to query. None:
+/// the node was reached directly, or no responding node is connected to it.
+[[nodiscard]] std::optional<NodeAnswer> through_relay(const NodeAnswer& node,
+                                                      const Answers& answers);
+
+/// Queries each node for which through_relay() finds a relay. If the node does not respond that way
+/// either, its entry is left as it was.
+void probe_through_relays(const Values& values, Duration limit, Answers& answers);
+
+/// Asks the node for the cluster's services. Empty: there are none, or the node did not respond.
+[[nodiscard]] std::vector<wire::SharedName> probe_names(const Values& values, Duration limit,
+                                                        const NodeAnswer& node);
 
 }  // namespace duckduckgoose::cli

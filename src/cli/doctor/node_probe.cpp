@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "cli/client/client.hpp"
+#include "cli/client/name_status.hpp"
 #include "net/exchange.hpp"
 #include "net/loop.hpp"
 #include "wire/address.hpp"
 #include "wire/error.hpp"
+#include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -57,26 +59,31 @@ Failure failure_of(const net::DialError& error) {
 /// Sends several requests to one node under a shared deadline.
 class NodeProbe {
  public:
-  explicit NodeProbe(TargetNode asked)
-      : asked_{std::move(asked)}, end_{SteadyClock::now() + asked_.timeout} {}
+  /// `asked` is the node itself, or its relay if it has one.
+  NodeProbe(TargetNode asked, const NodeAnswer& node)
+      : asked_{std::move(asked)},
+        prefix_{node.relay ? "/peers/" + wire::to_text(node.id) : ""},
+        end_{SteadyClock::now() + asked_.timeout} {}
 
   [[nodiscard]] std::expected<std::string, Failure> get(const std::string& target) const {
     const auto left =
         std::max(std::chrono::duration_cast<Duration>(end_ - SteadyClock::now()), Duration{2});
-    const std::string whole = only_for(asked_, target);
+    const std::string whole = only_for(asked_, prefix_ + target);
     auto answer = net::exchange({.address = asked_.address,
                                  .target = whole,
                                  .credentials = asked_.credentials ? &*asked_.credentials : nullptr,
                                  .connect_limit = left - left / 10},
                                 left);
+    if (answer && answer->status == 200) return std::move(answer->body);
+    if (!prefix_.empty()) return std::unexpected(Failure{NoAnswer::silent, "is not responding"});
     if (!answer) return std::unexpected(failure_of(answer.error()));
-    if (answer->status == 200) return std::move(answer->body);
     return std::unexpected(Failure{NoAnswer::bad_response,
                                    "rejected the request: " + error_in(asked_, *answer).message});
   }
 
  private:
   TargetNode asked_;
+  std::string prefix_;  ///< Makes a relay forward the request. Empty: there is no relay.
   SteadyClock::time_point end_;
 };
 
@@ -120,15 +127,19 @@ void ask_for_history(const NodeProbe& probe, NodeAnswer& node) {
   node.history = by_clock_of_reader(*std::move(history), wire::WallTime{after});
 }
 
+std::string first_hop_of(const NodeAnswer& node) {
+  return node.relay ? node.relay->dial_address : dial_address_of(node);
+}
+
 /// A node that sent its status counts as alive, even if it does not send its history.
 void probe_node(const Values& values, Duration limit, Depth depth, NodeAnswer& node) {
-  auto asked = target_at(values, dial_address_of(node), limit);
+  auto asked = target_at(values, first_hop_of(node), limit);
   if (!asked) {
     node.silence = NoAnswer::bad_response;
     node.error = "cannot be queried: " + asked.error().message;
     return;
   }
-  const NodeProbe probe{*std::move(asked)};
+  const NodeProbe probe{*std::move(asked), node};
   ask_for_status(probe, node);
   if (!node.status || depth == Depth::status) return;
   ask_for_history(probe, node);
@@ -139,11 +150,33 @@ void probe_node(const Values& values, Duration limit, Depth depth, NodeAnswer& n
 void probe_all(const Values& values, Duration limit, Depth depth, std::vector<NodeAnswer>& nodes) {
   std::vector<std::string> addresses;
   addresses.reserve(nodes.size());
-  for (const NodeAnswer& it : nodes) addresses.push_back(dial_address_of(it));
+  for (const NodeAnswer& it : nodes) addresses.push_back(first_hop_of(it));
   ask_in_parallel(addresses, [&](std::size_t i) {
     const bool is_lost = depth == Depth::status && nodes[i].silence;
     if (!is_lost) probe_node(values, limit, depth, nodes[i]);
   });
+}
+
+void probe_through_relays(const Values& values, Duration limit, Answers& answers) {
+  std::vector<NodeAnswer> relayed;
+  for (const NodeAnswer& it : answers.nodes) {
+    if (auto entry = through_relay(it, answers)) relayed.push_back(*std::move(entry));
+  }
+  probe_all(values, limit, Depth::all, relayed);
+  for (NodeAnswer& it : relayed) {
+    const auto direct = std::ranges::find(answers.nodes, it.address, &NodeAnswer::address);
+    if (it.status) *direct = std::move(it);
+  }
+}
+
+std::vector<wire::SharedName> probe_names(const Values& values, Duration limit,
+                                          const NodeAnswer& node) {
+  auto asked = target_at(values, first_hop_of(node), limit);
+  if (!asked) return {};
+  if (!node.relay) return ask_names(*asked).value_or(std::vector<wire::SharedName>{});
+  const auto body = NodeProbe{*std::move(asked), node}.get("/names");
+  auto page = wire::parse_names(body.value_or(""));
+  return page ? std::move(page->names) : std::vector<wire::SharedName>{};
 }
 
 }  // namespace duckduckgoose::cli

@@ -166,13 +166,6 @@ void find_seeds(const ParsedCommand& call, const TargetNode& own, Answers& answe
   }
 }
 
-/// Asks the node for the cluster's services. Empty: there are none, or the node did not respond.
-std::vector<wire::SharedName> names_known_to(const NodeAnswer& node, const Values& values) {
-  const auto asked = target_at(values, dial_address_of(node), discovery_timeout);
-  if (!asked) return {};
-  return ask_names(*asked).value_or(std::vector<wire::SharedName>{});
-}
-
 /// A cordoned machine does not request services, so the goose is unaware of its runners. Adds such
 /// machines to the waiting lists, because a forgotten cordon would otherwise go unreported.
 void add_cordoned_runners(Answers& answers) {
@@ -195,7 +188,7 @@ void add_names_not_taken(const ParsedCommand& call, Answers& answers) {
   };
   for (const NodeAnswer* const member : members_in(answers)) {
     if (std::ranges::none_of(member->figures.ill_names, is_new)) continue;
-    for (wire::SharedName& it : names_known_to(*member, call.values)) {
+    for (wire::SharedName& it : probe_names(call.values, discovery_timeout, *member)) {
       if (is_new(it.name)) answers.names.push_back(std::move(it));
     }
   }
@@ -252,6 +245,7 @@ Expected<Answers> collect_answers(const ParsedCommand& call) {
   // unresponsive machine died only recently.
   bool is_outdated = std::ranges::any_of(
       answers.nodes, [](const NodeAnswer& it) { return it.silence.has_value(); });
+  probe_through_relays(call.values, discovery_timeout, answers);
   for (int round = 1; round < rounds_max && !members_in(answers).empty(); ++round) {
     if (!is_outdated && is_settled(answers) && services_not_running(answers).empty()) break;
     if (!is_outdated) std::this_thread::sleep_for(round_interval);
@@ -270,7 +264,7 @@ Expected<Answers> collect_answers(const ParsedCommand& call) {
   if (goose) {
     const auto seed = std::ranges::find(answers.nodes, answers.asked, &NodeAnswer::id);
     if (seed != answers.nodes.end()) {
-      answers.names = names_known_to(*seed, call.values);
+      answers.names = probe_names(call.values, discovery_timeout, *seed);
       if (const auto asked = target_at(call.values, dial_address_of(*seed), discovery_timeout)) {
         if (auto jobs = ask_jobs(*asked)) answers.jobs = *std::move(jobs);
       }

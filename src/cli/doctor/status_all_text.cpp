@@ -164,7 +164,8 @@ std::string role_text(const wire::Status& status) {
 
 Table::Row row_of(const NodeAnswer& node, const Answers& answers) {
   const bool is_asked = node.id != NodeId{} && node.id == answers.asked;
-  const std::string name = (is_asked ? "* " : "  ") + node.address;
+  const std::string name = (is_asked ? "* " : "  ") + node.address +
+                           (node.relay ? " (via " + node.relay->address + ")" : "");
   if (!node.status) {
     return {{.text = name, .style = Style::red}, {.text = node.error, .style = Style::red}};
   }

@@ -151,10 +151,11 @@ auto at_once(auto function, const auto& bound) {
 
 }  // namespace
 
-Api::Api(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder, NameFinder& finder,
-         const OnDeath& on_death)
+Api::Api(const StatusInputs& facts, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
+         NameFinder& finder, const OnDeath& on_death)
     : facts_{facts},
       status_{facts, engine, forwarder, finder},
+      relay_{facts, peers, status_, finder},
       admin_{engine, forwarder},
       events_{facts.context.loop, facts.context.history,
               std::bind_front(&NameFinder::find_or_explain, &finder)} {
@@ -181,6 +182,9 @@ Api::Api(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder, 
       {wire::names_path, Method::get, bind_front(get_names, std::ref(finder))},
       {wire::jobs_path, Method::get, bind_front(get_jobs, std::ref(forwarder))},
       {"/members", Method::get, at_once(get_members, inputs), "GET, HEAD, OPTIONS, POST"},
+      // Not for strangers, who could otherwise read from nodes that a firewall hides from them.
+      {StatusRelay::path, Method::get, bind_front(&StatusRelay::forward, &relay_), "GET, OPTIONS",
+       Action::hold},
       {"/death", Method::post, at_once(post_death, on_death), post},
       {"/leave", Method::post, bind_front(&AdminEndpoints::leave, &admin_), post, Action::leave},
       {AdminEndpoints::join_path, Method::get, bind_front(&AdminEndpoints::joincluster, &admin_),

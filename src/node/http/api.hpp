@@ -4,6 +4,7 @@
 #include "node/http/event_stream.hpp"
 #include "node/http/metrics_page.hpp"
 #include "node/http/status_endpoints.hpp"
+#include "node/http/status_relay.hpp"
 
 namespace duckduckgoose::node {
 
@@ -13,10 +14,11 @@ class Api {
  public:
   /// Receives the body of POST /death, in which a keeper proves that its node is dead.
   using OnDeath = std::function<void(const wire::DeathRequest& request)>;
-  Api(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder, NameFinder& finder,
-      const OnDeath& on_death);
+  Api(const StatusInputs& facts, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
+      NameFinder& finder, const OnDeath& on_death);
 
   void handle(const net::Request& request, net::Responder responder);
+  [[nodiscard]] StatusRelay& relay() { return relay_; }
 
   /// Call when this node stops being the goose, or when /status must change immediately.
   void forget_status() { status_.clear_cache(); }
@@ -44,6 +46,7 @@ class Api {
 
   const StatusInputs& facts_;
   StatusEndpoints status_;
+  StatusRelay relay_;
   AdminEndpoints admin_;
   MetricsPage metrics_{facts_};
   EventStream events_;

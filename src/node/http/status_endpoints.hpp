@@ -23,6 +23,9 @@ class StatusEndpoints {
   /// GET /names/NAME/running: 200 only if the service is running here and has passed its check.
   void running(const net::Request& request, net::Responder responder);
 
+  /// The body of GET /status?figures.
+  [[nodiscard]] std::string with_figures() { return uncached_status(std::nullopt, true).body; }
+
   /// Call when this node stops being the goose, or the cached /status would still say that it is.
   void clear_cache() { cached_ = {}; }
 

@@ -84,6 +84,37 @@ TEST(Reach, of_a_node_whose_name_cannot_be_resolved_is_not_blamed_on_a_firewall)
   EXPECT_THAT(told(answers), testing::Each(testing::HasSubstr("the network, the name server")));
 }
 
+TEST(Relay, is_the_local_node_or_else_any_that_is_connected) {
+  Answers answers = asked_on_a(NoAnswer::silent, "is not responding");
+  const auto relay_of_c = [&] {
+    const auto entry = through_relay(answers.nodes[2], answers);
+    return entry ? entry->relay->dial_address : "none";
+  };
+  EXPECT_EQ(relay_of_c(), "localhost:4001");
+  answers.nodes[0].status->members[2].connected = false;
+  EXPECT_EQ(relay_of_c(), "b:4001");
+  answers.nodes[1].status->members[2].connected = false;
+  EXPECT_EQ(relay_of_c(), "none");
+}
+
+TEST(Relay, does_not_hide_a_node_that_hangs_or_has_another_secret) {
+  for (const NoAnswer silence : {NoAnswer::stuck, NoAnswer::other_secret}) {
+    const Answers answers = asked_on_a(silence, "failed");
+    for (const NodeAnswer& it : answers.nodes) EXPECT_FALSE(through_relay(it, answers));
+  }
+}
+
+TEST(Relay, is_used_if_a_private_address_leads_to_another_member) {
+  Answers answers = test::three_nodes();
+  answers.nodes[2] = answers.nodes[0];
+  answers.nodes[2].address = "c:4001";
+  const auto entry = through_relay(answers.nodes[2], answers);
+  ASSERT_TRUE(entry);
+  EXPECT_EQ(entry->id, c);
+  answers.nodes[2].status->cluster_id = ClusterId{8};
+  EXPECT_FALSE(through_relay(answers.nodes[2], answers)) << "another cluster is a finding";
+}
+
 TEST(Findings, advise_a_reset_for_a_node_that_another_rejects_as_an_old_copy) {
   Answers answers = test::three_nodes();
   answers.nodes[2].status->goose.reset();

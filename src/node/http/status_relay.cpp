@@ -1,0 +1,84 @@
+#include "node/http/status_relay.hpp"
+
+#include <utility>
+
+#include "wire/ids.hpp"
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::node {
+
+namespace {
+
+/// The targets of the calls between the two nodes.
+constexpr std::string_view local_status = "/local/status";
+constexpr std::string_view local_history = "/local/history";
+constexpr std::string_view local_names = "/local/names";
+
+/// A longer body would make the frame malformed, and the other node would close the link.
+Result within_body_limit(std::string body) {
+  if (body.size() <= wire::body_bytes_max) return {200, std::move(body)};
+  return unavailable("too_large", "The response is too large to relay; query the node directly.");
+}
+
+}  // namespace
+
+bool StatusRelay::is_relayed(const wire::Call& call) {
+  return call.method == "GET" && (call.target == local_status || call.target == local_history ||
+                                  call.target == local_names);
+}
+
+void StatusRelay::forward(const net::Request& request, net::Responder responder) {
+  const std::string_view rest = request.path().substr(path.size());
+  const std::string_view node = rest.substr(0, rest.find('/'));
+  const auto id = wire::parse_node_id(node);
+  const wire::Call call{.method = "GET",
+                        .target = "/local" + std::string{rest.substr(node.size())}};
+  if (!id || !is_relayed(call)) {
+    return responder.answer(
+        response_of(bad_request("Invalid path: expected /peers/ID/status, /peers/ID/history or "
+                                "/peers/ID/names, where ID is a node's full ID.")));
+  }
+  if (pending_.size() >= pending_max) {
+    return responder.answer(
+        response_of(unavailable("too_many", "Too many concurrent /peers requests; try again.")));
+  }
+  const std::uint64_t number = ++last_number_;
+  const auto sent = peers_.call(*id, call.method, call.target, {},
+                                std::bind_front(&StatusRelay::finish, this, number));
+  if (!sent) {
+    return responder.answer(response_of(unavailable(
+        "unreachable", "This node is not connected to " + facts_.names.name_of(*id) + ".")));
+  }
+  net::Timer timer = facts_.context.loop.timer_at(net::Loop::now() + answer_time,
+                                                  [this, number] { finish(number, std::nullopt); });
+  pending_.emplace(number, Pending{std::move(responder), *sent, std::move(timer)});
+}
+
+void StatusRelay::finish(std::uint64_t number, std::optional<wire::Reply> reply) {
+  auto entry = pending_.extract(number);
+  peers_.forget_call(entry.mapped().call);
+  Result result =
+      reply ? received(*std::move(reply)) : unavailable("unreachable", "The node did not respond.");
+  if (is_not_goose(result) || is_unknown_request(result)) {
+    result = unavailable("older_node", "The node runs an older version; query it directly.");
+  }
+  entry.mapped().responder.answer(response_of(std::move(result)));
+}
+
+void StatusRelay::answer(const wire::Call& call, OnResult on_result) {
+  if (call.target == local_status) return on_result(within_body_limit(status_.with_figures()));
+  if (call.target == local_history) {
+    wire::History history =
+        facts_.context.history.of(facts_.engine.record().cluster.id, History::tenures_max);
+    history.now = wall_now();
+    // The client might not be permitted to see the reasons that operators gave.
+    for (wire::PastTenure& it : history.tenures) it.because.reset();
+    return on_result(within_body_limit(wire::to_json(history)));
+  }
+  finder_.list_all([on_result = std::move(on_result)](const NameFinder::Names& names) mutable {
+    on_result(names ? within_body_limit(wire::to_json(wire::NamesPage{.names = *names}))
+                    : names.error());
+  });
+}
+
+}  // namespace duckduckgoose::node

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "node/http/status_endpoints.hpp"
+
+namespace duckduckgoose::node {
+
+/// Serves GET /peers/ID/status, /peers/ID/history and /peers/ID/names by querying the node ID over
+/// its link. `status --all` needs this for a node that it cannot dial, such as one behind NAT.
+class StatusRelay {
+ public:
+  StatusRelay(const StatusInputs& facts, Peers& peers, StatusEndpoints& status, NameFinder& finder)
+      : facts_{facts}, peers_{peers}, status_{status}, finder_{finder} {}
+  StatusRelay(const StatusRelay&) = delete;
+  StatusRelay& operator=(const StatusRelay&) = delete;
+
+  /// Forwards a client's request to the node that its path names.
+  void forward(const net::Request& request, net::Responder responder);
+
+  /// True if `call` is a request that another node has forwarded with forward().
+  [[nodiscard]] static bool is_relayed(const wire::Call& call);
+  /// Responds to a call for which is_relayed() is true.
+  void answer(const wire::Call& call, OnResult on_result);
+
+  static constexpr std::string_view path = "/peers/";
+
+ private:
+  /// Requests beyond this limit are refused with 503, so that they cannot use up Peers::calls_max.
+  static constexpr std::size_t pending_max = 256;
+  /// How long the other node has to respond.
+  static constexpr Duration answer_time = std::chrono::seconds{2};
+
+  struct Pending {
+    net::Responder responder;
+    Peers::CallId call = 0;
+    net::Timer timer;  ///< Fires after `answer_time`.
+  };
+  void finish(std::uint64_t number, std::optional<wire::Reply> reply);
+
+  const StatusInputs& facts_;
+  Peers& peers_;
+  StatusEndpoints& status_;
+  NameFinder& finder_;
+  std::map<std::uint64_t, Pending> pending_;
+  std::uint64_t last_number_ = 0;
+};
+
+}  // namespace duckduckgoose::node
