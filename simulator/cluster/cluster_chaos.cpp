@@ -60,6 +60,7 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
   add_names(plan_, Prng{seed ^ 0x1b873593});
   add_parts(plan_, Prng{seed ^ 0x7feb352d});
   add_guards(plan_, Prng{seed ^ 0x846ca68b});
+  add_nat(plan_, Prng{seed ^ 0x68e31da4});
   add_storm(plan_, Prng{seed ^ 0xba8adf64});
   cluster_.on_line = [this](std::size_t place, std::string_view line) { hear_line(place, line); };
   cluster_.world.addresses.on_change = [this](std::size_t place, bool is_here) {
@@ -98,6 +99,7 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
       its.job->programs.addresses.front().is_guarded = part.guards_address;
     const std::size_t added = cluster_.add(std::move(its));
     cluster_.world.machine(cluster_[added].machine).fast = part.fast;
+    if (part.is_behind_nat) cluster_.world.behind_nat.insert(cluster_[added].machine);
   }
   changes_.founded({plan_.promise, longest_promise_}, cluster_.world.now());
   if (!with_names) return;
@@ -290,6 +292,7 @@ void ClusterChaos::clear_sky(ChaosResult& result) {
   if (names_) names_->calm();
   world.faults = {};
   world.heal_all();
+  world.behind_nat.clear();
   for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
     cluster_.resume(place);
     world.names[name_of_place(place)] = {.address = world.machine(cluster_[place].machine).address};

@@ -18,6 +18,7 @@ constexpr Duration observe_interval = std::chrono::milliseconds{50};
 void ClusterChaos::add_jobs(std::uint64_t seed) {
   Prng prng{seed ^ 0x27d4eb2f};
   plan_.has_programs = plan_.has_vip = false;
+  cluster_.world.behind_nat.clear();  // a repair must connect all nodes
   for (SimCluster::Duck& duck : cluster_.ducks()) {
     duck.settings.job.reset();
     cluster_.world.machine(duck.machine).set_ahead = prng.up_to(JobChecker::window);

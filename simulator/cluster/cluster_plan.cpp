@@ -110,6 +110,11 @@ void add_guards(ClusterPlan& plan, Prng prng) {
   for (NodeDuty& it : plan.parts) it.guards_address = are_alike || prng.below(3) == 0;
 }
 
+void add_nat(ClusterPlan& plan, Prng prng) {
+  if (plan.nodes != plan.founders || prng.below(2) != 0) return;
+  for (NodeDuty& it : plan.parts) it.is_behind_nat = prng.below(2) == 0;
+}
+
 void add_storm(ClusterPlan& plan, Prng prng) {
   if (prng.below(2) != 0) return;
   plan.actions *= 10;

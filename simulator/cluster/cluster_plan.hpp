@@ -51,6 +51,7 @@ struct NodeDuty {
   bool works = true;           ///< The node is configured with the goose's programs.
   bool wants_no_vote = false;  ///< The node runs with --observer.
   bool guards_address = true;  ///< The machine's kernel accepts os::AddressGuard's rules.
+  bool is_behind_nat = false;  ///< Until the faults stop: see fake::World::behind_nat.
   int fast = 0;                ///< The clock's drift: see fake::Machine::fast.
 };
 
@@ -91,6 +92,8 @@ void add_names(ClusterPlan& plan, Prng prng);
 /// Gives the nodes different duties, in some runs.
 void add_parts(ClusterPlan& plan, Prng prng);
 void add_guards(ClusterPlan& plan, Prng prng);
+/// Puts some of the founders behind NAT, in some of the runs that have no other nodes.
+void add_nat(ClusterPlan& plan, Prng prng);
 /// Makes half of the runs much harder, with ten times as many faults, packets delayed by more than
 /// a promise, and clock drift. Most bugs in the core show up only under these conditions.
 void add_storm(ClusterPlan& plan, Prng prng);

@@ -84,7 +84,8 @@ void Dial::Impl::try_to_connect(Duration next) {
   World& world = World::the();
   const MachineIndex here = world.machine_of(loop.impl().process);
   const auto there = is_loopback(host) ? std::optional{here} : world.machine_at(host);
-  const auto passage = there ? world.passage(here, *there) : std::nullopt;
+  const bool may_dial = there && world.may_dial(here, *there);
+  const auto passage = may_dial ? world.passage(here, *there) : std::nullopt;
   if (passage) {
     world.call_at(world.now() + *passage, 0,
                   [self = shared_from_this(), there] { self->knock(*there); });

@@ -174,6 +174,10 @@ class World {
   void cut_off(ProcessId process, bool is_cut);
   [[nodiscard]] bool is_cut_off(ProcessId process) const;
   [[nodiscard]] bool is_open(MachineIndex from, MachineIndex to) const;
+  /// False if `to` is behind the NAT and `from` is not.
+  [[nodiscard]] bool may_dial(MachineIndex from, MachineIndex to) const {
+    return !behind_nat.contains(to) || behind_nat.contains(from);
+  }
   /// The latency of a packet sent now. None: it is lost.
   [[nodiscard]] std::optional<Duration> passage(MachineIndex from, MachineIndex to);
   /// Runs `task` when a packet arrives. The packet is retransmitted until `end`.
@@ -183,6 +187,8 @@ class World {
   Addresses addresses{*this};
   FaultProfile faults;
   std::map<std::string, NameRecord> names;
+  /// The machines that can dial all others, but that only accept links from each other.
+  std::set<MachineIndex> behind_nat;
   Prng prng;
   Tally tally;
 

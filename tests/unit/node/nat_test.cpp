@@ -1,0 +1,157 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "cluster/sim_cluster.hpp"
+#include "fake/http.hpp"
+#include "wire/ids.hpp"
+
+/// Two machines (n1 and n2) and a witness (n3), with NAT and 50 ms of delay between them.
+namespace duckduckgoose::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+
+using Places = std::set<fake::MachineIndex>;
+using StartOrder = std::array<std::size_t, 3>;
+
+struct NatCluster {
+  static constexpr std::size_t witness = 2;
+
+  explicit NatCluster(const Places& behind_nat, std::uint64_t seed = 1) : nodes{seed} {
+    nodes.on_line = [this](std::size_t, std::string_view line) { log += line; };
+    for (std::size_t place = 0; place <= witness; ++place) {
+      Settings settings;
+      settings.listen = "0.0.0.0";
+      settings.insecure = true;
+      settings.join = {"n1:4001", "n2:4001", "n3:4001"};
+      settings.expect = 3;
+      settings.witness = place == witness;
+      nodes.add(std::move(settings));
+    }
+    nodes.world.behind_nat = behind_nat;
+    nodes.world.faults.delay_min = nodes.world.faults.delay_max = 50ms;
+  }
+  NatCluster(const NatCluster&) = delete;
+  NatCluster& operator=(const NatCluster&) = delete;
+  ~NatCluster() {
+    if (::testing::Test::HasFailure()) std::fprintf(stderr, "%s", log.c_str());
+  }
+
+  /// Starts the nodes up to 30 s apart, and waits for is_whole().
+  [[nodiscard]] bool start(const StartOrder& order = {0, 1, 2}) {
+    for (const std::size_t place : order) {
+      nodes.run_for(nodes.world.prng.up_to(nodes.world.prng.below(2) == 0 ? 1s : 30s));
+      EXPECT_TRUE(nodes.start(place));
+    }
+    return becomes_whole();
+  }
+
+  /// Waits until each node has its name from --join, follows the goose and sees three voters.
+  [[nodiscard]] bool becomes_whole(Duration limit = 20s) {
+    const auto is_complete = [this](std::size_t place) {
+      const wire::Status status = nodes.status(place);
+      return status.voters_connected == 3U && status.address == sim::name_of_place(place) + ":4001";
+    };
+    return nodes.run_until(
+        [&] { return nodes.agree() && std::ranges::all_of(StartOrder{0, 1, 2}, is_complete); },
+        limit);
+  }
+
+  /// The response of the node at `place` to a GET request from its own machine.
+  [[nodiscard]] net::Response get(std::size_t place, const std::string& target) {
+    std::optional<net::Response> answer;
+    fake::ask({.from = place, .to = place, .port = 4001, .target = target}, 10s,
+              [&](std::optional<net::Response> it) { answer = std::move(it); });
+    EXPECT_TRUE(nodes.run_until([&] { return answer.has_value(); }, 11s));
+    return answer ? *std::move(answer) : net::Response{.status = 0};
+  }
+
+  std::string log;  ///< Declared first, because the nodes log until they are destroyed.
+  sim::SimCluster nodes;
+};
+
+class BehindNat : public ::testing::TestWithParam<Places> {};
+INSTANTIATE_TEST_SUITE_P(Nat, BehindNat, ::testing::Values(Places{2}, Places{0, 1}),
+                         [](const auto& it) { return it.index == 0 ? "witness" : "pair"; });
+
+TEST_P(BehindNat, nodes_bootstrap_and_restart_in_any_order) {
+  StartOrder order{0, 1, 2};
+  for (std::uint64_t seed = 1; seed <= 18; ++seed) {
+    std::ranges::next_permutation(order);
+    NatCluster cluster{GetParam(), seed};
+    ASSERT_TRUE(cluster.start(order)) << "seed " << seed;
+    const auto id = cluster.nodes.status(0).cluster_id;
+    for (const std::size_t place : order) cluster.nodes.cut_power(place);
+    ASSERT_TRUE(cluster.start(order)) << "seed " << seed;
+    EXPECT_EQ(cluster.nodes.status(0).cluster_id, id);
+  }
+}
+
+TEST_P(BehindNat, any_node_is_replaced_after_losing_its_disk) {
+  NatCluster cluster{GetParam()};
+  ASSERT_TRUE(cluster.start());
+  const auto id = cluster.nodes.status(0).cluster_id;
+  for (const std::size_t place : StartOrder{0, 1, 2}) {
+    cluster.nodes.wipe(place);
+    ASSERT_TRUE(cluster.nodes.start(place));
+    ASSERT_TRUE(cluster.becomes_whole(60s)) << "place " << place;
+    EXPECT_EQ(cluster.nodes.status(place).cluster_id, id);
+  }
+}
+
+// The witness still has the first cluster, so the pair must not create a second one.
+TEST_P(BehindNat, pair_that_lost_both_disks_creates_no_second_cluster) {
+  NatCluster cluster{GetParam()};
+  ASSERT_TRUE(cluster.start());
+  const auto id = cluster.nodes.status(0).cluster_id;
+  for (const std::size_t place : {0U, 1U}) cluster.nodes.wipe(place);
+  for (const std::size_t place : {0U, 1U}) ASSERT_TRUE(cluster.nodes.start(place));
+  cluster.nodes.run_for(60s);
+  for (const std::size_t place : {0U, 1U}) EXPECT_EQ(cluster.nodes.status(place).cluster_id, id);
+  EXPECT_FALSE(cluster.nodes.goose());
+}
+
+TEST_P(BehindNat, ten_minutes_without_the_witness_change_nothing) {
+  NatCluster cluster{GetParam()};
+  ASSERT_TRUE(cluster.start());
+  const auto token = cluster.nodes.status(0).token;
+  const NodeId witness = cluster.nodes.status(NatCluster::witness).id;
+  cluster.nodes.cut_power(NatCluster::witness);
+  cluster.nodes.run_for(10min);
+  ASSERT_TRUE(cluster.nodes.start(NatCluster::witness));
+  ASSERT_TRUE(cluster.becomes_whole());
+  EXPECT_EQ(cluster.nodes.status(0).token, token);
+  EXPECT_EQ(cluster.nodes.status(NatCluster::witness).id, witness);
+}
+
+TEST_P(BehindNat, node_relays_queries_to_a_connected_node) {
+  NatCluster cluster{GetParam()};
+  ASSERT_TRUE(cluster.start());
+  const NodeId id = cluster.nodes.status(NatCluster::witness).id;
+  const std::string peer = "/peers/" + wire::to_text(id);
+  const auto status = wire::parse_status(cluster.get(0, peer + "/status").body);
+  ASSERT_TRUE(status);
+  EXPECT_EQ(status->id, id);
+  EXPECT_TRUE(status->figures);
+  EXPECT_TRUE(wire::parse_history(cluster.get(0, peer + "/history").body));
+  EXPECT_TRUE(wire::parse_names(cluster.get(0, peer + "/names").body));
+  for (const std::string& bad : {peer, peer + "/metrics", std::string{"/peers/n3/status"}}) {
+    EXPECT_EQ(cluster.get(0, bad).status, 400U) << bad;
+  }
+  cluster.nodes.freeze(NatCluster::witness);
+  EXPECT_THAT(cluster.get(0, peer + "/status").body, HasSubstr("did not respond"));
+  cluster.nodes.kill(NatCluster::witness);
+  cluster.nodes.run_for(1s);
+  EXPECT_THAT(cluster.get(0, peer + "/status").body, HasSubstr("not connected to n3:4001"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::node::testing
