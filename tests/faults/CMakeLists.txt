@@ -37,6 +37,10 @@ if(NOT DDG_SANITIZE)
     ARGS ${program} $<TARGET_FILE:worker> --rounds 8 --names 4)
   ddg_add_process_test(faults.service_address_rounds service_address_rounds.py LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --rounds 6)
+  foreach(behind witness pair)
+    ddg_add_process_test(faults.nat_${behind} nat_rounds.py LABEL slow
+      ARGS ${program} $<TARGET_FILE:worker> --behind ${behind} --rounds 2 --promise-ms 4000)
+  endforeach()
   ddg_add_process_test(faults.afternoon afternoon.py TIMED LABEL slow
     ARGS ${program} $<TARGET_FILE:worker> --events 10)
   # Its 30 nodes have only seconds to restart the worker, so they need the machine to themselves.
