@@ -3,10 +3,10 @@
 usage: nat_rounds.py PROGRAM WORKER --behind witness|pair [--rounds N] [--seed N]
        [--promise-ms N] [--delay-ms N] [--away-s N]; needs root
 
-The nodes start in a random order. The first rounds play the faults in the order of FAULTS, and the
-others at random. With --away-s, the last round cuts off the witness for that long. The test fails
-if the service overlaps, if a fault of the witness or the router interrupts it, or if `status --all`
-is wrong on any machine.
+The nodes start in a random order. The first rounds play each fault once, and the others play them
+at random. With --away-s, the last round cuts off the witness for that long. The test fails if the
+service overlaps, if a fault of the witness or the router interrupts it, or if `status --all` is
+wrong on any machine.
 """
 
 import argparse
@@ -30,8 +30,8 @@ from tests.support import faults, harness, namespaces, processes, scratch
 
 # The faults that must not interrupt the service, and then all faults.
 HARMLESS = ("table_lost", "witness_killed", "address_changed", "uplink_down", "witness_reinstalled")
-FAULTS = (*HARMLESS, "pair_separated", "power_cut", "partition", "table_lost_and_power_cut",
-          "cold_start")
+ALL_FAULTS = (*HARMLESS, "pair_separated", "power_cut", "partition", "table_lost_and_power_cut",
+              "cold_start")
 # A busy test machine causes these findings, and so does the delay.
 SLOWNESS = {"busy", "slow_disk", "slow_answers", "short_lease"}
 WITH_NAMES = 'mount --bind "$0" /etc/hosts && mount --bind /dev/null /etc/resolv.conf && exec "$@"'
@@ -199,7 +199,9 @@ class NatCluster(ServiceCluster):
 def play(cluster: NatCluster, options: argparse.Namespace) -> None:
     cluster.repair()
     cluster.expect_findings(cluster.hosts, set())
-    deck = itertools.chain(FAULTS, faults.deck(cluster.chance, FAULTS))
+    relayed = f"/peers/{cluster.ask(cluster.witness)['id']}/status?node=a:4001"
+    assert harness.code_of(cluster.hosts[0], "GET", relayed) == 403, "a stranger used the relay"
+    deck = itertools.chain(ALL_FAULTS, faults.deck(cluster.chance, ALL_FAULTS))
     for fault in itertools.islice(deck, options.rounds):
         cluster.play(fault)
     if options.away_s:

@@ -239,19 +239,15 @@ void Peers::bound(Connection& connection, NodeId id) {
 
 void Peers::on_frame(Connection& connection, wire::Frame frame) {
   if (connection.bound) return on_bound_frame(connection, std::move(frame));
+  Joiner* const joining = owner_.joining();
   if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
-    Joiner* const joining = owner_.joining();
     if (joining == nullptr) return;
     log_.info("invited", invite->address + " invited this node to join its cluster");
     joining->invite(invite->address);
   } else if (const auto* welcome = std::get_if<wire::Welcome>(&frame)) {
-    Joiner* const joining = owner_.joining();
-    if (joining == nullptr) return;
-    const FrameLink& link = *connection.link;
-    joining->welcomed(*link.theirs(), *welcome, !is_loopback_address(link.remote()));
-  } else if (std::holds_alternative<wire::Unsupported>(frame)) {
-    // Nothing to do. Older versions report the frames that they do not understand.
-  } else {
+    const bool is_apart = !is_loopback_address(connection.link->remote());
+    if (joining != nullptr) joining->welcomed(*connection.link->theirs(), *welcome, is_apart);
+  } else if (!std::holds_alternative<wire::Unsupported>(frame)) {  // older versions send these
     ++counts_.refused_links;
     connection.link->close(Close::protocol_error,
                            "unexpected frame from a node outside the cluster");

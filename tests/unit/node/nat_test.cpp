@@ -10,7 +10,9 @@
 
 #include "cluster/sim_cluster.hpp"
 #include "fake/http.hpp"
+#include "wire/history.hpp"
 #include "wire/ids.hpp"
+#include "wire/names_status.hpp"
 
 /// Two machines (n1 and n2) and a witness (n3), with NAT and 50 ms of delay between them.
 namespace duckduckgoose::node::testing {
