@@ -71,7 +71,7 @@ bool Containment::kill(pid_t /*starter*/, pid_t /*except*/) const {
 bool Containment::kill_all(pid_t /*starter*/, pid_t /*except*/, Duration /*limit*/) const {
   reap_own_children();
   if (World::the().programs.kill_all(run_id_)) World::the().spend(poll_again_after);
-  return true;
+  return World::the().now() >= World::the().programs.kills_time_out_until;
 }
 
 bool Containment::kill_all_as_child(Duration /*limit*/) const {

@@ -76,6 +76,8 @@ class Programs {
   /// Sends SIGKILL to the programs that have outlived their parent.
   void kill_orphans();
 
+  /// Until this time, os::Containment::kill_all() times out, as it can on a busy machine.
+  Instant kills_time_out_until{};
   /// Called when a program starts, to decide its behaviour.
   std::function<Behaviour(const Program& program)> behaviour;
   /// Called when a program starts or exits.

@@ -75,9 +75,18 @@ void KeeperFallback::watch_hook(Instant limit) {
     timer_ = loop_.timer_at(now + first_poll_delay, [this, limit] { watch_hook(limit); });
     return;
   }
+  clean_up_after_hook(ended, now + keeper::kill_timeout);
+}
+
+/// On a busy machine, a killed process can take longer to exit than the event loop can wait.
+void KeeperFallback::clean_up_after_hook(std::optional<int> ended, Instant limit) {
   const os::Containment& containment = job_.programs.containment;
   if (!containment.kill_all(getpid(), 0, poll_interval_max)) {
-    return hook_ended("it could not be killed");
+    const Instant now = net::Loop::now();
+    if (now >= limit) return hook_ended("it could not be killed");
+    timer_ = loop_.timer_at(now + poll_interval_max,
+                            [this, ended, limit] { clean_up_after_hook(ended, limit); });
+    return;
   }
   const int exit_code = ended.value_or(exit_code::signalled + SIGKILL);
   // If the keeper wakes up, it kills every process in the control group, including this hook.

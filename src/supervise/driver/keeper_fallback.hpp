@@ -55,6 +55,7 @@ class KeeperFallback {
  private:
   void close_addresses();
   void watch_hook(Instant limit);
+  void clean_up_after_hook(std::optional<int> ended, Instant limit);
   void hook_ended(const HookFailure& failure, bool was_interrupted = false);
 
   net::Loop& loop_;

@@ -132,6 +132,31 @@ TEST(SimKeeper, that_kills_the_last_hook_of_its_node_makes_that_unhealthy_until_
   EXPECT_TRUE(it.cluster.status(it.goose).healthy);
 }
 
+/// The log of a goose that runs the on-duck hook for its frozen keeper, when the hook's processes
+/// take `time` to die.
+std::string log_if_hook_dies_in(Duration time) {
+  Working it;
+  std::string log;
+  it.cluster.on_line = [&](std::size_t, std::string_view line) { log += line; };
+  it.cluster.freeze_keeper(it.goose);
+  it.cluster.world.programs.kills_time_out_until = Instant::max();
+  const std::string start = name_of_place(it.goose) + " on-duck starts";
+  EXPECT_TRUE(it.cluster.run_until([&] { return std::ranges::count(it.programs, start) > 0; }, 5s));
+  it.cluster.world.programs.kills_time_out_until = it.cluster.world.now() + time;
+  it.cluster.run_for(time + 1s);
+  return log;
+}
+
+TEST(SimKeeper, node_waits_for_the_processes_of_its_own_hook_to_die) {
+  const std::string log = log_if_hook_dies_in(300ms);
+  EXPECT_THAT(log, HasSubstr("the on-duck hook succeeded"));
+  EXPECT_THAT(log, Not(HasSubstr("hook failed")));
+}
+
+TEST(SimKeeper, node_reports_its_own_hook_as_failed_if_a_process_does_not_die) {
+  EXPECT_THAT(log_if_hook_dies_in(keeper::kill_timeout + 1s), HasSubstr("it could not be killed"));
+}
+
 // If the node did not hear first that its keeper has cleaned up, it would run the hook again,
 // beside the next goose.
 TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is_over) {
