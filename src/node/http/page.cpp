@@ -68,6 +68,7 @@ constexpr std::string_view paths =
 /metrics         Prometheus metrics
 /members         all nodes; POST invites a new node to join
 /members/ID      DELETE removes a node
+/peers/ID/status the status of a connected node that is behind NAT
 /jobs            the latest run of each scheduled job
 /history         recent leadership changes seen by this node
 /events          a stream of all changes
