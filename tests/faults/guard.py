@@ -152,10 +152,13 @@ class Guard(AddressTest):
     def test_saved_under_another_promise_opens_nothing(self):
         host = self.holder()
         saved = text_of(f"{NFT} list ruleset")
-        self.assertEqual(host.command("set", "promise", "4s")[0], 0)
-        harness.until("the rules are new", lambda: "in_500ms" not in text_of(f"{NFT} list ruleset"))
+        self.assertEqual(host.command("set", "promise", "8s")[0], 0)
+        self.assertIn("in_2000ms", saved)
+        self.assertIn("timeout 2s", saved)
+        harness.until("the rules are new",
+                      lambda: "in_2000ms" not in text_of(f"{NFT} list ruleset"))
         first = re.sub(r"(?s)(chain in_.*?priority) -500", r"\1 -501", saved)
-        nft(first.replace("timeout 500ms", "timeout 1h") + """table ip watch { chain in {
+        nft(first.replace("timeout 2s", "timeout 1h") + """table ip watch { chain in {
             type filter hook prerouting priority -502; ip protocol 254 counter; }; }""")
         harness.until("the keeper has opened the address twice since", lambda: not re.search(
                "counter packets [01] ", text_of(f"{NFT} list table ip watch")))
