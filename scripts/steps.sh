@@ -62,13 +62,19 @@ begin_beside() {
   set +m
   # shellcheck disable=SC2064  # the number as it is now
   trap "kill -- -$! 2>/dev/null || true" EXIT
+  steps_group=$!
   exec {finished}<&"${steps[0]}" # The one of coproc closes after the last step.
 }
 
 # Waits for the next step of begin_beside(), which must be NAME, and counts it: finish NAME
 finish() {
-  local name status seconds
+  local name status seconds process
   say "$1 ..."
+  # The tests are over. On a machine that is busy with other work, idle steps would never finish.
+  # Only root can raise their priority again.
+  for process in $(pgrep --pgroup "$steps_group"); do
+    chrt --all-tasks --other --pid 0 "$process" 2>/dev/null || true
+  done
   read -r -u "$finished" name status seconds
   [[ $name == "$1" ]] || die "waited for the step $1, and $name ended"
   count_step "$name" "$status" "$seconds"
