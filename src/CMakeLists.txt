@@ -19,10 +19,10 @@ endforeach()
 
 # ddg_http and ddg_net keep exceptions, because Asio's classes differ without them, and the tests
 # include Asio too.
-ddg_compile_lean(ddg_raft ddg_base ddg_membership ddg_names ddg_fmt ddg_store ddg_wire ddg_elector
-  ddg_keeper_core ddg_node)
-ddg_compile_lean(COLD ddg_os ddg_processes ddg_disk ddg_trust ddg_log ddg_keeper ddg_keeper_process
-  ddg_supervise ddg_elector_script ddg_kubernetes ddg_runner ddg_cli duckduckgoose)
+ddg_compile_lean(ddg_raft ddg_base ddg_membership ddg_names ddg_fmt ddg_os ddg_processes ddg_store
+  ddg_disk ddg_wire ddg_trust ddg_log ddg_elector ddg_keeper_core ddg_keeper ddg_keeper_process
+  ddg_supervise ddg_node)
+ddg_compile_lean(COLD ddg_elector_script ddg_kubernetes ddg_runner ddg_cli duckduckgoose)
 
 foreach(layer os processes wire runner)
   ddg_unity_units(ddg_${layer} 1)
