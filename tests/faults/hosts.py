@@ -79,6 +79,15 @@ class Hosts(HostsTest):
             self.until_voters(hosts, 3)
         self.assertEqual({it.status()["cluster_id"] for it in hosts}, {cluster})
 
+    def test_found_one_cluster_if_they_can_bind_to_any_address(self):
+        """People who have used keepalived often have this setting."""
+        for host in self.nodes:
+            switch = f"nsenter --net=/run/netns/{host.link} sysctl -qw net.ipv4.ip_nonlocal_bind="
+            namespaces.do(f"{switch}1")
+            self.addCleanup(namespaces.do, f"{switch}0")
+            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
+        self.until_voters(self.nodes, 3)
+
     def test_found_one_cluster_if_each_name_leads_its_own_host_to_loopback(self):
         """The installer of Debian writes such an /etc/hosts."""
         for host in self.nodes:
