@@ -185,11 +185,27 @@ void find_wrong_clocks(const Evidence& it, Findings& found) {
   }
 }
 
+/// Finds voters at whose address a new node responds, so that they do not look unreachable. Behind
+/// NAT, the new node cannot show that the old one is gone, and the goose waits for `replace_after`.
+void find_wiped_voters(const Evidence& it, Findings& found) {
+  if (!it.goose) return;
+  for (const wire::MemberStatus& voter : it.goose->best_status->members) {
+    const auto is_successor = [&](const NodeAnswer* member) {
+      return member->address == voter.address && member->status->id != voter.id;
+    };
+    if (!voter.voter || voter.connected || std::ranges::none_of(it.members, is_successor)) continue;
+    found.add("unreachable", voter.address,
+              "has lost its data, and does not vote until the goose has replaced the old voter at "
+              "this address; do not restart other nodes until then",
+              {});
+  }
+}
+
 }  // namespace
 
 void find_risks(const Evidence& it, Findings& found) {
-  for (const auto rule : {find_full_disks, find_slow, find_short_lease, find_fatal_host,
-                          find_old_versions, find_other_jobs, find_wrong_clocks}) {
+  for (const auto rule : {find_wiped_voters, find_full_disks, find_slow, find_short_lease,
+                          find_fatal_host, find_old_versions, find_other_jobs, find_wrong_clocks}) {
     rule(it, found);
   }
 }

@@ -202,6 +202,8 @@ void find_broken_services(const Evidence& it, Findings& found) {
     const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
     const bool is_lost = shared != it.answers.names.end() && (!shared->goose || shared->free_in_ms);
     if (is_lost) continue;  // Already reported by find_lost_names().
+    // The goose said nothing, and the service might be running on its machine.
+    if (shared == it.answers.names.end() && it.goose->status == nullptr) continue;
     found.add("name_down", it.goose->name,
               "reports that " + name + " is not running on any machine",
               {"duckduckgoose status --name " + name});

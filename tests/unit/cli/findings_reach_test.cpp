@@ -115,6 +115,29 @@ TEST(Relay, is_used_if_a_private_address_leads_to_another_member) {
   EXPECT_FALSE(through_relay(answers.nodes[2], answers)) << "another cluster is a finding";
 }
 
+TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
+  Answers answers = test::three_nodes();
+  const wire::MemberStatus successor{.id = NodeId{0xd}, .address = "c:4001", .connected = true};
+  answers.nodes[2] = test::answer(successor.id, "c:4001");
+  for (NodeAnswer& it : answers.nodes) {
+    it.status->members[2].connected = false;
+    it.status->members.push_back(successor);
+  }
+  EXPECT_THAT(told(answers), ElementsAre(testing::StartsWith("c:4001 has lost its data")));
+  for (NodeAnswer& it : answers.nodes) it.status->members.erase(it.status->members.begin() + 2);
+  EXPECT_THAT(told(answers), IsEmpty());
+}
+
+TEST(Findings, do_not_call_a_service_down_if_the_goose_could_not_be_asked) {
+  Answers answers = test::three_nodes();
+  answers.nodes[0].figures.names = {"web"};
+  answers.nodes[0].figures.runners = {{.name = "web", .state = names::ServiceState::waiting}};
+  const auto says_down = testing::Contains(testing::HasSubstr("web is not running on any machine"));
+  EXPECT_THAT(told(answers), says_down);
+  test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
+  EXPECT_THAT(told(answers), testing::Not(says_down));
+}
+
 TEST(Findings, advise_a_reset_for_a_node_that_another_rejects_as_an_old_copy) {
   Answers answers = test::three_nodes();
   answers.nodes[2].status->goose.reset();
