@@ -63,7 +63,7 @@ class NewCluster(RoleTest):
         self.machines["b"].run("systemctl start nginx")  # It must stop before a starts it.
         self.variables["duckduckgoose_jobs"]["stamp"] = {
             "schedule": "* * * * *", "every": "1 minute", "service": "mail", "user": "admin",
-            "command": "echo \"$USER's\" $(date +%H:%M) >>/tmp/stamps"}
+            "command": "echo \"$USER's\" $(date +%H:\\%M) >>/tmp/stamps"}
         self.assert_no_secret_in(self.play("-vvv", "--diff"))
         self.assert_healthy()
         self.assertEqual(self.on_each("systemctl is-enabled nginx || true"),
@@ -135,6 +135,21 @@ class ChangedService(RoleTest):
         block, = machines.readme.blocks_of(
             pages.section("ansible.md", "Remove or rename a service"))
         self.machines[name].run(block.text)
+
+
+class SecondAttempt(RoleTest):
+    def test_completes_a_failed_bootstrap_and_then_adds_an_enabled_unit(self):
+        self.variables["duckduckgoose_settings"] |= {"DUCK_LISTEN": "127.0.0.1"}
+        self.play_fails("gave up", *QUICKLY)
+        del self.variables["duckduckgoose_settings"]["DUCK_LISTEN"]
+        self.play()
+        self.on_each("printf '[Service]\\nExecStart=sleep infinity\\n[Install]\\n"
+                     "WantedBy=multi-user.target\\n' >/etc/systemd/system/cache.service; "
+                     "systemctl enable cache")
+        self.services["web"]["UNIT"] = ["cache.service", "nginx.service"]
+        self.play()
+        self.assert_healthy()
+        self.assert_no_overlap()
 
 
 class Upgrade(RoleTest):

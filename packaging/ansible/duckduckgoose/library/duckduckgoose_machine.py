@@ -23,7 +23,7 @@ def has_cluster(node: Node) -> bool:
     if not (DATA / "record").exists():
         return False
     record = node.record()
-    return not record or bool(record["config"]["members"])
+    return not record or bool(record.get("config", {}).get("members"))
 
 
 def main() -> None:

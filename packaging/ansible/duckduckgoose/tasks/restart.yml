@@ -12,6 +12,12 @@
         until: restartable
         timeout: "{{ duckduckgoose_timeout }}"
 
+    # The new file might add a unit to UNIT=.
+    - name: Disable the systemd units of {{ _ddg_turn }}
+      ansible.builtin.command: systemctl disable {{ item }}  # noqa: command-instead-of-module
+      loop: "{{ turn.unit.workloads }}"
+      changed_when: true
+
     - name: Write the file of {{ _ddg_turn }}
       ansible.builtin.copy:
         content: "{{ _ddg_files[turn.unit.name] }}"
