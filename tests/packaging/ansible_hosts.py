@@ -47,7 +47,7 @@ class AnsibleTest(machines.MachinesTest):
 
     def setUp(self):
         self.beats = upgrade_test.Beats()
-        self.addCleanup(self.beats.socket.close)
+        self.addCleanup(self.beats.close)
         super().setUp()
         files = self.shared / "package"
         (files / "service").write_text(upgrade_test.SERVICE)

@@ -122,10 +122,16 @@ class Beats(threading.Thread):
         self.start()
 
     def run(self):
-        while True:
-            service, machine, process, token, at = self.socket.recv(500).decode().split()
+        while beat := self.socket.recv(500):
+            service, machine, process, token, at = beat.decode().split()
             self.heard.setdefault(service, []).append(
                 (float(at), (machine, int(process), int(token))))
+
+    def close(self):
+        """Frees the port. Closing the socket is not enough while the thread is receiving."""
+        self.socket.sendto(b"", HOME)
+        self.join(harness.LIMIT)
+        self.socket.close()
 
     def starts(self, service):
         """Each start of the service: (machine, process, token), and when it was heard first and
