@@ -310,6 +310,9 @@ TEST(Election, is_safe_among_threads_and_forks) {
   std::atomic<int> working = 0;
   std::atomic<int> done = 0;
   std::atomic<std::uint64_t> last = 0;
+  const auto await_next = [&done](int turn) {
+    while (done <= turn) std::this_thread::yield();
+  };
   std::vector<std::jthread> threads;
   for (int i = 0; i < 3; ++i) {
     threads.emplace_back([&] {
@@ -325,9 +328,6 @@ TEST(Election, is_safe_among_threads_and_forks) {
       }
     });
   }
-  const auto await_next = [&done](int turn) {
-    while (done <= turn) std::this_thread::yield();
-  };
   threads.emplace_back([&] {
     for (int turn = 0; turn < turns; ++turn) {
       await_next(turn);
