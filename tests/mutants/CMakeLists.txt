@@ -37,7 +37,8 @@ add_library(ddg_mutated OBJECT ${units})
 target_include_directories(ddg_mutated BEFORE PUBLIC ${woven_dir})
 target_compile_options(ddg_mutated PUBLIC -Wno-error)
 target_link_libraries(ddg_mutated PUBLIC ddg_base)
-ddg_compile_lean(ddg_mutated)
+# The mutants keep exceptions. If one makes std::get() throw, its test must fail instead of aborting.
+target_precompile_headers(ddg_mutated PRIVATE ${ddg_common_headers})
 
 # mutated/NAME: the program NAME, built from the copy.
 function(ddg_add_mutated name)
@@ -70,7 +71,7 @@ foreach(folder node runner store)
   target_link_libraries(ddg_mutated_${folder} PRIVATE ddg_${folder})
   target_compile_options(ddg_mutated_${folder} PRIVATE -Wno-error -Wno-dangling-else)
   set_target_properties(ddg_mutated_${folder} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
-  ddg_compile_lean(ddg_mutated_${folder})
+  target_precompile_headers(ddg_mutated_${folder} REUSE_FROM ddg_mutated)
 endforeach()
 
 # The keeper is compiled into its tests.
