@@ -185,7 +185,7 @@ void find_wrong_clocks(const Evidence& it, Findings& found) {
   }
 }
 
-/// Finds voters at whose address a new node responds, so that they do not look unreachable. Behind
+/// Finds voters at whose address a new node responds, which find_silent() therefore misses. Behind
 /// NAT, the new node cannot show that the old one is gone, and the goose waits for `replace_after`.
 void find_wiped_voters(const Evidence& it, Findings& found) {
   if (!it.goose) return;
