@@ -53,7 +53,7 @@ class Groups(machines.MachinesTest):
         super().setUp()
         self.follow(pages.section("install.md", "Set up three machines"))
         self.a, self.b, self.c = self.machines.values()
-        self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
+        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
         (self.shared / "package/step").write_text(STEP)
         (self.shared / "package/systemctl").write_text(SYSTEMCTL)
         for unit, text in UNITS.items():

@@ -342,6 +342,7 @@ class NamesTest(MachinesTest):
     page = "services.md"
     install_heading = "Set up three machines"
     last_heading = "Run a second cluster"  # The test stops here if `page` has this heading.
+    promise = None  # The election timeout, set before any service starts. None keeps the default.
 
     def setUp(self):
         super().setUp()
@@ -353,11 +354,15 @@ class NamesTest(MachinesTest):
             "install render /usr/local/bin/renderer; "
             "cp nginx.service /etc/systemd/system; systemctl enable --now nginx")
         self.follow(pages.section("install.md", self.install_heading))
+        if self.promise:
+            self.machines["a"].run(f"duckduckgoose set promise {self.promise}")
         text = (pages.DOCS / self.page).read_text(encoding="utf-8")
         self.follow(text.partition(f"## {self.last_heading}")[0])
 
 
 class Services(NamesTest):
+    promise = harness.PROMISE  # The services' leases must outlast a node's restart.
+
     def setUp(self):
         super().setUp()
         self.eight = "auth billing chat feed orders search stock upload".split()
@@ -381,6 +386,10 @@ class Services(NamesTest):
     def all_run(self):
         return harness.until("each service runs on one machine", self.look)
 
+    def warnings(self):
+        return "".join(self.on_each("journalctl --identifier=duckduckgoose --priority=warning "
+                                    "--output=short-precise --lines=15"))
+
     def moves(self, service, text):
         """Types this on the machine of a service, which another machine must get."""
         machine, _ = self.all_run()[service]
@@ -395,8 +404,6 @@ class Services(NamesTest):
         machine, process = before["mailer"]
         self.assertEqual(machine.run(f"stat --format=%U /proc/{process}"), "worker\n")
 
-        # On a busy machine the node may need more than a second for its restart.
-        self.machines["a"].run("duckduckgoose set promise 2s")
         # A copy of the unit of an older release makes no folder for the socket. Then only a runner
         # of root finds the node.
         old = next(it for it in self.machines.values() if it is not machine)
@@ -408,7 +415,9 @@ class Services(NamesTest):
         self.machines["b"].run(KILL_NODE)
         self.machines["b"].until_printed(["... 3 of 3 voters, survives 1 failure"],
                                          "duckduckgoose status")
-        self.assertEqual(self.all_run(), before, "no restart of a node stops a service")
+        for service, place in self.all_run().items():
+            if place != before[service]:
+                self.fail(f"a node's restart stopped {service}:\n{self.warnings()}")
 
         self.moves("mailer", "systemctl stop duckduckgoose@mail").run(
             "systemctl start duckduckgoose@mail")

@@ -53,7 +53,7 @@ class UnitRecipes(machines.MachinesTest):
         super().setUp()
         self.follow(pages.section("install.md", "Set up three machines"))
         self.a = self.machines["a"]
-        self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
+        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
 
     def test_application_moves_with_its_redis(self) -> None:
         (self.shared / "package/shop").write_text(SHOP)

@@ -22,7 +22,7 @@ class Units(machines.MachinesTest):
         super().setUp()
         self.follow(pages.section("install.md", "Set up three machines"))
         self.a, self.b, self.c = self.machines.values()
-        self.a.run("duckduckgoose set promise 2s")  # A busy machine may be late for 1 s.
+        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
 
     def write(self, unit: str, text: str) -> None:
         (self.shared / "package" / unit).write_text(text + "\n")
@@ -81,7 +81,7 @@ class Units(machines.MachinesTest):
     def starts_without_a_network_in_a_second_cluster(self) -> None:
         self.follow(pages.section("operating.md", "Run a second cluster on the same machines"))
         self.a.run("duckduckgoose wait --node localhost:4002; "
-                   "duckduckgoose set promise 2s --node localhost:4002")
+                   f"duckduckgoose set promise {harness.PROMISE} --node localhost:4002")
         self.write("closed.service", f"[Service]\nPrivateNetwork=yes\nIPAddressDeny=any\n{SLEEP}")
         self.share("closed", "DUCK_PORT=4002")
         self.place("closed")
